@@ -44,7 +44,7 @@ struct NodeWatch: Sendable {
 
   private enum State: Hashable {
     case present
-    case away(since: ContinuousClock.Instant, isPolite: Bool)
+    case away(since: ContinuousClock.Instant)
     case gone(since: ContinuousClock.Instant)
     case dead(since: ContinuousClock.Instant, noticed: ContinuousClock.Instant)
   }
@@ -125,7 +125,7 @@ struct NodeWatch: Sendable {
   private static func verdict(_ state: State) -> NodeVerdict? {
     switch state {
     case .present: nil
-    case .away(let since, _): .speakerAway(since: since)
+    case .away(let since): .speakerAway(since: since)
     case .gone: .speakerGone
     case .dead(let since, _): .dead(since: since)
     }
@@ -176,7 +176,7 @@ struct NodeWatch: Sendable {
     // A member that left or was given up is back once it has announced itself. A speaker still answers for a moment after its
     // goodbye.
     case .away where !node.isListed: return
-    case .away(let since, _):
+    case .away(let since):
       if now - since < Self.retryInterval {
         // No process starts so fast: a firewall refuses connections, and the speaker never stopped.
         nodes[name]?.crashes.removeLast()
@@ -225,7 +225,8 @@ struct NodeWatch: Sendable {
     let hasAnswered = node.lastAnswer.map { now - $0 < Self.retryInterval * 3 } ?? false
     // A goodbye comes from a node that lives, whether or not its kernel answers questions: the next one tells.
     guard isPolite || (node.isTrusted && hasAnswered) else { return forget(member.name) }
-    noteAbsence(of: member.name, isPolite: isPolite, now: now)
+    // A speaker that gossip gives up while its port is open is starved, and has not crashed.
+    noteAbsence(of: member.name, isCrash: false, now: now)
   }
 
   private mutating func forget(_ name: String) {
@@ -236,15 +237,14 @@ struct NodeWatch: Sendable {
   }
 
   private mutating func noteAbsence(
-    of name: String, isPolite: Bool, now: ContinuousClock.Instant
+    of name: String, isCrash: Bool, now: ContinuousClock.Instant
   ) {
     var crashes = (nodes[name]?.crashes ?? []).filter { now - $0 < Self.crashMemory }
-    if !isPolite { crashes.append(now) }
+    if isCrash { crashes.append(now) }
     nodes[name]?.crashes = crashes
     nodes[name]?.nextQuestion = now
-    let isLast = !isPolite && crashes.count >= Self.lastCrash
-    change(
-      name, to: isLast ? .gone(since: now) : .away(since: now, isPolite: isPolite), now: now)
+    let isLast = isCrash && crashes.count >= Self.lastCrash
+    change(name, to: isLast ? .gone(since: now) : .away(since: now), now: now)
   }
 
   private var absencePause: Duration {
@@ -313,7 +313,7 @@ struct NodeWatch: Sendable {
       if node.isSuspected { nodes[name]?.nextQuestion = now + Self.retryInterval }
     case (.present, .refused) where node.isTrusted:
       commands.append(.accuse(name))
-      noteAbsence(of: name, isPolite: false, now: now)
+      noteAbsence(of: name, isCrash: true, now: now)
     case (.present, _):
       if !question.isRoutine { nodes[name]?.lastSign = now }
     case (.away, _):
@@ -396,7 +396,7 @@ struct NodeWatch: Sendable {
     let end: ContinuousClock.Instant? =
       switch node.state {
       case .present: nil
-      case .away(let since, _): since + longestAbsence
+      case .away(let since): since + longestAbsence
       case .gone(let since): since + memory
       case .dead(_, let noticed): noticed + memory
       }
@@ -428,7 +428,7 @@ struct NodeWatch: Sendable {
   private mutating func advance(_ name: String, now: ContinuousClock.Instant) {
     guard let node = nodes[name] else { return }
     switch node.state {
-    case .away(let since, _) where now - since >= Self.longestAbsence:
+    case .away(let since) where now - since >= Self.longestAbsence:
       nodes[name]?.nextQuestion = nil
       change(name, to: .gone(since: now), now: now)
     case .gone(let since) where now - since >= Self.memory: return forget(name)

@@ -94,6 +94,17 @@ struct NodeWatchTests {
     #expect(simulation.judgements == [])
   }
 
+  @Test func `A speaker that starves again and again has not crashed`() throws {
+    var simulation = try cluster(3, seed: 3)
+    for _ in 1...5 {
+      simulation.pause(1)
+      try simulation.run(until: { $0.judges(1) { $0.isAbsence } }, within: .seconds(25))
+      simulation.resume(1, timersFirst: false)
+      simulation.run(for: .seconds(20))
+      #expect(simulation.verdicts.isEmpty)
+    }
+  }
+
   @Test func `Nobody dies in an hour in which a third of all datagrams get lost`() throws {
     var simulation = try cluster(3, seed: 1)
     simulation.network.loss = 0.3
