@@ -3,14 +3,17 @@
 enum ImageGeneration: Sendable, Hashable, Comparable {
   /// Upstream's 0.12 and older: the ConfigMap `config` is named by a flag.
   case configMap
-  /// Upstream's 0.13 to 0.16.0: metrics over HTTP, whose page answers probes as well.
+  /// Upstream's 0.13 to 0.15: metrics over HTTP, whose page answers probes as well.
   case plainMetrics
-  /// Upstream's 0.16.1: a port for probes, metrics over HTTPS.
+  /// Upstream's 0.16.0: metrics over HTTPS for known users only, and no flag for a port for probes.
+  case secureMetrics
+  /// Upstream's 0.16.1: a port for probes.
   case healthPort
   /// Ours, and later ones of upstream: repeated gratuitous ARP.
   case current
 
   private static let firstWithObjects = SemanticVersion(0, 13, 0)
+  private static let firstWithSecureMetrics = SemanticVersion(0, 16, 0)
   private static let firstWithHealthPort = SemanticVersion(0, 16, 1)
 
   /// - Parameter tag: the tag of an upstream image. One that is no release, such as `main`, counts as the newest.
@@ -24,8 +27,10 @@ enum ImageGeneration: Sendable, Hashable, Comparable {
     }
     if version < Self.firstWithObjects {
       self = .configMap
+    } else if version < Self.firstWithSecureMetrics {
+      self = .plainMetrics
     } else {
-      self = version < Self.firstWithHealthPort ? .plainMetrics : .healthPort
+      self = version < Self.firstWithHealthPort ? .secureMetrics : .healthPort
     }
   }
 }

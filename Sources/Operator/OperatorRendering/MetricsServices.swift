@@ -76,8 +76,8 @@ enum MetricsTarget: String, CaseIterable {
   func scheme(_ input: RenderingInput) -> String {
     let images = input.environment.images
     return switch self {
-    case .controller: images.controllerGeneration >= .healthPort ? "https" : "http"
-    case .speaker: images.speakerGeneration >= .healthPort ? "https" : "http"
+    case .controller: images.controllerGeneration >= .secureMetrics ? "https" : "http"
+    case .speaker: images.speakerGeneration >= .secureMetrics ? "https" : "http"
     case .frrK8s: "https"
     }
   }

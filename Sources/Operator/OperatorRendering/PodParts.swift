@@ -9,7 +9,7 @@ extension RenderingInput {
     var arguments = ["--port=\(environment.ports.metrics)"]
     switch generation {
     case .configMap: arguments.append("--config=\(LegacyDocument.configMapName)")
-    case .plainMetrics: break
+    case .plainMetrics, .secureMetrics: break
     case .healthPort, .current:
       arguments.append("--health-probe-port=\(environment.ports.liveness)")
     }
@@ -20,7 +20,7 @@ extension RenderingInput {
 
   /// The last flags of both processes.
   func tlsArguments(_ generation: ImageGeneration = .current) -> [String] {
-    guard generation >= .healthPort else { return [] }
+    guard generation >= .secureMetrics else { return [] }
     return tlsFlags
       + (platform == .openshift ? ["--metrics-cert-dir=\(MountPath.metricsCertificates)"] : [])
   }
@@ -50,6 +50,12 @@ extension RenderingInput {
     let port = environment.ports.metrics
     container.livenessProbe = livenessProbe("/metrics", port: port)
     container.readinessProbe = readinessProbe("/metrics", port: port)
+    guard generation == .secureMetrics else { return }
+    // The kubelet may not read that page.
+    for probe in [\Container.livenessProbe, \.readinessProbe] {
+      container[keyPath: probe]?.httpGet = nil
+      container[keyPath: probe]?.tcpSocket = ["port": .integer(Int64(port))]
+    }
   }
 
   /// Restarts a process that is stuck. `host` is the address for the probe; `nil` means the Pod's. `port` is by default

@@ -7,7 +7,7 @@ extension SpeakerDaemonSet {
     let parts = FRRContainers(
       input: input, metricsPort: input.environment.ports.frrMetrics,
       resources: pod.standardResources,
-      isPlain: input.environment.images.speakerGeneration < .healthPort)
+      isPlain: input.environment.images.speakerGeneration < .secureMetrics)
     pod.shareProcessNamespace = true
     pod.initContainers = [
       parts.copyFiles,

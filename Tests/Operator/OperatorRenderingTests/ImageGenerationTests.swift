@@ -33,6 +33,10 @@ import Testing
         ["--port=9120", "--log-level=info"],
       ], probe: "9120/metrics"),
     Row(
+      image: "example.org/metallb/COMPONENT:v0.16.0",
+      arguments: current.map { $0.filter { !$0.hasPrefix("--health") } }, probe: "9120",
+      scheme: "https"),
+    Row(
       image: "quay.io/metallb/COMPONENT:v0.16.1", arguments: current, probe: "17472/healthz",
       scheme: "https"),
     Row(
@@ -63,7 +67,7 @@ import Testing
         })
       let container = workload.value[path: ["spec", "template", "spec", "containers"]]?[0]
       #expect(container?["args"] == .strings(row.arguments[index]))
-      let probe = container?[path: ["livenessProbe", "httpGet"]]
+      let probe = container?["livenessProbe"].flatMap { $0["httpGet"] ?? $0["tcpSocket"] }
       let port = probe?["port"]?.integerValue ?? 0
       #expect("\(port)\(probe?["path"]?.stringValue ?? "")" == row.probe)
       let monitor = objects.first { $0.name.name == "\(component)-monitor" }
