@@ -7,16 +7,6 @@ package import NetworkAddresses
 /// A socket's memory quota (net.core.optmem_max) holds a few hundred memberships, so further sockets are opened as
 /// needed. Memberships end with the value.
 package struct GroupMemberships: ~Copyable {
-  package struct Membership: Hashable, Sendable {
-    package var group: IPv6Address
-    package var interface: Int32
-
-    package init(group: IPv6Address, interface: Int32) {
-      self.group = group
-      self.interface = interface
-    }
-  }
-
   private final class Socket {
     let descriptor: OwnedDescriptor
 
@@ -27,11 +17,11 @@ package struct GroupMemberships: ~Copyable {
 
   /// The socket that takes the next membership. Full sockets stay in `memberships`.
   private var current: Socket?
-  private var memberships: [Membership: Socket] = [:]
+  private var memberships: [MulticastMembership: Socket] = [:]
 
   package init() {}
 
-  package mutating func join(_ membership: Membership) throws(LinuxError) {
+  package mutating func join(_ membership: MulticastMembership) throws(LinuxError) {
     guard memberships[membership] == nil else { return }
     if let current {
       do {
@@ -47,7 +37,9 @@ package struct GroupMemberships: ~Copyable {
     current = socket
   }
 
-  private mutating func join(_ membership: Membership, on socket: Socket) throws(LinuxError) {
+  private mutating func join(_ membership: MulticastMembership, on socket: Socket)
+    throws(LinuxError)
+  {
     _ = try LinuxError.check(
       cln_join_group(socket.descriptor.rawValue, membership.interface, membership.group.bytes),
       "join group \(membership.group)")
@@ -55,7 +47,7 @@ package struct GroupMemberships: ~Copyable {
   }
 
   /// The kernel removes the memberships of a deleted interface itself; leaving them again does no harm.
-  package mutating func leave(_ membership: Membership) {
+  package mutating func leave(_ membership: MulticastMembership) {
     guard let socket = memberships.removeValue(forKey: membership) else { return }
     _ = cln_leave_group(
       socket.descriptor.rawValue, membership.interface, membership.group.bytes)

@@ -8,19 +8,8 @@ package enum OperatorDeployment {
   static let labels = ["control-plane": "controller-manager"]
 
   static func render(_ installation: Installation) -> Deployment {
-    var pod = PodSpec()
-    pod.serviceAccountName = AccountName.operator
-    pod.terminationGracePeriodSeconds = 10
-    pod.securityContext = .unprivileged(on: installation.platform)
-    pod.containers = [container(installation)]
-    var spec = Deployment.Spec(
-      selector: LabelSelector(matchLabels: labels),
-      template: PodTemplateSpec(metadata: ObjectMeta(labels: labels), spec: pod))
-    spec.replicas = installation.replicas
-    return Deployment(
-      metadata: ObjectMeta(
-        name: name, namespace: installation.namespace, labels: labels),
-      spec: spec)
+    installation.deployment(
+      name, labels: labels, account: AccountName.operator, container: container(installation))
   }
 
   private static func container(_ installation: Installation) -> Container {

@@ -8,21 +8,11 @@ enum WebhookServerDeployment {
   static let labels = ["app": "metallb", "component": "webhook-server"]
 
   static func render(_ installation: Installation) -> Deployment {
-    var pod = PodSpec()
-    pod.serviceAccountName = AccountName.webhookServer
-    pod.terminationGracePeriodSeconds = 10
-    pod.securityContext = .unprivileged(on: installation.platform)
-    pod.containers = [container(installation)]
-    var spec = Deployment.Spec(
-      selector: LabelSelector(matchLabels: labels),
-      template: PodTemplateSpec(metadata: ObjectMeta(labels: labels), spec: pod))
-    spec.replicas = installation.replicas
-    spec.revisionHistoryLimit = 3
-    return Deployment(
-      metadata: ObjectMeta(
-        name: WebhookServerNames.controllerDeployment, namespace: installation.namespace,
-        labels: labels),
-      spec: spec)
+    var deployment = installation.deployment(
+      WebhookServerNames.controllerDeployment, labels: labels, account: AccountName.webhookServer,
+      container: container(installation))
+    deployment.spec?.revisionHistoryLimit = 3
+    return deployment
   }
 
   private static func container(_ installation: Installation) -> Container {

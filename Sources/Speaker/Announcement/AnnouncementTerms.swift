@@ -1,8 +1,8 @@
-package import Layer2
+package import NetworkAddresses
 
 /// The interfaces and options of an address.
 package struct AnnouncementTerms: Sendable, Hashable {
-  package var interfaces: InterfaceSelection
+  package var interfaces: NameSelection
   /// The interval between gratuitous announcements. Nil for none.
   package var refreshInterval: Duration?
   /// Whether an address that is assigned for the first time is probed before it is announced.
@@ -11,7 +11,7 @@ package struct AnnouncementTerms: Sendable, Hashable {
   package var staysOnRestart = true
 
   package init(
-    interfaces: InterfaceSelection, refreshInterval: Duration? = nil,
+    interfaces: NameSelection, refreshInterval: Duration? = nil,
     detectsDuplicates: Bool = true
   ) {
     self.interfaces = interfaces

@@ -45,7 +45,7 @@ package struct BGPRules: Sendable, Hashable {
       let used = present.isEmpty ? advertisements : present
       for advertisement in used {
         let attributes = attributes(of: service, advertisement, endpoints)
-        let peers: PeerSelection =
+        let peers: NameSelection =
           advertisement.peers.isEmpty ? .all : .named(Set(advertisement.peers))
         for address in service.addresses {
           let (prefix, declined) = prefix(

@@ -1,5 +1,5 @@
 import ClusterConfiguration
-package import Layer2
+package import NetworkAddresses
 
 extension EligibleService {
   /// The L2Advertisements of its pool that select the Service, for any node.
@@ -8,7 +8,7 @@ extension EligibleService {
   }
 
   /// The interfaces on which nodes announce it on layer 2.
-  package var layer2Interfaces: InterfaceSelection { l2Advertisements.interfaceSelection }
+  package var layer2Interfaces: NameSelection { l2Advertisements.interfaceSelection }
 }
 
 extension [ConfiguredL2Advertisement] {
@@ -19,7 +19,7 @@ extension [ConfiguredL2Advertisement] {
   var stayOnRestart: Bool { allSatisfy(\.staysOnRestart) }
 
   /// The interfaces of all of them, taken together.
-  var interfaceSelection: InterfaceSelection {
+  var interfaceSelection: NameSelection {
     map { $0.interfaces.isEmpty ? .all : .named(Set($0.interfaces)) }
       .reduce(.named([])) { $0.union($1) }
   }

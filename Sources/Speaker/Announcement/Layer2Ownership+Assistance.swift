@@ -17,7 +17,7 @@ extension Layer2Ownership {
   struct Assistance: Sendable, Hashable {
     var owner: String
     var links: LinkAddresses
-    var interfaces: InterfaceSelection
+    var interfaces: NameSelection
   }
 
   enum Absence {
@@ -142,7 +142,7 @@ extension Layer2Ownership.Outcome {
 extension LocalInterfaces {
   /// The interfaces of a selection on which this node can answer for any of the addresses.
   fileprivate func usable(
-    for addresses: [IPAddress], on selection: InterfaceSelection
+    for addresses: [IPAddress], on selection: NameSelection
   ) -> [String] {
     let families = Set(addresses.map(\.family))
     return abilities.compactMap { name, ability in

@@ -58,13 +58,13 @@ package struct Layer2Ownership: Sendable {
 
   /// A command for the link.
   package enum Command: Hashable, Sendable {
-    case announce(IPAddress, InterfaceSelection, AnnouncementOptions)
+    case announce(IPAddress, NameSelection, AnnouncementOptions)
     case withdraw(IPAddress)
     case handOver(IPAddress, within: Duration)
-    case watch(IPAddress, InterfaceSelection)
+    case watch(IPAddress, NameSelection)
     case defend(IPAddress)
     /// Answer in the place of the owner, whose speaker is away, with its hardware addresses.
-    case assist(IPAddress, InterfaceSelection, as: LinkAddresses)
+    case assist(IPAddress, NameSelection, as: LinkAddresses)
     /// End that once the owner announces the address, or after this time.
     case endAssistance(IPAddress, within: Duration)
   }

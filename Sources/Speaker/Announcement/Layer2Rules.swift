@@ -183,7 +183,7 @@ package struct Layer2Rules: Sendable, Hashable {
   /// The interfaces of all advertisements that select a node, taken together.
   private func interfaces(
     of advertisements: [ConfiguredL2Advertisement], node: String, _ cluster: ClusterView
-  ) -> InterfaceSelection {
+  ) -> NameSelection {
     let labels = cluster.nodes[node]?.labels ?? [:]
     return advertisements.filter { $0.selectsNode(labels: labels) }.interfaceSelection
   }

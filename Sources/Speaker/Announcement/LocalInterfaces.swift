@@ -18,7 +18,7 @@ package struct LocalInterfaces: Sendable, Hashable {
   }
 
   /// Whether this node can answer for addresses of a family on any of the interfaces.
-  package func answer(_ family: AddressFamily, on selection: InterfaceSelection) -> Bool {
+  package func answer(_ family: AddressFamily, on selection: NameSelection) -> Bool {
     abilities.contains { name, ability in
       guard selection.contains(name), case .answers(let families) = ability else { return false }
       return families.contains(family)
@@ -27,7 +27,7 @@ package struct LocalInterfaces: Sendable, Hashable {
 
   /// The addresses that this node cannot answer for on any of the interfaces, and why; nil when there are none.
   package func shortage(
-    of addresses: [IPAddress], on selection: InterfaceSelection
+    of addresses: [IPAddress], on selection: NameSelection
   ) -> InterfaceShortage? {
     let missing = Set(AddressFamily.allCases.filter { !answer($0, on: selection) })
     let unanswered = addresses.filter { missing.contains($0.family) }

@@ -1,5 +1,4 @@
 package import KubernetesAPI
-package import Layer2
 package import NetworkAddresses
 
 /// Decides when this node checks on the link that the owner of a Service answers.
@@ -11,9 +10,9 @@ package struct OwnerWatch: Sendable {
   package struct Subject: Sendable, Hashable {
     package var owner: String
     package var addresses: [IPAddress]
-    package var interfaces: InterfaceSelection
+    package var interfaces: NameSelection
 
-    package init(owner: String, addresses: [IPAddress], interfaces: InterfaceSelection) {
+    package init(owner: String, addresses: [IPAddress], interfaces: NameSelection) {
       self.owner = owner
       self.addresses = addresses
       self.interfaces = interfaces

@@ -22,28 +22,15 @@ package struct RouteSource: Sendable, Hashable, Comparable {
 package struct RouteAnnouncement: Sendable, Hashable {
   package var prefix: CIDRBlock
   package var attributes: AnnouncementAttributes
-  package var peers: PeerSelection
+  package var peers: NameSelection
 
   package init(
     prefix: CIDRBlock, attributes: AnnouncementAttributes = AnnouncementAttributes(),
-    peers: PeerSelection = .all
+    peers: NameSelection = .all
   ) {
     self.prefix = prefix
     self.attributes = attributes
     self.peers = peers
-  }
-}
-
-/// Which peers get a route.
-package enum PeerSelection: Sendable, Hashable {
-  case all
-  case named(Set<String>)
-
-  package func contains(_ name: String) -> Bool {
-    switch self {
-    case .all: true
-    case .named(let names): names.contains(name)
-    }
   }
 }
 

@@ -7,7 +7,7 @@ import NetworkAddresses
 struct RouteTable: Sendable {
   typealias Slot = UInt32
   typealias AttributesID = InternedValues<AnnouncementAttributes>.ID
-  typealias SelectionID = InternedValues<PeerSelection>.ID
+  typealias SelectionID = InternedValues<NameSelection>.ID
 
   /// The announcement of a prefix by one source.
   private struct Claim: Hashable, Sendable {
@@ -46,7 +46,7 @@ struct RouteTable: Sendable {
   private var unclaimed = 0
   private var sources: [RouteSource: [SourceRoute]] = [:]
   private var attributes = InternedValues<AnnouncementAttributes>()
-  private(set) var selections = InternedValues<PeerSelection>()
+  private(set) var selections = InternedValues<NameSelection>()
   /// Whether all routes ask routers to prefer other nodes.
   var isDraining = false
 

@@ -9,7 +9,7 @@ import NetworkAddresses
 struct RouteClass: Hashable {
   /// The announcement of one source to some peers.
   struct Term: Hashable {
-    var peers: PeerSelection
+    var peers: NameSelection
     var attributes: AnnouncementAttributes
 
     init(_ announcement: RouteAnnouncement) {

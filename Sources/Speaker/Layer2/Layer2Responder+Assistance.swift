@@ -7,7 +7,7 @@ package import NetworkAddresses
 extension Layer2Responder {
   /// Answers requests for an address with the hardware address of its owner.
   package mutating func assist(
-    _ address: IPAddress, on selection: InterfaceSelection, as owner: LinkAddresses
+    _ address: IPAddress, on selection: NameSelection, as owner: LinkAddresses
   ) {
     if let old = entries[address], old.stage == .assisting, old.selection == selection,
       old.owner == owner, old.handover == nil

@@ -60,7 +60,7 @@ extension Layer2Responder {
 
   /// Stops answering for an address, and asks for its owner every second. Each answer is reported as a claim.
   package mutating func watch(
-    _ address: IPAddress, on selection: InterfaceSelection, now: ContinuousClock.Instant
+    _ address: IPAddress, on selection: NameSelection, now: ContinuousClock.Instant
   ) {
     guard entries[address]?.stage != .watched else { return }
     replace(address, with: entry(selection, .init(), .watched), now: now)
@@ -190,7 +190,7 @@ extension Layer2Responder {
   // MARK: Probes
 
   mutating func beginProbing(
-    _ address: IPAddress, on selection: InterfaceSelection, options: AnnouncementOptions,
+    _ address: IPAddress, on selection: NameSelection, options: AnnouncementOptions,
     now: ContinuousClock.Instant
   ) {
     entries[address] = entry(selection, options, .probing(sent: 0))

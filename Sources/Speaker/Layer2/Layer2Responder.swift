@@ -45,7 +45,7 @@ package struct Layer2Responder: Sendable {
   }
 
   struct Entry {
-    var selection: InterfaceSelection
+    var selection: NameSelection
     var options: AnnouncementOptions
     var stage: Stage
     /// The ticket of its valid timer.
@@ -134,7 +134,7 @@ package struct Layer2Responder: Sendable {
   /// Announces an address, or changes where and how it is announced. It gets a burst on interfaces that are new to it.
   /// Without `probesFirst`, an address that is being probed is announced at once.
   package mutating func announce(
-    _ address: IPAddress, on selection: InterfaceSelection, options: AnnouncementOptions = .init(),
+    _ address: IPAddress, on selection: NameSelection, options: AnnouncementOptions = .init(),
     now: ContinuousClock.Instant
   ) {
     guard let old = entries[address] else {
@@ -170,7 +170,7 @@ package struct Layer2Responder: Sendable {
   }
 
   func entry(
-    _ selection: InterfaceSelection, _ options: AnnouncementOptions, _ stage: Stage
+    _ selection: NameSelection, _ options: AnnouncementOptions, _ stage: Stage
   ) -> Entry {
     Entry(selection: selection, options: options, stage: stage, lastReport: (nil, nil))
   }
@@ -332,7 +332,7 @@ package struct Layer2Responder: Sendable {
 }
 
 extension ResponderInterface {
-  func announces(_ address: IPAddress, _ selection: InterfaceSelection) -> Bool {
+  func announces(_ address: IPAddress, _ selection: NameSelection) -> Bool {
     answers(address.family) && selection.contains(name)
   }
 

@@ -3,33 +3,23 @@ package import NetworkAddresses
 /// The solicited-node groups to join on each interface. Several addresses may share a group (RFC 4291 §2.7.1), so their
 /// number is counted.
 package struct SolicitedNodeGroups: Sendable {
-  package struct Membership: Hashable, Sendable {
-    package var group: IPv6Address
-    package var interface: Int32
-
-    package init(group: IPv6Address, interface: Int32) {
-      self.group = group
-      self.interface = interface
-    }
-  }
-
   package enum Change: Hashable, Sendable {
-    case join(Membership)
-    case leave(Membership)
+    case join(MulticastMembership)
+    case leave(MulticastMembership)
   }
 
-  private var counts: [Membership: Int] = [:]
+  private var counts: [MulticastMembership: Int] = [:]
   private var changes: [Change] = []
 
   mutating func join(_ address: IPv6Address, on interface: Int32) {
-    let membership = Membership(group: address.solicitedNodeGroup, interface: interface)
+    let membership = MulticastMembership(group: address.solicitedNodeGroup, interface: interface)
     let count = counts[membership, default: 0]
     counts[membership] = count + 1
     if count == 0 { changes.append(.join(membership)) }
   }
 
   mutating func leave(_ address: IPv6Address, on interface: Int32) {
-    let membership = Membership(group: address.solicitedNodeGroup, interface: interface)
+    let membership = MulticastMembership(group: address.solicitedNodeGroup, interface: interface)
     guard let count = counts[membership] else { return }
     counts[membership] = count > 1 ? count - 1 : nil
     if count == 1 { changes.append(.leave(membership)) }

@@ -25,7 +25,7 @@ final class AnnouncerLoop {
   private var isRunning = false
   private var isFollowingInterfaces = true
   private var recovery = Recovery()
-  private var unjoinedGroups: Set<GroupMemberships.Membership> = []
+  private var unjoinedGroups: Set<MulticastMembership> = []
 
   private static let neighborReadingInterval = Duration.seconds(5)
 
@@ -245,18 +245,15 @@ final class AnnouncerLoop {
   private func changeGroups() {
     for change in announcer.state.withLock({ $0.responder.takeGroupChanges() }) {
       switch change {
-      case .join(let wanted):
-        join(.init(group: wanted.group, interface: wanted.interface))
-      case .leave(let unwanted):
-        let group = GroupMemberships.Membership(
-          group: unwanted.group, interface: unwanted.interface)
+      case .join(let group): join(group)
+      case .leave(let group):
         unjoinedGroups.remove(group)
         memberships.leave(group)
       }
     }
   }
 
-  private func join(_ group: GroupMemberships.Membership) {
+  private func join(_ group: MulticastMembership) {
     do throws(LinuxError) {
       try memberships.join(group)
       unjoinedGroups.remove(group)

@@ -78,7 +78,7 @@ package final class Layer2Announcer: Sendable {
   /// changes nothing. With another selection, only interfaces that are new to the address get gratuitous frames. Other
   /// options take effect at once.
   package func announce(
-    _ address: IPAddress, interfaces: InterfaceSelection, options: AnnouncementOptions = .init()
+    _ address: IPAddress, interfaces: NameSelection, options: AnnouncementOptions = .init()
   ) {
     state.withLock { state in
       let now = ContinuousClock.now
@@ -105,13 +105,13 @@ package final class Layer2Announcer: Sendable {
   }
 
   /// Stops answering for an address, and regularly reports its owner.
-  package func watch(_ address: IPAddress, interfaces: InterfaceSelection) {
+  package func watch(_ address: IPAddress, interfaces: NameSelection) {
     change { $0.watch(address, on: interfaces, now: ContinuousClock.now) }
   }
 
   /// Answers for an address in the place of a node whose speaker is away for a moment, with that node's hardware address.
   package func assist(
-    _ address: IPAddress, interfaces: InterfaceSelection, as owner: LinkAddresses
+    _ address: IPAddress, interfaces: NameSelection, as owner: LinkAddresses
   ) {
     change { $0.assist(address, on: interfaces, as: owner) }
   }

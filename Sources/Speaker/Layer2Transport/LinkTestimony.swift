@@ -5,13 +5,13 @@ package import NetworkAddresses
 package struct LinkQuestion: Sendable, Hashable {
   package var addresses: [IPAddress]
   package var ports: [UInt16]
-  package var interfaces: InterfaceSelection
+  package var interfaces: NameSelection
   /// The known host of each address, which is asked first.
   package var hosts: [IPAddress: MACAddress] = [:]
   /// Whether the first answer for each address is enough.
   package var isSparing = false
 
-  package init(addresses: [IPAddress], ports: [UInt16], interfaces: InterfaceSelection) {
+  package init(addresses: [IPAddress], ports: [UInt16], interfaces: NameSelection) {
     self.addresses = addresses
     self.ports = ports
     self.interfaces = interfaces

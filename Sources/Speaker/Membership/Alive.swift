@@ -46,18 +46,23 @@ package struct Alive: Hashable, Sendable {
       versions: versions)
   }
 
-  func encode(into bytes: inout [UInt8]) {
-    bytes.append(mapOf: 6)
+  /// - Parameter state: makes it a row of a ``PushPull``, which has the same members with `Name` for `Node`.
+  func encode(into bytes: inout [UInt8], asRowWith state: MemberState? = nil) {
+    bytes.append(mapOf: state == nil ? 6 : 7)
     bytes.append(text: "Addr")
     bytes.append(raw: address.bytes)
     bytes.append(text: "Incarnation")
     bytes.append(unsigned: incarnation)
     bytes.append(text: "Meta")
     bytes.append(raw: metadata)
-    bytes.append(text: "Node")
+    bytes.append(text: state == nil ? "Node" : "Name")
     bytes.append(text: node)
     bytes.append(text: "Port")
     bytes.append(unsigned: UInt32(address.port))
+    if let state {
+      bytes.append(text: "State")
+      bytes.append(signed: state.rawValue)
+    }
     bytes.append(text: "Vsn")
     bytes.append(raw: versions?.bytes)
   }

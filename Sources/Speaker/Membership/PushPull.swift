@@ -62,21 +62,9 @@ extension PushPull.Row {
   }
 
   fileprivate func encode(into bytes: inout [UInt8]) {
-    bytes.append(mapOf: 7)
-    bytes.append(text: "Addr")
-    bytes.append(raw: address.bytes)
-    bytes.append(text: "Incarnation")
-    bytes.append(unsigned: incarnation)
-    bytes.append(text: "Meta")
-    bytes.append(raw: metadata)
-    bytes.append(text: "Name")
-    bytes.append(text: name)
-    bytes.append(text: "Port")
-    bytes.append(unsigned: UInt32(address.port))
-    bytes.append(text: "State")
-    bytes.append(signed: state.rawValue)
-    bytes.append(text: "Vsn")
-    bytes.append(raw: versions?.bytes)
+    Alive(
+      incarnation: incarnation, node: name, address: address, metadata: metadata, versions: versions
+    ).encode(into: &bytes, asRowWith: state)
   }
 }
 

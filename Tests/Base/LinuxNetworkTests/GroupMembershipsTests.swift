@@ -29,7 +29,7 @@ struct GroupMembershipsNamespaceTests {
         let interface = try #require(try NetworkInterface.all().first { $0.name == "a0" })
         let first = try #require(IPv6Address("ff02::1:ff00:0"))
         let all = (0..<3_000).map {
-          GroupMemberships.Membership(
+          MulticastMembership(
             group: IPv6Address(rawValue: first.rawValue + UInt128($0)), interface: interface.index)
         }
         var memberships = GroupMemberships()

@@ -12,7 +12,7 @@ import Testing
   let six = IPAddress.v4(IPv4Address(rawValue: 0x0a00_0006))
 
   func announcement(
-    _ addresses: IPAddress..., on interfaces: InterfaceSelection = .all,
+    _ addresses: IPAddress..., on interfaces: NameSelection = .all,
     every interval: Duration? = nil, detectsDuplicates: Bool = true
   ) -> Layer2Announcement {
     Layer2Announcement(
@@ -22,7 +22,7 @@ import Testing
   }
 
   func announce(
-    _ address: IPAddress, _ interfaces: InterfaceSelection = .all, every interval: Duration? = nil,
+    _ address: IPAddress, _ interfaces: NameSelection = .all, every interval: Duration? = nil,
     detectsDuplicates: Bool = true
   ) -> Layer2AnnouncementTable.Change {
     .announce(

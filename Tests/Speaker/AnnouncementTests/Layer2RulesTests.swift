@@ -59,7 +59,7 @@ struct Situation: CustomTestStringConvertible {
   }
 
   static func announced(
-    _ addresses: [String] = ["192.168.1.240"], on interfaces: InterfaceSelection = .all,
+    _ addresses: [String] = ["192.168.1.240"], on interfaces: NameSelection = .all,
     ignoring entries: [String] = []
   ) -> Layer2Decision {
     .announce(

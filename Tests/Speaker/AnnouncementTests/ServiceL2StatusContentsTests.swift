@@ -8,7 +8,7 @@ import Testing
 @Suite struct ServiceL2StatusContentsTests {
   let service = NamespacedName(namespace: "ns", name: "web")
 
-  func contents(_ interfaces: InterfaceSelection) -> ServiceL2Status.Status {
+  func contents(_ interfaces: NameSelection) -> ServiceL2Status.Status {
     ServiceL2Status.contents(
       of: Layer2Announcement(
         pool: "gold", addresses: [], terms: AnnouncementTerms(interfaces: interfaces)),

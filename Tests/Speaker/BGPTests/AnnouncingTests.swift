@@ -168,7 +168,7 @@ struct AnnouncingTests {
     var session = TestSession()
     session.establish()
     let prefix = CIDRBlock("203.0.113.1/32")
-    func announcement(_ community: UInt16, _ peers: PeerSelection) -> [RouteAnnouncement] {
+    func announcement(_ community: UInt16, _ peers: NameSelection) -> [RouteAnnouncement] {
       prefix.map { prefix in
         [
           RouteAnnouncement(

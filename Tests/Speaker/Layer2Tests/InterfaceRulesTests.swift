@@ -34,14 +34,14 @@ import Testing
   }
 
   @Test func `Selections contain names and add up`() {
-    let some = InterfaceSelection.named(["eth0"])
+    let some = NameSelection.named(["eth0"])
     #expect(some.contains("eth0"))
     #expect(!some.contains("eth1"))
-    #expect(InterfaceSelection.all.contains("eth1"))
+    #expect(NameSelection.all.contains("eth1"))
     #expect(some.union(.named(["eth1"])) == .named(["eth0", "eth1"]))
     #expect(some.union(.all) == .all)
-    #expect(InterfaceSelection.all.union(some) == .all)
-    #expect(InterfaceSelection.named([]).union(some) == some)
+    #expect(NameSelection.all.union(some) == .all)
+    #expect(NameSelection.named([]).union(some) == some)
   }
 
   private static let usable = LinkFacts(

@@ -15,7 +15,7 @@ import Testing
   }
 
   private func responder(
-    _ addresses: [String], on selection: InterfaceSelection = .all
+    _ addresses: [String], on selection: NameSelection = .all
   ) throws -> Layer2Responder {
     var responder = Layer2Responder()
     responder.update(try interface(), now: start)

@@ -11,8 +11,7 @@ import Testing
       linkLocalAddress: linkLocal ? try ipv6("fe80::\(index)") : nil)
   }
 
-  private func membership(_ group: String, _ index: Int32) throws -> SolicitedNodeGroups.Membership
-  {
+  private func membership(_ group: String, _ index: Int32) throws -> MulticastMembership {
     .init(group: try ipv6(group), interface: index)
   }
 

@@ -9,7 +9,7 @@ import Timekeeping
 /// Stands where packets would be sent, and remembers what should be announced.
 final class RecordedAnnouncer: AddressAnnouncing {
   struct State: Equatable {
-    var announced: [IPAddress: InterfaceSelection] = [:]
+    var announced: [IPAddress: NameSelection] = [:]
     /// How often each address was withdrawn.
     var withdrawals: [IPAddress: Int] = [:]
     /// With which options each address was last announced.
@@ -84,7 +84,7 @@ final class RecordedAnnouncer: AddressAnnouncing {
   var current: State { state.withLock { $0 } }
 
   func announce(
-    _ address: IPAddress, interfaces: InterfaceSelection, options: AnnouncementOptions
+    _ address: IPAddress, interfaces: NameSelection, options: AnnouncementOptions
   ) {
     let wasProbed = current.options[address]?.probesFirst == true && !isAlone
     change {
@@ -104,14 +104,14 @@ final class RecordedAnnouncer: AddressAnnouncing {
     if isAlone { report(.handedOver(address, to: nil)) }
   }
 
-  func watch(_ address: IPAddress, interfaces: InterfaceSelection) {
+  func watch(_ address: IPAddress, interfaces: NameSelection) {
     change {
       $0.announced[address] = nil
       $0.watched.insert(address)
     }
   }
 
-  func assist(_ address: IPAddress, interfaces: InterfaceSelection, as owner: LinkAddresses) {
+  func assist(_ address: IPAddress, interfaces: NameSelection, as owner: LinkAddresses) {
     change { $0.assisted[address] = owner }
   }
 

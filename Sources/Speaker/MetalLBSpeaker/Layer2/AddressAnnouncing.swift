@@ -13,17 +13,17 @@ protocol AddressAnnouncing: Sendable {
   var kernelAddresses: KernelAddresses { get }
   /// The events of addresses that come from the links or from timers. For one consumer.
   var reports: AsyncStream<AddressReport> { get }
-  func announce(_ address: IPAddress, interfaces: InterfaceSelection, options: AnnouncementOptions)
+  func announce(_ address: IPAddress, interfaces: NameSelection, options: AnnouncementOptions)
   /// Stops answering for the address. When this returns, no further answer is sent.
   func withdraw(_ address: IPAddress)
   /// Still answers until the next owner announces the address, or the time is up.
   func handOver(_ address: IPAddress, within duration: Duration)
   /// Stops answering, and regularly reports the owner.
-  func watch(_ address: IPAddress, interfaces: InterfaceSelection)
+  func watch(_ address: IPAddress, interfaces: NameSelection)
   /// Repeats the gratuitous frames of an announced address.
   func defend(_ address: IPAddress)
   /// Answers in the place of a node whose speaker is away for a moment, with that node's hardware addresses.
-  func assist(_ address: IPAddress, interfaces: InterfaceSelection, as owner: LinkAddresses)
+  func assist(_ address: IPAddress, interfaces: NameSelection, as owner: LinkAddresses)
   /// Ends that once the owner announces the address, or the time is up.
   func endAssistance(_ address: IPAddress, within duration: Duration)
   /// Sets the other nodes, which may legitimately answer for the same addresses.

@@ -1,8 +1,6 @@
-/// On which interfaces an address is announced.
-package enum InterfaceSelection: Hashable, Sendable {
-  /// On all that are usable.
+/// The interfaces on which an address is announced, or the peers that get a route.
+package enum NameSelection: Hashable, Sendable {
   case all
-  /// On those with these names.
   case named(Set<String>)
 
   package func contains(_ name: String) -> Bool {
@@ -12,8 +10,8 @@ package enum InterfaceSelection: Hashable, Sendable {
     }
   }
 
-  /// The interfaces of either selection. Several advertisements for one address add up.
-  package func union(_ other: InterfaceSelection) -> InterfaceSelection {
+  /// The names of either selection. Several advertisements for one address add up.
+  package func union(_ other: NameSelection) -> NameSelection {
     switch (self, other) {
     case (.named(let left), .named(let right)): .named(left.union(right))
     case (.all, _), (_, .all): .all
