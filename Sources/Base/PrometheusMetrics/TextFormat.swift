@@ -55,14 +55,18 @@ func escaped(_ text: String, quotes: Bool) -> String {
 
 /// The name with every character that the format forbids replaced by `_`; valid names come back unchanged.
 func sanitized(_ name: String, allowingColons: Bool) -> String {
-  var result = ""
-  for scalar in name.unicodeScalars {
+  func isAllowed(_ scalar: Unicode.Scalar, isFirst: Bool) -> Bool {
     switch scalar {
-    case "a"..."z", "A"..."Z", "_": result.unicodeScalars.append(scalar)
-    case "0"..."9" where !result.isEmpty: result.unicodeScalars.append(scalar)
-    case ":" where allowingColons: result.unicodeScalars.append(scalar)
-    default: result += "_"
+    case "a"..."z", "A"..."Z", "_": true
+    case "0"..."9": !isFirst
+    default: scalar == ":" && allowingColons
     }
+  }
+  // Thousands of series share the storage of a valid name.
+  var result = name
+  let scalars = name.unicodeScalars.enumerated()
+  if !scalars.allSatisfy({ isAllowed($1, isFirst: $0 == 0) }) {
+    result = String(scalars.map { isAllowed($1, isFirst: $0 == 0) ? Character($1) : "_" })
   }
   return result.isEmpty ? "_" : result
 }

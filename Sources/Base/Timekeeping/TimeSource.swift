@@ -43,12 +43,15 @@ package struct TimeSource: Sendable {
   }
 
   /// Runs `body` and cancels it once `duration` has passed; then it returns `nil`.
+  ///
+  /// - Parameter executor: the one that `body` prefers.
   package func limit<Value: Sendable>(
-    _ duration: Duration, _ body: @escaping @Sendable () async throws -> Value
+    _ duration: Duration, on executor: (any TaskExecutor)? = nil,
+    _ body: @escaping @Sendable () async throws -> Value
   ) async throws -> Value? {
-    if let deadlines { return try await limit(duration, by: deadlines, body) }
+    if let deadlines { return try await limit(duration, by: deadlines, on: executor, body) }
     return try await withThrowingTaskGroup(of: Value?.self) { group in
-      group.addTask { try await body() }
+      group.addTask(executorPreference: executor) { try await body() }
       group.addTask {
         try await sleep(for: duration)
         return nil
@@ -59,10 +62,10 @@ package struct TimeSource: Sendable {
   }
 
   private func limit<Value: Sendable>(
-    _ duration: Duration, by deadlines: SharedDeadlines,
+    _ duration: Duration, by deadlines: SharedDeadlines, on executor: (any TaskExecutor)?,
     _ body: @escaping @Sendable () async throws -> Value
   ) async throws -> Value? {
-    let task = Task { try await body() }
+    let task = Task(executorPreference: executor) { try await body() }
     let deadline = deadlines.add(now.advanced(by: duration)) { task.cancel() }
     let result = await withTaskCancellationHandler {
       await task.result

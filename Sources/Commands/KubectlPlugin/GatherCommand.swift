@@ -9,7 +9,7 @@ package struct GatherCommand: AsyncParsableCommand {
     commandName: "gather",
     abstract: "Write one archive for a support case.",
     discussion: """
-      It holds what status and peers say, MetalLB's objects, the states of all speakers, events, and logs. Secrets are not read, and \
+      It holds what status and peers say, MetalLB's objects, the states of all speakers, the rules of their nodes, events, and logs. Secrets are not read, and \
       passwords in other objects are removed. What you may not read is named in missing.txt.
       """)
 

@@ -29,6 +29,8 @@ package struct SpeakerAnswer: Codable, Sendable, Hashable {
   package var untranslated: [Flow]?
   /// Filters that may drop packets to the Service on this node; comes with the ``state`` where `hostRules` are enabled.
   package var filters: [Filter]?
+  /// The contents of the table `inet metallb`, and the chains that drop packets, as lines for people.
+  package var rules: [String]?
 
   /// The speaker's decision about the Service.
   package struct State: Codable, Sendable, Hashable {
@@ -221,7 +223,7 @@ package struct SpeakerAnswer: Codable, Sendable, Hashable {
   }
 
   /// The text of the annotation. If it is longer than ``limit``, parts are left out: first the last routes of each session,
-  /// then old moves, then late frames.
+  /// then old moves, then late frames or rules.
   package var text: String {
     var answer = self
     while true {
@@ -242,6 +244,10 @@ package struct SpeakerAnswer: Codable, Sendable, Hashable {
     }
     if let count = moves?.moves.count, count > 1 {
       moves?.moves.removeFirst(count / 2)
+      return true
+    }
+    if let count = rules?.count, count > 1 {
+      rules?.replaceSubrange((count / 2 - 1)..., with: ["…"])
       return true
     }
     guard let count = frames?.count, count > 0 else { return false }

@@ -22,6 +22,8 @@ package struct SpeakerQuestion: Codable, Sendable, Hashable {
     case moves
     /// The ARP and NDP frames around the last of these moves.
     case frames
+    /// The rules of the node in nftables; about no Service.
+    case rules
   }
 
   /// The answer has the same identifier.

@@ -155,6 +155,7 @@ struct Leader: ServiceLifecycle.Service {
         }, reconcile: { try await floatingIPs.reconcile($0) }),
       Controller(
         name: "services", queue: serviceReconciler.queue, workers: ServiceReconciler.writers,
+        executor: RequestThread.shared,
         logger: logger, reconcile: { try await serviceReconciler.reconcile($0) }),
     ]
   }

@@ -262,10 +262,8 @@ final class ServiceReconciler: Sendable {
     var hasNews = false
     defer { if hasNews { queue.add(.service(name), priority: Self.changePriority) } }
     do {
-      let sent = try update.jsonValue()
-      let answer = try await client.update(
-        sent, Service.resource, subresource: "status", options: .init(omitsManagedFields: true))
-      let stored = try update.stored(sent: sent, answer: answer)
+      var stored = try await client.updateStatus(update)
+      stored.dropUnread()
       hasNews = state.withLock { $0.writes.finish(name, written: stored) }
       return true
     } catch {

@@ -20,6 +20,7 @@ package final class Controller<Key: Hashable & Sendable>: ServiceLifecycle.Servi
   package let name: String
   package let queue: WorkQueue<Key>
   private let workers: Int
+  private let executor: (any TaskExecutor)?
   private let logger: Logger
   private let ready: @Sendable () async throws -> Void
   private let reconcile: @Sendable (Key) async throws -> ReconcileResult
@@ -27,16 +28,19 @@ package final class Controller<Key: Hashable & Sendable>: ServiceLifecycle.Servi
   /// - Parameters:
   ///   - name: appears in log lines.
   ///   - workers: how many keys are reconciled at the same time.
+  ///   - executor: the one that workers prefer: `RequestThread.shared` where a reconcile is little more than a request.
   ///   - ready: returns when the first key may be reconciled: once informers are in sync, or this process leads.
   ///   - reconcile: brings the cluster in line with the object behind the key.
   package init(
-    name: String, queue: WorkQueue<Key> = WorkQueue(), workers: Int = 1, logger: Logger,
+    name: String, queue: WorkQueue<Key> = WorkQueue(), workers: Int = 1,
+    executor: (any TaskExecutor)? = nil, logger: Logger,
     ready: @escaping @Sendable () async throws -> Void = {},
     reconcile: @escaping @Sendable (Key) async throws -> ReconcileResult
   ) {
     self.name = name
     self.queue = queue
     self.workers = max(1, workers)
+    self.executor = executor
     self.logger = logger
     self.ready = ready
     self.reconcile = reconcile
@@ -53,7 +57,9 @@ package final class Controller<Key: Hashable & Sendable>: ServiceLifecycle.Servi
       await withTaskGroup(of: Void.self) { group in
         group.addTask { await self.queue.run() }
         await withTaskGroup(of: Void.self) { workers in
-          for _ in 0..<self.workers { workers.addTask { await self.work() } }
+          for _ in 0..<self.workers {
+            workers.addTask(executorPreference: self.executor) { await self.work() }
+          }
         }
         group.cancelAll()
       }

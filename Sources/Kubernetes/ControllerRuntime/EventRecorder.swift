@@ -29,6 +29,8 @@ package final class EventRecorder: ServiceLifecycle.Service {
 
   private struct State {
     var queue = Deque<EventFacts>()
+    /// The number of Normal events in the queue.
+    var normalCount = 0
     var dropped = 0
     var wake: AsyncStream<Void>.Continuation?
     /// Whether there is more urgent work for the same server.
@@ -37,6 +39,11 @@ package final class EventRecorder: ServiceLifecycle.Service {
     var mutedUntil: ContinuousClock.Instant?
     /// The end of the time after a graceful shutdown in which queued events are still sent.
     var end: ContinuousClock.Instant?
+
+    mutating func remove(at index: Int) -> EventFacts {
+      if queue[index].type == .normal { normalCount -= 1 }
+      return queue.remove(at: index)
+    }
   }
 
   private let client: APIClient
@@ -83,11 +90,13 @@ package final class EventRecorder: ServiceLifecycle.Service {
       if state.queue.count >= capacity {
         state.dropped += 1
         // A full queue drops a Normal event first.
-        guard type == .warning, let last = state.queue.lastIndex(where: { $0.type == .normal })
+        guard type == .warning, state.normalCount > 0,
+          let last = state.queue.lastIndex(where: { $0.type == .normal })
         else { return }
-        state.queue.remove(at: last)
+        _ = state.remove(at: last)
       }
       state.queue.append(facts)
+      if type == .normal { state.normalCount += 1 }
       state.wake?.yield()
     }
   }
@@ -121,7 +130,8 @@ package final class EventRecorder: ServiceLifecycle.Service {
   private func drain(_ aggregation: inout EventAggregation) async {
     while !Task.isCancelled, state.withLock({ !$0.queue.isEmpty }) {
       await waitForWork()
-      guard !Task.isCancelled, let facts = state.withLock({ $0.queue.popFirst() }) else { return }
+      guard !Task.isCancelled else { return }
+      let facts = state.withLock { $0.remove(at: 0) }
       let now = time.now
       let isSilent = state.withLock { state in
         state.end.map { now >= $0 } ?? false || state.mutedUntil.map { now < $0 } ?? false
@@ -147,7 +157,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
       do {
         switch decision {
         case .drop: drop()
-        case .create(let event): _ = try await client.createUnchanged(event)
+        case .create(let event): _ = try await client.create(event)
         case .count(_, let namespace, let name, let count, let last):
           let patch: JSONValue = [
             "count": .integer(Int64(count)), "lastTimestamp": .string(last.rfc3339),

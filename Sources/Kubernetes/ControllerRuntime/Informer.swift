@@ -102,7 +102,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     do {
       try await cancelWhenGracefulShutdown {
         try await withThrowingTaskGroup(of: Void.self) { group in
-          group.addTask { try await reflector.run() }
+          group.addTask(executorPreference: RequestThread.shared) { try await reflector.run() }
           if let resync = self.resync {
             group.addTask {
               while true {

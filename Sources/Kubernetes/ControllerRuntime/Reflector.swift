@@ -108,13 +108,13 @@ actor Reflector<R: KubernetesResource> {
     do {
       let options = ListOptions(
         labelSelector: selection.labelSelector, fieldSelector: selection.fieldSelector,
-        isMetadataOnly: isMetadataOnly, omitsManagedFields: !R.keepsManagedFields)
+        isMetadataOnly: isMetadataOnly)
       let list = try await client.list(
-        selection.kind, namespace: selection.namespace, options: options)
+        selection.kind, namespace: selection.namespace, options: options, as: { decode($0) })
       var snapshot = WatchSnapshot<R>(version: list.metadata.resourceVersion ?? "")
       snapshot.objects.reserveCapacity(list.items.count)
       for item in list.items {
-        switch read(item) {
+        switch item {
         case .upsert(let object, _): snapshot.objects[object.namespacedName] = object
         case .unreadable(let key, _): snapshot.unreadable.insert(key)
         case .remove, .bookmark, .error: break
@@ -152,13 +152,12 @@ actor Reflector<R: KubernetesResource> {
     options.labelSelector = selection.labelSelector
     options.fieldSelector = selection.fieldSelector
     options.isMetadataOnly = isMetadataOnly
-    options.omitsManagedFields = !R.keepsManagedFields
     do {
       let events = try await client.watch(
         selection.kind, namespace: selection.namespace, options: options)
       await perform(step(.watchOpened))
       for try await line in events.lines {
-        if let operation = await perform(step(.received(try read(line)))) { return operation }
+        if let operation = await perform(step(.received(read(line)))) { return operation }
       }
       try Task.checkCancellation()
       return await perform(step(.watchEnded))
@@ -168,14 +167,12 @@ actor Reflector<R: KubernetesResource> {
     }
   }
 
-  private func read(_ line: WatchLine) throws(KubernetesError) -> WatchDelivery<R> {
-    if let recognize, let (name, version) = line.addedOrModified,
-      let object = recognize(name, version)
-    {
-      return .upsert(object, version: version)
-    }
-    switch try line.event() {
-    case .added(let object), .modified(let object): return read(object)
+  private func read(_ line: WatchLine) -> WatchDelivery<R> {
+    switch line {
+    case .added(let object), .modified(let object):
+      guard let recognize else { return decode(object) }
+      let (key, version) = Self.identity(object)
+      return recognize(key, version).map { .upsert($0, version: version) } ?? decode(object)
     case .deleted(let object):
       let (key, version) = Self.identity(object)
       return .remove(key, version: version)
@@ -185,7 +182,7 @@ actor Reflector<R: KubernetesResource> {
     }
   }
 
-  private func read(_ value: JSONValue) -> WatchDelivery<R> {
+  private nonisolated func decode(_ value: JSONText) -> WatchDelivery<R> {
     do {
       var object = try value.decode(R.self)
       transform?(&object)
@@ -200,7 +197,7 @@ actor Reflector<R: KubernetesResource> {
     }
   }
 
-  private static func identity(_ object: JSONValue) -> (NamespacedName, version: String) {
+  private static func identity(_ object: JSONText) -> (NamespacedName, version: String) {
     let metadata = object["metadata"]
     let key = NamespacedName(
       namespace: metadata?["namespace"]?.stringValue ?? "",

@@ -36,6 +36,7 @@ struct StoreContents<R: KubernetesResource> {
   ) -> [Change<R>] {
     let gone = objects.keys.filter { replacement[$0] == nil && !kept.contains($0) }
     var changes = gone.compactMap { remove($0) }
+    changes.reserveCapacity(max(0, replacement.count - objects.count))
     objects.reserveCapacity(replacement.count)
     for object in replacement.values {
       if let change = upsert(object) { changes.append(change) }

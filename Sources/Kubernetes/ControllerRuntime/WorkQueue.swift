@@ -78,6 +78,9 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
   /// Waits for the next key; `nil` once the queue is shut down or the task is cancelled. Every key
   /// must be given back with ``done(_:)``.
   package func next() async -> Key? {
+    if !Task.isCancelled, let key = state.withLock({ $0.isShutDown ? nil : $0.core.next() }) {
+      return key
+    }
     let id = state.withLock { state in
       state.nextWaiter += 1
       return state.nextWaiter

@@ -1,4 +1,15 @@
+internal import DequeModule
 internal import HeapModule
+
+/// A delayed addition. It has a number in place of the key, as a heap of a generic type is many times slower.
+private struct Delayed: Comparable {
+  var due: ContinuousClock.Instant
+  var order: UInt64
+
+  static func < (left: Delayed, right: Delayed) -> Bool {
+    left.due != right.due ? left.due < right.due : left.order < right.order
+  }
+}
 
 /// The rules of a work queue, without waiting and without a clock of its own:
 ///
@@ -11,25 +22,10 @@ internal import HeapModule
 struct WorkQueueCore<Key: Hashable & Sendable> {
   typealias Instant = ContinuousClock.Instant
 
-  private struct Ready: Comparable {
+  /// The keys of one priority, in the order in which they became ready.
+  private struct Ready {
     var priority: Int
-    var order: UInt64
-    var key: Key
-    /// The greatest is handed out first.
-    static func < (left: Ready, right: Ready) -> Bool {
-      left.priority != right.priority ? left.priority < right.priority : left.order > right.order
-    }
-    static func == (left: Ready, right: Ready) -> Bool { left.order == right.order }
-  }
-
-  private struct Delayed: Comparable {
-    var due: Instant
-    var order: UInt64
-    var key: Key
-    static func < (left: Delayed, right: Delayed) -> Bool {
-      left.due != right.due ? left.due < right.due : left.order < right.order
-    }
-    static func == (left: Delayed, right: Delayed) -> Bool { left.order == right.order }
+    var keys: Deque<(order: UInt64, key: Key)> = []
   }
 
   private enum Phase {
@@ -42,10 +38,12 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
   let baseDelay: Duration
   let maximumDelay: Duration
   private var phases: [Key: Phase] = [:]
-  private var ready = Heap<Ready>()
+  /// The highest priority first.
+  private var ready: [Ready] = []
   private var delayed = Heap<Delayed>()
   /// The valid delayed addition of each key; other heap entries are outdated.
-  private var dueTimes: [Key: (due: Instant, priority: Int)] = [:]
+  private var dueTimes: [Key: Delayed] = [:]
+  private var delayedKeys: [UInt64: (key: Key, priority: Int)] = [:]
   private var failures: [Key: Int] = [:]
   private var counter: UInt64 = 0
   private(set) var queuedCount = 0
@@ -74,14 +72,23 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
     counter += 1
     if isNew { queuedCount += 1 }
     phases[key] = .queued(order: counter, priority: priority)
-    ready.insert(Ready(priority: priority, order: counter, key: key))
+    let index = ready.firstIndex { $0.priority <= priority } ?? ready.count
+    if index == ready.count || ready[index].priority != priority {
+      ready.insert(Ready(priority: priority), at: index)
+    }
+    ready[index].keys.append((counter, key))
   }
 
   mutating func add(_ key: Key, due: Instant, priority: Int) {
-    if let existing = dueTimes[key], existing.due <= due { return }
+    if let existing = dueTimes[key] {
+      guard due < existing.due else { return }
+      delayedKeys[existing.order] = nil
+    }
     counter += 1
-    dueTimes[key] = (due, priority)
-    delayed.insert(Delayed(due: due, order: counter, key: key))
+    let entry = Delayed(due: due, order: counter)
+    dueTimes[key] = entry
+    delayedKeys[counter] = (key, priority)
+    delayed.insert(entry)
   }
 
   /// The delay after the next failure of the key: 1, 2, 4… times the base, up to the maximum.
@@ -102,22 +109,22 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
   /// Queues every delayed key that is due, and returns the time of the next one.
   mutating func advance(to now: Instant) -> Instant? {
     while let first = delayed.min {
-      let current = dueTimes[first.key]
-      guard current?.due == first.due, let priority = current?.priority else {
+      guard let (key, priority) = delayedKeys[first.order] else {
         delayed.removeMin()  // superseded by an earlier time
         continue
       }
       guard first.due <= now else { return first.due }
       delayed.removeMin()
-      dueTimes[first.key] = nil
-      add(first.key, priority: priority)
+      (dueTimes[key], delayedKeys[first.order]) = (nil, nil)
+      add(key, priority: priority)
     }
     return nil
   }
 
   /// Hands out the next key; it counts as processing until ``done(_:)``.
   mutating func next() -> Key? {
-    while let candidate = ready.popMax() {
+    while let index = ready.firstIndex(where: { !$0.keys.isEmpty }) {
+      let candidate = ready[index].keys.removeFirst()
       guard case .queued(let order, _) = phases[candidate.key], order == candidate.order else {
         continue
       }

@@ -16,11 +16,10 @@ extension IntOrString: Codable, ExpressibleByIntegerLiteral, ExpressibleByString
   package init(stringLiteral value: String) { self = .string(value) }
 
   package init(from decoder: any Decoder) throws {
-    let container = try decoder.singleValueContainer()
-    if let value = try? container.decode(Int.self) {
-      self = .int(value)
+    if let value = try JSONValue(from: decoder).integerValue {
+      self = .int(Int(value))
     } else {
-      self = .string(try container.decode(String.self))
+      self = .string(try String(from: decoder))
     }
   }
 

@@ -9,6 +9,7 @@ package struct JSONParsingError: Error, Hashable, Sendable, CustomStringConverti
     case controlCharacter
     case tooDeep(limit: Int)
     case trailingBytes
+    case tooLong
   }
 
   package var reason: Reason
@@ -26,6 +27,7 @@ package struct JSONParsingError: Error, Hashable, Sendable, CustomStringConverti
       case .controlCharacter: "invalid control character in string literal"
       case .tooDeep(let limit): "exceeded max depth of \(limit)"
       case .trailingBytes: "invalid character after top-level value"
+      case .tooLong: "JSON input of 2 GiB or more"
       }
     return "\(text) (byte \(offset))"
   }
@@ -37,24 +39,9 @@ extension JSONValue {
 
   /// Parses one JSON text (RFC 8259) that fills `bytes`. Of duplicate members the last one counts,
   /// as in Go's decoder.
-  ///
-  /// - Parameter outline: the parts to read. The parser skips the rest, which is far cheaper: it only follows quotes and
-  ///   brackets.
-  package init(
-    parsing bytes: some Collection<UInt8>, depthLimit: Int = JSONValue.depthLimit,
-    only outline: JSONOutline = .whole
-  ) throws(JSONParsingError) {
-    var outcome: Result<JSONValue, JSONParsingError>?
-    bytes.withContiguousStorageIfAvailable { buffer in
-      outcome = Result { () throws(JSONParsingError) in
-        try JSONParser.parse(buffer.span, depthLimit: depthLimit, only: outline)
-      }
-    }
-    if let outcome {
-      self = try outcome.get()
-    } else {
-      self = try JSONParser.parse(Array(bytes).span, depthLimit: depthLimit, only: outline)
-    }
+  package init(parsing bytes: some Collection<UInt8>) throws(JSONParsingError) {
+    let bytes = bytes.withContiguousStorageIfAvailable { Array($0) } ?? Array(bytes)
+    self = try JSONText(parsing: bytes).value
   }
 
   package init(parsing text: String) throws(JSONParsingError) {
@@ -62,37 +49,39 @@ extension JSONValue {
   }
 }
 
-/// Which parts of a JSON text are wanted: `.members(["metadata": .members(["name": .whole])])`.
-package enum JSONOutline: Sendable, Hashable {
-  case whole
-  /// Of an object these members; anything else becomes `null`.
-  case members([String: JSONOutline])
-  /// All but members named `managedFields`, at any depth: they are half of the text of object lists.
-  case withoutManagedFields
-}
-
-/// A recursive-descent parser over borrowed bytes.
-private struct JSONParser: ~Escapable {
+/// A recursive-descent parser over borrowed bytes. It checks the text and notes where each value is.
+struct JSONParser: ~Escapable {
   private let bytes: Span<UInt8>
   private var offset = 0
-  private let depthLimit: Int
-  private var skipsManagedFields = false
+  private var tokens: [JSONText.Token] = []
 
   @_lifetime(copy bytes)
-  private init(_ bytes: Span<UInt8>, depthLimit: Int) {
-    self.bytes = bytes
-    self.depthLimit = depthLimit
+  private init(_ bytes: Span<UInt8>) { self.bytes = bytes }
+
+  static func tokens(of bytes: Span<UInt8>) throws(JSONParsingError) -> [JSONText.Token] {
+    var parser = JSONParser(bytes)
+    guard bytes.count < Int32.max else { throw parser.error(.tooLong) }
+    parser.tokens.reserveCapacity(min(bytes.count / 8, 1024))
+    try parser.value(depth: 0)
+    guard parser.offset == bytes.count else { throw parser.error(.trailingBytes) }
+    return parser.tokens
   }
 
-  static func parse(
-    _ bytes: Span<UInt8>, depthLimit: Int, only outline: JSONOutline
-  ) throws(JSONParsingError) -> JSONValue {
-    var parser = JSONParser(bytes, depthLimit: depthLimit)
-    parser.skipSpace()
-    let value = try parser.value(depth: 0, only: outline)
-    parser.skipSpace()
-    guard parser.offset == bytes.count else { throw parser.error(.trailingBytes) }
-    return value
+  /// The text of a checked string, from the bytes between its quotes.
+  static func unescaped(_ bytes: Span<UInt8>) -> String {
+    var parser = JSONParser(bytes)
+    var text: [UInt8] = []
+    text.reserveCapacity(bytes.count)
+    while parser.offset < bytes.count {
+      let byte = bytes[parser.offset]
+      parser.offset += 1
+      if byte != UInt8(ascii: "\\") {
+        text.append(byte)
+      } else if let scalar = try? parser.escape() {
+        UTF8.encode(scalar) { text.append($0) }
+      }
+    }
+    return String(decoding: text, as: UTF8.self)
   }
 
   private func error(_ reason: JSONParsingError.Reason) -> JSONParsingError {
@@ -113,161 +102,64 @@ private struct JSONParser: ~Escapable {
     }
   }
 
-  private mutating func value(depth: Int) throws(JSONParsingError) -> JSONValue {
+  /// Notes the token from `start` to the offset.
+  private mutating func add(_ kind: JSONText.Token.Kind, from start: Int) {
+    tokens.append(
+      .init(kind: kind, start: Int32(start), end: Int32(offset), next: Int32(tokens.count + 1)))
+  }
+
+  private mutating func expect(_ byte: UInt8) throws(JSONParsingError) {
+    guard try peek() == byte else { throw error(.unexpectedByte(bytes[offset])) }
+    offset += 1
+  }
+
+  /// Reads a value and the space around it.
+  private mutating func value(depth: Int) throws(JSONParsingError) {
+    skipSpace()
     switch try peek() {
-    case UInt8(ascii: "{"):
-      guard depth < depthLimit else { throw error(.tooDeep(limit: depthLimit)) }
-      return try object(depth: depth + 1)
-    case UInt8(ascii: "["):
-      guard depth < depthLimit else { throw error(.tooDeep(limit: depthLimit)) }
-      return try array(depth: depth + 1)
-    case UInt8(ascii: "\""): return .string(try string())
-    case UInt8(ascii: "t"): return try literal("true", .bool(true))
-    case UInt8(ascii: "f"): return try literal("false", .bool(false))
-    case UInt8(ascii: "n"): return try literal("null", .null)
-    case UInt8(ascii: "-"), UInt8(ascii: "0")...UInt8(ascii: "9"): return try number()
+    case UInt8(ascii: "{"): try container(.object, until: UInt8(ascii: "}"), depth: depth + 1)
+    case UInt8(ascii: "["): try container(.array, until: UInt8(ascii: "]"), depth: depth + 1)
+    case UInt8(ascii: "\""): try string()
+    case UInt8(ascii: "t"): try literal("true", .true)
+    case UInt8(ascii: "f"): try literal("false", .false)
+    case UInt8(ascii: "n"): try literal("null", .null)
+    case UInt8(ascii: "-"), UInt8(ascii: "0")...UInt8(ascii: "9"): try number()
     case let byte: throw error(.unexpectedByte(byte))
     }
+    skipSpace()
   }
 
   private mutating func literal(
-    _ text: StaticString, _ value: JSONValue
-  ) throws(JSONParsingError) -> JSONValue {
-    for index in 0..<text.utf8CodeUnitCount {
-      guard try peek() == text.utf8Start[index] else { throw error(.unexpectedByte(bytes[offset])) }
-      offset += 1
-    }
-    return value
+    _ text: StaticString, _ kind: JSONText.Token.Kind
+  ) throws(JSONParsingError) {
+    for index in 0..<text.utf8CodeUnitCount { try expect(text.utf8Start[index]) }
+    add(kind, from: offset)
   }
 
-  private mutating func value(
-    depth: Int, only outline: JSONOutline
-  ) throws(JSONParsingError) -> JSONValue {
-    let wanted: [String: JSONOutline]
-    switch outline {
-    case .whole: return try value(depth: depth)
-    case .withoutManagedFields:
-      skipsManagedFields = true
-      defer { skipsManagedFields = false }
-      return try value(depth: depth)
-    case .members(let names): wanted = names
-    }
-    guard try peek() == UInt8(ascii: "{") else {
-      try skipValue()
-      return .null
-    }
-    guard depth < depthLimit else { throw error(.tooDeep(limit: depthLimit)) }
-    return try object(depth: depth + 1, only: wanted)
-  }
-
-  /// Skips a value of any kind.
-  private mutating func skipValue() throws(JSONParsingError) {
-    var open = 0
-    repeat {
-      switch try peek() {
-      case UInt8(ascii: "\""): try skipString()
-      case UInt8(ascii: "{"), UInt8(ascii: "["):
-        open += 1
-        guard open <= depthLimit else { throw error(.tooDeep(limit: depthLimit)) }
-        offset += 1
-      case UInt8(ascii: "}"), UInt8(ascii: "]"):
-        guard open > 0 else { throw error(.unexpectedByte(bytes[offset])) }
-        open -= 1
-        offset += 1
-      case UInt8(ascii: ","), UInt8(ascii: ":"):
-        guard open > 0 else { throw error(.unexpectedByte(bytes[offset])) }
-        offset += 1
-      default: skipWord()
-      }
-    } while open > 0
-  }
-
-  private mutating func skipString() throws(JSONParsingError) {
-    offset += 1
-    while try peek() != UInt8(ascii: "\"") {
-      // An escaped character does not end the string.
-      offset += bytes[offset] == UInt8(ascii: "\\") ? 2 : 1
-    }
-    offset += 1
-  }
-
-  /// A number, a literal, or space.
-  private mutating func skipWord() {
-    while offset < bytes.count {
-      switch bytes[offset] {
-      case UInt8(ascii: "\""), UInt8(ascii: ","), UInt8(ascii: ":"), UInt8(ascii: "{"),
-        UInt8(ascii: "}"), UInt8(ascii: "["), UInt8(ascii: "]"):
-        return
-      default: offset += 1
-      }
-    }
-  }
-
-  /// - Parameter wanted: nil for all members.
-  private mutating func object(
-    depth: Int, only wanted: [String: JSONOutline]? = nil
-  ) throws(JSONParsingError) -> JSONValue {
-    offset += 1
-    var object = JSONObject()
-    var isFirst = true
-    while let key = try nextKey(isFirst: isFirst) {
-      isFirst = false
-      if wanted == nil, !skipsManagedFields || key != "managedFields" {
-        object[key] = try value(depth: depth)
-      } else if let outline = wanted?[key] {
-        object[key] = try value(depth: depth, only: outline)
-      } else {
-        try skipValue()
-      }
-    }
-    return .object(object)
-  }
-
-  /// Reads up to the value of an object's next member; nil behind the end of the object.
-  private mutating func nextKey(isFirst: Bool) throws(JSONParsingError) -> String? {
-    skipSpace()
-    switch try peek() {
-    case UInt8(ascii: "}"):
-      offset += 1
-      return nil
-    case UInt8(ascii: ",") where !isFirst:
-      offset += 1
-      skipSpace()
-    case let byte: guard isFirst else { throw error(.unexpectedByte(byte)) }
-    }
-    guard try peek() == UInt8(ascii: "\"") else { throw error(.unexpectedByte(bytes[offset])) }
-    let key = try string()
-    skipSpace()
-    guard try peek() == UInt8(ascii: ":") else { throw error(.unexpectedByte(bytes[offset])) }
+  private mutating func container(
+    _ kind: JSONText.Token.Kind, until closing: UInt8, depth: Int
+  ) throws(JSONParsingError) {
+    guard depth <= JSONValue.depthLimit else { throw error(.tooDeep(limit: JSONValue.depthLimit)) }
+    let index = tokens.count
+    add(kind, from: offset)
     offset += 1
     skipSpace()
-    return key
-  }
-
-  private mutating func array(depth: Int) throws(JSONParsingError) -> JSONValue {
-    offset += 1
-    var array: [JSONValue] = []
-    skipSpace()
-    if try peek() == UInt8(ascii: "]") {
-      offset += 1
-      return .array(array)
-    }
-    while true {
-      skipSpace()
-      array.append(try value(depth: depth))
-      skipSpace()
-      switch try peek() {
-      case UInt8(ascii: ","): offset += 1
-      case UInt8(ascii: "]"):
-        offset += 1
-        return .array(array)
-      case let byte: throw error(.unexpectedByte(byte))
+    while try peek() != closing {
+      if tokens.count > index + 1 { try expect(UInt8(ascii: ",")) }
+      if kind == .object {
+        skipSpace()
+        try string()
+        skipSpace()
+        try expect(UInt8(ascii: ":"))
       }
+      try value(depth: depth)
     }
+    offset += 1
+    tokens[index].next = Int32(tokens.count)
   }
 
-  /// RFC 8259 §6. Integers that fit 64 bits stay integers.
-  private mutating func number() throws(JSONParsingError) -> JSONValue {
+  /// RFC 8259 §6.
+  private mutating func number() throws(JSONParsingError) {
     let start = offset
     var isInteger = true
     if bytes[offset] == UInt8(ascii: "-") { offset += 1 }
@@ -295,12 +187,13 @@ private struct JSONParser: ~Escapable {
       guard digit() != nil else { throw error(.invalidNumber) }
       skipDigits()
     }
-    if isInteger, let value = integer(from: start) { return .integer(value) }
+    add(.number, from: start)
+    // Up to 18 digits fit 64 bits.
+    if isInteger, offset - start <= 18 { return }
     let text = bytes.extracting(start..<offset).withUnsafeBufferPointer {
       String(decoding: $0, as: UTF8.self)
     }
     guard let value = Double(text), value.isFinite else { throw error(.invalidNumber) }
-    return .double(value)
   }
 
   private func digit() -> UInt8? {
@@ -314,83 +207,61 @@ private struct JSONParser: ~Escapable {
     while digit() != nil { offset += 1 }
   }
 
-  /// The digits between `start` and the offset as a number, `nil` when it does not fit.
-  private func integer(from start: Int) -> Int64? {
-    let negative = bytes[start] == UInt8(ascii: "-")
-    var value: Int64 = 0
-    for index in (negative ? start + 1 : start)..<offset {
-      let digit = Int64(bytes[index] - UInt8(ascii: "0"))
-      let (product, overflow) = value.multipliedReportingOverflow(by: 10)
-      let (sum, overflowed) = product.subtractingReportingOverflow(digit)
-      if overflow || overflowed { return nil }
-      value = sum
-    }
-    if negative { return value }
-    return value == .min ? nil : -value
-  }
-
-  private mutating func string() throws(JSONParsingError) -> String {
-    offset += 1
+  private mutating func string() throws(JSONParsingError) {
+    try expect(UInt8(ascii: "\""))
     let start = offset
-    while offset < bytes.count {
-      switch bytes[offset] {
+    var (kind, isASCII) = (JSONText.Token.Kind.string, true)
+    while true {
+      skipPlainCharacters()
+      switch try peek() {
       case UInt8(ascii: "\""):
-        let text = try utf8(start..<offset)
+        if !isASCII { try checkUTF8(start..<offset) }
+        add(kind, from: start)
         offset += 1
-        return text
-      case UInt8(ascii: "\\"): return try escapedString(start: start)
+        return
+      case UInt8(ascii: "\\"):
+        kind = .escapedString
+        offset += 1
+        _ = try escape()
       case 0..<0x20: throw error(.controlCharacter)
-      default: offset += 1
+      default:
+        isASCII = false
+        offset += 1
       }
     }
-    throw error(.unexpectedEnd)
   }
 
-  private func utf8(_ range: Range<Int>) throws(JSONParsingError) -> String {
+  /// Skips printable ASCII up to a quote or a backslash.
+  private mutating func skipPlainCharacters() {
+    var end = offset
+    while end < bytes.count {
+      let byte = bytes[end]
+      guard byte >= 0x20, byte < 0x80, byte != 0x22, byte != 0x5C else { break }
+      end += 1
+    }
+    offset = end
+  }
+
+  private func checkUTF8(_ range: Range<Int>) throws(JSONParsingError) {
     do {
-      return String(copying: try UTF8Span(validating: bytes.extracting(range)))
+      _ = try UTF8Span(validating: bytes.extracting(range))
     } catch {
       throw self.error(.invalidUTF8)
     }
   }
 
-  /// The slow path: from the first backslash on, bytes are collected one by one.
-  private mutating func escapedString(start: Int) throws(JSONParsingError) -> String {
-    var text: [UInt8] = []
-    for index in start..<offset { text.append(bytes[index]) }
-    while true {
-      let byte = try peek()
-      switch byte {
-      case UInt8(ascii: "\""):
-        offset += 1
-        guard let string = String(validating: text, as: UTF8.self) else {
-          throw error(.invalidUTF8)
-        }
-        return string
-      case UInt8(ascii: "\\"):
-        offset += 1
-        try escape(into: &text)
-      case 0..<0x20: throw error(.controlCharacter)
-      default:
-        text.append(byte)
-        offset += 1
-      }
-    }
-  }
-
-  private mutating func escape(into text: inout [UInt8]) throws(JSONParsingError) {
+  /// Reads what follows a backslash.
+  private mutating func escape() throws(JSONParsingError) -> UnicodeScalar {
     let byte = try peek()
     offset += 1
     switch byte {
-    case UInt8(ascii: "\""), UInt8(ascii: "\\"), UInt8(ascii: "/"): text.append(byte)
-    case UInt8(ascii: "b"): text.append(0x08)
-    case UInt8(ascii: "f"): text.append(0x0C)
-    case UInt8(ascii: "n"): text.append(0x0A)
-    case UInt8(ascii: "r"): text.append(0x0D)
-    case UInt8(ascii: "t"): text.append(0x09)
-    case UInt8(ascii: "u"):
-      let scalar = try unicodeEscape()
-      text.append(contentsOf: Array(String(Character(scalar)).utf8))
+    case UInt8(ascii: "\""), UInt8(ascii: "\\"), UInt8(ascii: "/"): return UnicodeScalar(byte)
+    case UInt8(ascii: "b"): return "\u{08}"
+    case UInt8(ascii: "f"): return "\u{0C}"
+    case UInt8(ascii: "n"): return "\n"
+    case UInt8(ascii: "r"): return "\r"
+    case UInt8(ascii: "t"): return "\t"
+    case UInt8(ascii: "u"): return try unicodeEscape()
     default: throw error(.invalidEscape)
     }
   }

@@ -99,7 +99,7 @@ extension JSONValue {
         writeEscape(of: rest[index], to: &bytes)
         rest = rest[(index + 1)...]
       }
-      bytes.append(contentsOf: rest)
+      bytes.append(contentsOf: UnsafeBufferPointer(rebasing: rest))
     }
     bytes.append(UInt8(ascii: "\""))
   }

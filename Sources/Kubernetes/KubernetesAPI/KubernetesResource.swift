@@ -46,24 +46,21 @@ package struct ResourceKind: Sendable, Hashable, CustomStringConvertible {
 package protocol KubernetesResource: Codable, Sendable, Hashable {
   static var resource: ResourceKind { get }
   var metadata: ObjectMeta { get set }
-  /// True for types that store `metadata.managedFields`. Lists and watches of all others skip that member.
-  static var keepsManagedFields: Bool { get }
 }
 
 extension KubernetesResource {
-  package static var keepsManagedFields: Bool { false }
-
   package var namespacedName: NamespacedName { metadata.namespacedName }
 
   /// The whole object as the API takes it, `apiVersion` and `kind` first.
-  package func jsonValue() throws -> JSONValue {
-    var object: JSONObject = [
-      "apiVersion": .string(Self.resource.apiVersion), "kind": .string(Self.resource.kind),
-    ]
-    if case .object(let members) = try JSONValue(encoding: self) {
-      for (key, value) in members { object[key] = value }
-    }
-    return .object(object)
+  package func jsonValue() throws -> JSONValue { try JSONText(parsing: jsonBytes()).value }
+
+  /// The text of ``jsonValue()``.
+  package func jsonBytes() throws -> [UInt8] {
+    var bytes = try JSONOutput.bytes(of: self)
+    // Behind the opening brace. Every object has `metadata`, so a member follows.
+    let head = #""apiVersion":"\#(Self.resource.apiVersion)","kind":"\#(Self.resource.kind)","#
+    bytes.insert(contentsOf: Array(head.utf8), at: 1)
+    return bytes
   }
 
   /// A reference that makes this object the owner of another.

@@ -77,10 +77,8 @@ extension ObjectMeta: Codable {
     try container.encodeIfPresent(creationTimestamp, forKey: .creationTimestamp)
     try container.encodeIfPresent(deletionTimestamp, forKey: .deletionTimestamp)
     try container.encodeIfPresent(deletionGracePeriodSeconds, forKey: .deletionGracePeriodSeconds)
-    if !labels.isEmpty { try container.encode(JSONValue.strings(labels), forKey: .labels) }
-    if !annotations.isEmpty {
-      try container.encode(JSONValue.strings(annotations), forKey: .annotations)
-    }
+    if !labels.isEmpty { try container.encode(labels, forKey: .labels) }
+    if !annotations.isEmpty { try container.encode(annotations, forKey: .annotations) }
     if !ownerReferences.isEmpty { try container.encode(ownerReferences, forKey: .ownerReferences) }
     if !finalizers.isEmpty { try container.encode(finalizers, forKey: .finalizers) }
   }

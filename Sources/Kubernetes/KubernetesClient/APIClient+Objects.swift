@@ -26,50 +26,58 @@ extension APIClient {
   package func list(
     _ kind: ResourceKind, namespace: String? = nil, options: ListOptions = ListOptions()
   ) async throws -> JSONList {
+    let (metadata, items) = try await list(
+      kind, namespace: namespace, options: options, as: \.value)
+    return JSONList(metadata: metadata, items: items)
+  }
+
+  /// The same with each object converted as it arrives, so that the text of all is never in memory at once.
+  package func list<Item>(
+    _ kind: ResourceKind, namespace: String?, options: ListOptions,
+    as convert: (JSONText) throws -> Item
+  ) async throws -> (metadata: ListMeta, items: [Item]) {
+    func read(_ options: ListOptions) async throws -> (ListMeta, [Item]) {
+      var items: [Item] = []
+      let metadata = try await forEach(kind, namespace: namespace, options: options) {
+        items.append(try convert($0))
+      }
+      return (metadata, items)
+    }
     do {
-      return try await pages(kind, namespace: namespace, options: options)
+      return try await read(options)
     } catch let error as KubernetesError where error.isGone && options.resourceVersion == nil {
       var whole = options
       whole.limit = 0
-      return try await pages(kind, namespace: namespace, options: whole)
+      return try await read(whole)
     }
-  }
-
-  private func pages(
-    _ kind: ResourceKind, namespace: String?, options: ListOptions
-  ) async throws -> JSONList {
-    var result = JSONList()
-    try await forEachPage(kind, namespace: namespace, options: options) { page in
-      result.metadata = page.metadata
-      if result.items.isEmpty { result.items = page.items } else { result.items += page.items }
-    }
-    return result
   }
 
   /// Reads all objects of a kind page by page, for callers that need not have them all in memory. Unlike `list`, it
   /// throws when the version of the first page expires meanwhile (410). It requests the next page while `body` runs.
-  package func forEachPage(
+  @discardableResult
+  package func forEach(
     _ kind: ResourceKind, namespace: String? = nil, options: ListOptions = ListOptions(),
-    _ body: (JSONList) throws -> Void
-  ) async throws {
+    _ body: (JSONText) throws -> Void
+  ) async throws -> ListMeta {
     var page = try await page(.list(kind, namespace: namespace, options: options, token: nil))
     while let token = page.metadata.continue, !token.isEmpty {
       async let next = self.page(
         .list(kind, namespace: namespace, options: options, token: token))
-      try body(page)
+      for item in page.items { try body(item) }
       page = try await next
     }
-    try body(page)
+    for item in page.items { try body(item) }
+    return page.metadata
   }
 
-  private func page(_ request: APIRequest) async throws -> JSONList {
-    let page = try await send(request)
+  private func page(_ request: APIRequest) async throws -> (metadata: ListMeta, items: [JSONText]) {
+    let page = try await answer(to: request)
     guard let items = page["items"]?.arrayValue ?? (page["items"].map { _ in [] }) else {
       throw KubernetesError(
         .malformedResponse, request: request.summary, detail: "the answer has no items")
     }
     let metadata = try page["metadata"]?.decode(ListMeta.self) ?? ListMeta()
-    return JSONList(metadata: metadata, items: items)
+    return (metadata, items)
   }
 
   package func create(
@@ -159,7 +167,6 @@ extension APIRequest {
     if options.isMetadataOnly {
       request.accept = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"
     }
-    if options.omitsManagedFields { request.outline = .withoutManagedFields }
     request.addQuery("labelSelector", options.labelSelector)
     request.addQuery("fieldSelector", options.fieldSelector)
     if options.limit > 0 { request.addQuery("limit", String(options.limit)) }
@@ -177,7 +184,6 @@ extension APIRequest {
     addQuery("fieldManager", options.fieldManager)
     if options.dryRun { addQuery("dryRun", "All") }
     addQuery("fieldValidation", options.fieldValidation)
-    if options.omitsManagedFields { outline = .withoutManagedFields }
   }
 }
 

@@ -23,16 +23,17 @@ extension APIClient {
   package func list<R: KubernetesResource>(
     _ type: R.Type = R.self, namespace: String? = nil, options: ListOptions = ListOptions()
   ) async throws -> ResourceList<R> {
-    var options = options
-    options.omitsManagedFields = !R.keepsManagedFields
-    let list = try await list(R.resource, namespace: namespace, options: options)
-    return ResourceList(metadata: list.metadata, items: try list.items.map { try decode($0) })
+    let list = try await list(R.resource, namespace: namespace, options: options) { item in
+      try decoding { try item.decode(R.self) }
+    }
+    return ResourceList(metadata: list.metadata, items: list.items)
   }
 
   package func create<R: KubernetesResource>(
     _ object: R, options: WriteOptions = WriteOptions()
   ) async throws -> R {
-    try decode(await create(encode(object), R.resource, options: options))
+    let path = try R.resource.collectionPath(namespace: object.metadata.namespace)
+    return try await write(.post, object, to: path, options)
   }
 
   /// Replaces the object. Fields that the type does not declare are lost: prefer `apply` or `patch`
@@ -40,43 +41,30 @@ extension APIClient {
   package func update<R: KubernetesResource>(
     _ object: R, options: WriteOptions = WriteOptions()
   ) async throws -> R {
-    try decode(await update(encode(object), R.resource, options: options))
+    try await write(.put, object, to: path(of: object), options)
   }
 
   package func updateStatus<R: KubernetesResource>(
     _ object: R, options: WriteOptions = WriteOptions()
   ) async throws -> R {
-    try decode(
-      await update(encode(object), R.resource, subresource: "status", options: options))
+    try await write(.put, object, to: path(of: object, subresource: "status"), options)
   }
 
-  /// Creates an object of a kind without defaults, so that the server stores it as it is. Of the answer, only the metadata that the
-  /// server has chosen is read.
-  package func createUnchanged<R: KubernetesResource>(_ object: R) async throws -> R {
-    let path = try R.resource.collectionPath(namespace: object.metadata.namespace)
-    return try await write(object, APIRequest(.post, path, json: encode(object)))
-  }
-
-  /// Writes the status of an object of such a kind.
-  package func updateStatusUnchanged<R: KubernetesResource>(_ object: R) async throws -> R {
-    let path = try R.resource.objectPath(
-      namespace: object.metadata.namespace, name: object.metadata.name, subresource: "status")
-    return try await write(object, APIRequest(.put, path, json: encode(object)))
+  private func path<R: KubernetesResource>(of object: R, subresource: String? = nil) throws
+    -> String
+  {
+    try R.resource.objectPath(
+      namespace: object.metadata.namespace, name: object.metadata.name, subresource: subresource)
   }
 
   private func write<R: KubernetesResource>(
-    _ object: R, _ request: APIRequest
+    _ method: APIRequest.Method, _ object: R, to path: String, _ options: WriteOptions
   ) async throws -> R {
-    var request = request
-    request.outline = .members(["metadata": .members(ObjectMeta.chosenByServer)])
-    let answer = try await send(request)
-    guard let metadata = answer["metadata"], metadata["resourceVersion"] != nil else {
-      throw KubernetesError(
-        .malformedResponse, request: request.summary, detail: "the answer has no resource version")
-    }
-    var object = object
-    object.metadata.takeChoices(of: metadata)
-    return object
+    var request = APIRequest(
+      method, path, contentType: "application/json", body: try encode(object))
+    request.add(options)
+    let answer = try await answer(to: request)
+    return try decoding { try answer.decode() }
   }
 
   package func patch<R: KubernetesResource>(
@@ -93,7 +81,7 @@ extension APIClient {
   ) async throws -> R {
     try decode(
       await apply(
-        encode(object), R.resource, fieldManager: fieldManager, force: force,
+        JSONValue(parsing: encode(object)), R.resource, fieldManager: fieldManager, force: force,
         subresource: subresource))
   }
 
@@ -122,9 +110,9 @@ extension APIClient {
       R.resource, namespace: namespace, selection: selection, options: options)
   }
 
-  private func encode<R: KubernetesResource>(_ object: R) throws -> JSONValue {
+  private func encode<R: KubernetesResource>(_ object: R) throws -> [UInt8] {
     do {
-      return try object.jsonValue()
+      return try object.jsonBytes()
     } catch {
       throw KubernetesError(
         .invalidRequest, detail: "\(R.resource) \(object.namespacedName): \(error.plainText)",
@@ -133,29 +121,18 @@ extension APIClient {
   }
 
   private func decode<R: KubernetesResource>(_ value: JSONValue) throws -> R {
+    try decoding { try value.decode() }
+  }
+
+  /// Turns an error of decoding into that of a malformed answer.
+  private func decoding<R: KubernetesResource>(_ body: () throws -> R) throws -> R {
     do {
-      return try value.decode(R.self)
+      return try body()
     } catch {
       let reason = error.plainText
       throw KubernetesError(
         .malformedResponse, detail: "an object of \(R.resource) does not decode: \(reason)",
         cause: error)
     }
-  }
-}
-
-extension ObjectMeta {
-  fileprivate static let chosenByServer: [String: JSONOutline] = [
-    "name": .whole, "uid": .whole, "resourceVersion": .whole, "generation": .whole,
-    "creationTimestamp": .whole,
-  ]
-
-  fileprivate mutating func takeChoices(of answer: JSONValue) {
-    name = answer["name"]?.stringValue ?? name
-    uid = answer["uid"]?.stringValue ?? uid
-    resourceVersion = answer["resourceVersion"]?.stringValue
-    generation = answer["generation"]?.integerValue ?? generation
-    creationTimestamp =
-      answer["creationTimestamp"].flatMap { try? $0.decode(Timestamp.self) } ?? creationTimestamp
   }
 }

@@ -55,6 +55,11 @@ package struct APIClient: Sendable {
   /// Sends a request unchanged and parses the answer; a code other than 2xx is thrown.
   @discardableResult
   package func send(_ request: APIRequest, isIdempotent: Bool? = nil) async throws -> JSONValue {
+    try await answer(to: request, isIdempotent: isIdempotent).value
+  }
+
+  /// The same without converting the answer.
+  func answer(to request: APIRequest, isIdempotent: Bool? = nil) async throws -> JSONText {
     let response = try await exchange(request, isIdempotent: isIdempotent)
     return try Self.parse(response.body, request, code: response.code)
   }
@@ -75,7 +80,7 @@ package struct APIClient: Sendable {
   ) async throws -> APIResponse {
     let isIdempotent = isIdempotent ?? request.method.isIdempotent
     let deadline = transport.time.now.advanced(by: requestTimeout)
-    let response = try await transport.time.limit(requestTimeout) {
+    let response = try await transport.time.limit(requestTimeout, on: RequestThread.shared) {
       try await attempt(request, isIdempotent: isIdempotent, deadline: deadline)
     }
     guard let response else {
@@ -129,9 +134,9 @@ package struct APIClient: Sendable {
 
   static func parse(
     _ body: ByteBuffer, _ request: APIRequest, code: Int
-  ) throws(KubernetesError) -> JSONValue {
+  ) throws(KubernetesError) -> JSONText {
     do {
-      return try JSONValue(parsing: body.readableBytesView, only: request.outline)
+      return try JSONText(parsing: Array(buffer: body))
     } catch {
       throw KubernetesError(
         .malformedResponse, request: request.summary, code: code,

@@ -30,8 +30,6 @@ package struct APIRequest: Sendable, Hashable {
   package var contentType: String?
   package var accept: String
   package var body: [UInt8]?
-  /// The parts of the response body that are parsed; for a watch, the parts of each event.
-  package var outline = JSONOutline.whole
 
   package init(
     _ method: Method, _ path: String, query: [QueryItem] = [], contentType: String? = nil,

@@ -8,6 +8,8 @@ internal import Timekeeping
 struct RequestCredentials: Sendable {
   var token: SecretBytes?
   var tls: TLSConfiguration?
+  /// Changes with the contents of ``tls``.
+  var tlsGeneration = 0
 }
 
 /// Holds credentials and refreshes them: token files and certificate files are read again after a minute, exec plug-ins
@@ -21,6 +23,7 @@ actor CredentialProvider {
   private let time: TimeSource
   private let runPlugin: ExecPluginRunner
   private var current: (credentials: RequestCredentials, isValid: Validity)?
+  private var lastTLS: (configuration: TLSConfiguration?, generation: Int) = (nil, 0)
 
   private enum Validity {
     case always
@@ -86,6 +89,10 @@ actor CredentialProvider {
       validity = result.expiration.map { .untilWall($0) } ?? .always
     }
     credentials.tls = try tls(chain: chain, key: key)
+    if let tls = credentials.tls, lastTLS.configuration?.bestEffortEquals(tls) != true {
+      lastTLS = (tls, lastTLS.generation + 1)
+    }
+    credentials.tlsGeneration = lastTLS.generation
     current = (credentials, validity)
     return credentials
   }

@@ -25,13 +25,14 @@ struct LineFramer {
   /// skipped.
   mutating func next() throws(LineTooLong) -> ByteBuffer? {
     while true {
-      let view = buffer.readableBytesView
-      guard let end = view.dropFirst(searched).firstIndex(of: UInt8(ascii: "\n")) else {
-        searched = view.count
+      let length = buffer.withUnsafeReadableBytes { [searched] in
+        $0[searched...].firstIndex(of: UInt8(ascii: "\n"))
+      }
+      guard let length else {
+        searched = buffer.readableBytes
         guard searched <= limit else { throw LineTooLong(limit: limit) }
         return nil
       }
-      let length = end - view.startIndex
       guard length <= limit else { throw LineTooLong(limit: limit) }
       searched = 0
       let line = buffer.readSlice(length: length)

@@ -14,13 +14,11 @@ package struct ListOptions: Sendable, Hashable {
   package var resourceVersionMatch: String?
   /// Send no more of each object than `metadata`, `kind` and `apiVersion`.
   package var isMetadataOnly: Bool
-  /// Leave out `metadata.managedFields` when the answer is read.
-  package var omitsManagedFields: Bool
 
   package init(
     labelSelector: String? = nil, fieldSelector: String? = nil, limit: Int = 500,
     resourceVersion: String? = nil, resourceVersionMatch: String? = nil,
-    isMetadataOnly: Bool = false, omitsManagedFields: Bool = false
+    isMetadataOnly: Bool = false
   ) {
     self.labelSelector = labelSelector
     self.fieldSelector = fieldSelector
@@ -28,7 +26,6 @@ package struct ListOptions: Sendable, Hashable {
     self.resourceVersion = resourceVersion
     self.resourceVersionMatch = resourceVersionMatch
     self.isMetadataOnly = isMetadataOnly
-    self.omitsManagedFields = omitsManagedFields
   }
 }
 
@@ -40,17 +37,13 @@ package struct WriteOptions: Sendable, Hashable {
   package var dryRun: Bool
   /// `Ignore`, `Warn` or `Strict`.
   package var fieldValidation: String?
-  /// Leave out `metadata.managedFields` when the answer is read.
-  package var omitsManagedFields: Bool
 
   package init(
-    fieldManager: String? = nil, dryRun: Bool = false, fieldValidation: String? = nil,
-    omitsManagedFields: Bool = false
+    fieldManager: String? = nil, dryRun: Bool = false, fieldValidation: String? = nil
   ) {
     self.fieldManager = fieldManager
     self.dryRun = dryRun
     self.fieldValidation = fieldValidation
-    self.omitsManagedFields = omitsManagedFields
   }
 }
 

@@ -3,8 +3,8 @@ internal import ErrorText
 internal import KubernetesAPI
 internal import NIOCore
 internal import NIOHTTP1
-internal import NIOPosix
 internal import NIOSSL
+internal import Synchronization
 internal import Timekeeping
 
 #if canImport(Glibc)
@@ -21,6 +21,21 @@ struct APIResponse: Sendable {
   var body: ByteBuffer
 }
 
+/// Connections with the same certificates. They close with the last reference.
+///
+/// Certificates could also go with each request, but the HTTP client would then encode and hash them every time.
+final class ConnectionPool: Sendable {
+  fileprivate let http: HTTPClient
+
+  fileprivate init(_ options: HTTPClient.Configuration, tls: TLSConfiguration?) {
+    var options = options
+    options.tlsConfiguration = tls
+    http = HTTPClient(eventLoopGroup: RequestThread.shared.loop, configuration: options)
+  }
+
+  deinit { _ = http.shutdown() }
+}
+
 /// Sends requests over HTTPS. One connection carries one request at a time (HTTP/1.1 is chosen on
 /// purpose): a broken connection then stalls a single request, and a watch cannot block others.
 final class Transport: Sendable {
@@ -32,7 +47,9 @@ final class Transport: Sendable {
   let time: TimeSource
   private let userAgent: String
   private let hostHeader: String?
-  private let http: HTTPClient
+  private let options: HTTPClient.Configuration
+  /// The connections of the latest credentials.
+  private let latest = Mutex<(tlsGeneration: Int, pool: ConnectionPool)?>(nil)
 
   init(configuration: ClientConfiguration, userAgent: String, time: TimeSource) {
     self.userAgent = userAgent
@@ -60,10 +77,8 @@ final class Transport: Sendable {
       server = configuration.server
       hostHeader = nil
     }
-    http = HTTPClient(eventLoopGroup: MultiThreadedEventLoopGroup.singleton, configuration: options)
+    self.options = options
   }
-
-  deinit { _ = http.shutdown() }
 
   /// Turns on TCP keepalive, so that the kernel detects a dead connection within half a minute and its watch ends.
   @Sendable
@@ -85,22 +100,47 @@ final class Transport: Sendable {
   /// Sends one request and collects the answer, whatever its code. Throws `KubernetesError`
   /// (credentials, connection, malformedResponse) or `CancellationError`.
   func send(_ request: APIRequest) async throws -> APIResponse {
-    let response = try await start(request)
+    let (headers, pool) = try await prepare(request)
+    defer { withExtendedLifetime(pool) {} }
     do {
-      let body = try await response.body.collect(upTo: Self.bodyLimit)
+      // The interface with futures needs no further task, timer or stream for a request.
+      let message = try HTTPClient.Request(
+        url: server + request.target, method: HTTPMethod(rawValue: request.method.rawValue),
+        headers: headers, body: request.body.map { .byteBuffer(ByteBuffer(bytes: $0)) })
+      try Task.checkCancellation()
+      let task = pool.http.execute(
+        request: message,
+        delegate: ResponseAccumulator(request: message, maxBodySize: Self.bodyLimit))
+      let response = try await withTaskCancellationHandler {
+        try await task.get()
+      } onCancel: {
+        task.cancel()
+      }
       return APIResponse(
-        code: Int(response.status.code), retryAfter: response.retryAfter, body: body)
-    } catch let error as NIOTooManyBytesError {
+        code: Int(response.status.code), retryAfter: response.headers.retryAfter,
+        body: response.body ?? ByteBuffer())
+    } catch let error as ResponseAccumulator.ResponseTooBigError {
       throw KubernetesError(
-        .malformedResponse, request: request.summary, code: Int(response.status.code),
+        .malformedResponse, request: request.summary,
         detail: "the answer is larger than \(Self.bodyLimit) bytes", cause: error)
     } catch {
       throw try Self.connectionError(error, request)
     }
   }
 
-  /// Sends one request and returns head and body as they arrive.
-  func start(_ request: APIRequest) async throws -> HTTPClientResponse {
+  /// Sends a GET request and returns head and body as they arrive. The caller holds the pool while it reads.
+  func start(_ request: APIRequest) async throws -> (HTTPClientResponse, ConnectionPool) {
+    let (headers, pool) = try await prepare(request)
+    var message = HTTPClientRequest(url: server + request.target)
+    message.headers = headers
+    do {
+      return (try await pool.http.execute(message, deadline: .distantFuture), pool)
+    } catch {
+      throw try Self.connectionError(error, request)
+    }
+  }
+
+  private func prepare(_ request: APIRequest) async throws -> (HTTPHeaders, ConnectionPool) {
     let current: RequestCredentials
     do {
       current = try await credentials.credentials()
@@ -108,21 +148,23 @@ final class Transport: Sendable {
       error.request = request.summary
       throw error
     }
-    var message = HTTPClientRequest(url: server + request.target)
-    message.method = HTTPMethod(rawValue: request.method.rawValue)
-    message.headers.add(name: "Accept", value: request.accept)
-    message.headers.add(name: "User-Agent", value: userAgent)
-    if let hostHeader { message.headers.add(name: "Host", value: hostHeader) }
-    if let type = request.contentType { message.headers.add(name: "Content-Type", value: type) }
+    var headers: HTTPHeaders = ["Accept": request.accept, "User-Agent": userAgent]
+    if let hostHeader { headers.add(name: "Host", value: hostHeader) }
+    if let type = request.contentType { headers.add(name: "Content-Type", value: type) }
     if let token = current.token {
-      message.headers.add(name: "Authorization", value: "Bearer \(token.text)")
+      headers.add(name: "Authorization", value: "Bearer \(token.text)")
     }
-    if let body = request.body { message.body = .bytes(ByteBuffer(bytes: body)) }
-    message.tlsConfiguration = current.tls
-    do {
-      return try await http.execute(message, deadline: .distantFuture)
-    } catch {
-      throw try Self.connectionError(error, request)
+    return (headers, pool(for: current))
+  }
+
+  private func pool(for credentials: RequestCredentials) -> ConnectionPool {
+    latest.withLock { latest in
+      if let latest, latest.tlsGeneration == credentials.tlsGeneration {
+        return latest.pool
+      }
+      let pool = ConnectionPool(options, tls: credentials.tls)
+      latest = (credentials.tlsGeneration, pool)
+      return pool
     }
   }
 
@@ -140,9 +182,9 @@ final class Transport: Sendable {
   }
 }
 
-extension HTTPClientResponse {
+extension HTTPHeaders {
   var retryAfter: Duration? {
-    headers.first(name: "Retry-After").flatMap { Int64($0) }.map { .seconds(max(0, $0)) }
+    first(name: "Retry-After").flatMap { Int64($0) }.map { .seconds(Swift.max(0, $0)) }
   }
 }
 

@@ -29,13 +29,11 @@ package struct WatchOptions: Sendable, Hashable {
   package var sendsInitialEvents: Bool
   /// Send no more of each object than `metadata`, `kind` and `apiVersion`.
   package var isMetadataOnly: Bool
-  /// Leave out `metadata.managedFields` when the answer is read.
-  package var omitsManagedFields: Bool
 
   package init(
     labelSelector: String? = nil, fieldSelector: String? = nil, resourceVersion: String? = nil,
     timeoutSeconds: Int? = nil, sendsInitialEvents: Bool = false,
-    isMetadataOnly: Bool = false, omitsManagedFields: Bool = false
+    isMetadataOnly: Bool = false
   ) {
     self.labelSelector = labelSelector
     self.fieldSelector = fieldSelector
@@ -43,7 +41,6 @@ package struct WatchOptions: Sendable, Hashable {
     self.timeoutSeconds = timeoutSeconds
     self.sendsInitialEvents = sendsInitialEvents
     self.isMetadataOnly = isMetadataOnly
-    self.omitsManagedFields = omitsManagedFields
   }
 }
 
@@ -60,39 +57,28 @@ package struct WatchStream: AsyncSequence {
   package struct Iterator: AsyncIteratorProtocol {
     var base: WatchLines.Iterator
 
-    package mutating func next() async throws -> WatchEvent? { try await base.next()?.event() }
+    package mutating func next() async throws -> WatchEvent? { try await base.next()?.event }
   }
 }
 
-/// One undecoded event of a watch.
-package struct WatchLine: Sendable {
-  let request: APIRequest
-  let bytes: ByteBuffer
+/// One event of a watch whose object is not decoded yet: `{"type": "ADDED", "object": {…}}`.
+package enum WatchLine: Sendable {
+  case added(JSONText)
+  case modified(JSONText)
+  case deleted(JSONText)
+  case bookmark(resourceVersion: String, initialEventsEnd: Bool)
+  case error(APIStatus)
 
-  package func event() throws(KubernetesError) -> WatchEvent {
-    try WatchEvent(parsing: bytes, request: request)
+  fileprivate var event: WatchEvent {
+    switch self {
+    case .added(let object): .added(object.value)
+    case .modified(let object): .modified(object.value)
+    case .deleted(let object): .deleted(object.value)
+    case .bookmark(let version, let isEnd):
+      .bookmark(resourceVersion: version, initialEventsEnd: isEnd)
+    case .error(let status): .error(status)
+    }
   }
-
-  /// The object and version of an `ADDED` or `MODIFIED` event; nil for other events. Far cheaper than ``event()``.
-  package var addedOrModified: (name: NamespacedName, version: String)? {
-    guard
-      let value = try? JSONValue(parsing: bytes.readableBytesView, only: Self.outline),
-      let type = value["type"]?.stringValue, type == "ADDED" || type == "MODIFIED",
-      let metadata = value["object"]?["metadata"],
-      let name = metadata["name"]?.stringValue,
-      let version = metadata["resourceVersion"]?.stringValue
-    else { return nil }
-    return (
-      NamespacedName(namespace: metadata["namespace"]?.stringValue ?? "", name: name), version
-    )
-  }
-
-  private static let outline = JSONOutline.members([
-    "type": .whole,
-    "object": .members([
-      "metadata": .members(["name": .whole, "namespace": .whole, "resourceVersion": .whole])
-    ]),
-  ])
 }
 
 /// The lines of one watch request, as they arrive; see ``WatchStream``.
@@ -104,25 +90,30 @@ package struct WatchLines: AsyncSequence {
 
   let request: APIRequest
   let body: HTTPClientResponse.Body
+  let pool: ConnectionPool
 
   package func makeAsyncIterator() -> Iterator {
-    Iterator(request: request, base: body.makeAsyncIterator())
+    Iterator(request: request, pool: pool, base: body.makeAsyncIterator())
   }
 
   package struct Iterator: AsyncIteratorProtocol {
     let request: APIRequest
+    /// Held, as its end would close the connection.
+    let pool: ConnectionPool
     var base: HTTPClientResponse.Body.AsyncIterator
     var framer = LineFramer(limit: lineLimit)
 
     package mutating func next() async throws -> WatchLine? {
       while true {
+        let line: ByteBuffer?
         do {
-          if let line = try framer.next() { return WatchLine(request: request, bytes: line) }
+          line = try framer.next()
         } catch {
           throw KubernetesError(
             .malformedResponse, request: request.summary,
             detail: "a line of the watch is longer than \(error.limit) bytes", cause: error)
         }
+        if let line { return try WatchLine(parsing: line, request: request) }
         do {
           guard let chunk = try await base.next(isolation: #isolation) else { return nil }
           framer.append(chunk)
@@ -143,9 +134,9 @@ extension APIClient {
     let request = APIRequest.watch(kind, namespace: namespace, options: options)
     let transport = transport
     let response = try await transport.time.limit(requestTimeout) {
-      let response = try await transport.start(request)
+      let (response, pool) = try await transport.start(request)
       let code = Int(response.status.code)
-      if 200..<300 ~= code { return response }
+      if 200..<300 ~= code { return (response, pool) }
       // A body that does not fit is no `Status`.
       let body: ByteBuffer
       do {
@@ -154,13 +145,13 @@ extension APIClient {
         throw try Transport.connectionError(error, request)
       }
       throw Self.error(
-        APIResponse(code: code, retryAfter: response.retryAfter, body: body), request)
+        APIResponse(code: code, retryAfter: response.headers.retryAfter, body: body), request)
     }
-    guard let response else {
+    guard let (response, pool) = response else {
       throw KubernetesError(
         .timeout, request: request.summary, detail: "no answer within \(requestTimeout)")
     }
-    return WatchStream(lines: WatchLines(request: request, body: response.body))
+    return WatchStream(lines: WatchLines(request: request, body: response.body, pool: pool))
   }
 
   /// Makes the next request use fresh credentials, after a watch was refused with 401.
@@ -175,7 +166,6 @@ extension APIRequest {
     if options.isMetadataOnly {
       request.accept = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1"
     }
-    if options.omitsManagedFields { request.outline = .withoutManagedFields }
     request.addQuery("watch", "true")
     request.addQuery("allowWatchBookmarks", "true")
     request.addQuery("labelSelector", options.labelSelector)
@@ -190,15 +180,14 @@ extension APIRequest {
   }
 }
 
-extension WatchEvent {
-  /// Reads one line: `{"type": "ADDED", "object": {…}}`.
-  init(parsing line: ByteBuffer, request: APIRequest) throws(KubernetesError) {
+extension WatchLine {
+  fileprivate init(parsing line: ByteBuffer, request: APIRequest) throws(KubernetesError) {
     func malformed(_ detail: String, _ cause: (any Error)? = nil) -> KubernetesError {
       KubernetesError(.malformedResponse, request: request.summary, detail: detail, cause: cause)
     }
-    let value: JSONValue
+    let value: JSONText
     do {
-      value = try JSONValue(parsing: line.readableBytesView, only: request.outline)
+      value = try JSONText(parsing: Array(buffer: line))
     } catch {
       throw malformed("a line of the watch is no JSON: \(error)", error)
     }
@@ -210,10 +199,10 @@ extension WatchEvent {
     case "MODIFIED": self = .modified(object)
     case "DELETED": self = .deleted(object)
     case "BOOKMARK":
-      guard let version = object[path: ["metadata", "resourceVersion"]]?.stringValue else {
+      guard let version = object["metadata"]?["resourceVersion"]?.stringValue else {
         throw malformed("a bookmark has no resource version")
       }
-      let end = object[path: ["metadata", "annotations", "k8s.io/initial-events-end"]]
+      let end = object["metadata"]?["annotations"]?["k8s.io/initial-events-end"]
       self = .bookmark(resourceVersion: version, initialEventsEnd: end?.stringValue == "true")
     case "ERROR":
       do {

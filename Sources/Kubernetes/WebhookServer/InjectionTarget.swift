@@ -35,7 +35,6 @@ package struct InjectionTarget: Sendable, Hashable, CustomStringConvertible {
 struct InjectedObject: KubernetesResource {
   /// The informer of each target says which resource it reads.
   static let resource = ResourceKind(version: "v1", kind: "Object", plural: "objects")
-  static let keepsManagedFields = true
 
   var metadata: ObjectMeta
   private(set) var value: JSONValue

@@ -5,7 +5,6 @@ import OperatorRendering
 /// kind says which one it is.
 struct LiveObject: KubernetesResource {
   static let resource = ResourceKind(version: "v1", kind: "Object", plural: "objects")
-  static let keepsManagedFields = true
 
   var metadata: ObjectMeta
   let value: JSONValue

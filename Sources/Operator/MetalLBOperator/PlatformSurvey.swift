@@ -84,14 +84,14 @@ final class PlatformSurvey: ServiceLifecycle.Service {
     }
     let options = ListOptions(limit: 100)
     try await reading("nodes") {
-      try await client.forEachPage(Node.resource, options: options) { page in
-        for node in page.items { facts.add(try node.decode(Node.self)) }
+      try await client.forEach(Node.resource, options: options) { node in
+        facts.add(try node.decode(Node.self))
       }
     }
     for kind in [DaemonSet.resource, Deployment.resource] {
       try await reading(kind.plural) {
-        try await client.forEachPage(kind, options: options) { page in
-          for object in page.items { facts.add(workload: object, kind, ownNamespace: namespace) }
+        try await client.forEach(kind, options: options) { object in
+          facts.add(workload: object.value, kind, ownNamespace: namespace)
         }
       }
     }

@@ -22,8 +22,8 @@ final class AdvertiserLane: Sendable {
   private let state = Mutex(State())
 
   private struct State {
-    /// Services of the first complete list that are not reconciled yet; nil before there is a list.
-    var firstPass: Set<NamespacedName>?
+    /// Whether the first pass over all Services has begun. Earlier changes need no place in the queue.
+    var hasBegun = false
     var answers: [NamespacedName: AdvertiserAnswer] = [:]
     var handlers: [@Sendable (NamespacedName) -> Void] = []
   }
@@ -42,17 +42,14 @@ final class AdvertiserLane: Sendable {
     self.loadBalancerClass = loadBalancerClass
     self.metrics = metrics
     self.logger = logger
-    informers.services.onChange { [queue] in queue.add($0.key) }
-    proxy.onServed { [queue] in queue.add($0) }
-    informers.endpointSlices.onChange { [queue] change in
-      for service in Set([change.old?.service, change.new?.service].compactMap(\.self)) {
-        queue.add(service)
-      }
+    informers.onServiceChange { [self] in
+      if state.withLock(\.hasBegun) { queue.add($0) }
     }
+    proxy.onServed { queue.add($0) }
   }
 
-  /// True while the work queue holds Services.
-  var isBusy: Bool { queue.count > 0 }
+  /// True while Services wait.
+  var isBusy: Bool { queue.count > 0 || state.withLock(\.hasBegun) && !isComplete.isOpen }
 
   /// The last answer of the advertiser about a Service. Nil for one that is gone or was not reconciled yet.
   func answer(about service: NamespacedName) -> AdvertiserAnswer? {
@@ -66,6 +63,7 @@ final class AdvertiserLane: Sendable {
 
   func follow(_ view: SpeakerView) {
     advertiser.follow(view)
+    guard state.withLock(\.hasBegun) else { return }
     for key in informers.services.store.keys { queue.add(key) }
   }
 
@@ -78,19 +76,18 @@ final class AdvertiserLane: Sendable {
       ready: { [self] in
         try await isLoaded.wait()
         try await advertiser.waitUntilReady()
-        beginFirstPass()
+        try await passOverAll()
       },
-      reconcile: { [self] in try await reconcile($0) })
+      reconcile: { [self] in try await reconcile($0, isOld: false) })
     try await controller.run()
   }
 
-  private func reconcile(_ key: NamespacedName) async throws -> ReconcileResult {
+  /// - Parameter isOld: whether the Service was there before this process.
+  private func reconcile(_ key: NamespacedName, isOld: Bool) async throws -> ReconcileResult {
     guard let view = view.current else { return .done }
     metrics.updates.increment()
     var situation = informers.situation(of: key, in: view, loadBalancerClass)
-    let isOld = state.withLock { $0.firstPass?.contains(key) ?? true }
     situation.unserved = proxy.unservedAddresses(of: situation, isOld: isOld)
-    defer { note(key) }
     let answer = try await advertiser.reconcile(situation, in: view)
     let handlers = state.withLock { state in
       let old = state.answers[key]
@@ -101,22 +98,14 @@ final class AdvertiserLane: Sendable {
     return .done
   }
 
-  // MARK: The first pass
-
-  private func beginFirstPass() {
-    let keys = Set(informers.services.store.keys)
-    state.withLock { $0.firstPass = keys }
-    if keys.isEmpty { finishFirstPass() }
-  }
-
-  private func note(_ key: NamespacedName) {
-    let isLast = state.withLock { state in
-      state.firstPass?.remove(key) != nil && state.firstPass?.isEmpty == true
+  /// Reconciles every Service of the first complete list. The queue gets those that fail, and reports their errors.
+  private func passOverAll() async throws {
+    state.withLock { $0.hasBegun = true }
+    for key in informers.services.store.keys {
+      try Task.checkCancellation()
+      do { _ = try await reconcile(key, isOld: true) } catch { queue.add(key) }
     }
-    if isLast { finishFirstPass() }
-  }
-
-  private func finishFirstPass() {
+    try Task.checkCancellation()
     advertiser.finishFirstPass()
     isComplete.open()
   }

@@ -108,7 +108,8 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     [
       statuses.informer,
       Controller(
-        name: "\(Object.resource.plural)", queue: source.statusQueue, workers: 4, logger: logger,
+        name: "\(Object.resource.plural)", queue: source.statusQueue, workers: 4,
+        executor: RequestThread.shared, logger: logger,
         ready: { [self] in
           try await firstPass.wait()
           try await statuses.informer.waitForSync()
@@ -205,7 +206,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
       generateName: Object.namePrefix(node: statuses.node), namespace: statuses.namespace,
       labels: Object.labels(about: subject, node: statuses.node),
       ownerReferences: owner.map { [$0] } ?? [])
-    let object = try await client.createUnchanged(Object(metadata: metadata, status: nil))
+    let object = try await client.create(Object(metadata: metadata, status: nil))
     let shown = statuses.informer.store[object.namespacedName]
     writes.pending.withLock { $0.add(object.namespacedName, created: object, shown: shown) }
     return object
@@ -216,7 +217,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     let key = object.namespacedName
     writes.pending.withLock { $0.begin(key) }
     do {
-      let written = try await client.updateStatusUnchanged(object)
+      let written = try await client.updateStatus(object)
       writes.pending.withLock { _ = $0.finish(key, written: written) }
       return written
     } catch {

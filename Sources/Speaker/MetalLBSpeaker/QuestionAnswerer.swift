@@ -106,6 +106,7 @@ final class QuestionAnswerer: Sendable {
       answer.untranslated = flows.isEmpty ? nil : flows
       answer.filters = await ForeignFilters.present(on: subject.service.addresses)
     }
+    if question.wants(.rules) { answer.rules = await ForeignFilters.allRules() }
     for advertiser in advertisers {
       await advertiser.answer(question, about: subject, in: view, into: &answer)
     }

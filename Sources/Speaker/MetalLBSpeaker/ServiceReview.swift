@@ -22,6 +22,8 @@ final class ServiceReview: Sendable {
   private let memory = Mutex(ElectionMemory())
 
   private struct State {
+    /// The first view schedules all Services, whatever has changed before.
+    var hasView = false
     var presences: [NamespacedName: ServicePresence] = [:]
     var counts: [ServicePresence: Int] = [:]
   }
@@ -38,16 +40,14 @@ final class ServiceReview: Sendable {
     self.unannounced = unannounced
     self.metrics = metrics
     queue = WorkQueue(time: time)
-    informers.services.onChange { [queue] in queue.add($0.key, after: Self.delay) }
-    informers.endpointSlices.onChange { [queue] change in
-      for service in Set([change.old?.service, change.new?.service].compactMap(\.self)) {
-        queue.add(service, after: Self.delay)
-      }
+    informers.onServiceChange { [self] in
+      if state.withLock(\.hasView) { queue.add($0, after: Self.delay) }
     }
   }
 
   /// Schedules all Services after a new view.
   func schedule() {
+    state.withLock { $0.hasView = true }
     for key in informers.services.store.keys { queue.add(key, after: Self.delay) }
   }
 

@@ -74,6 +74,16 @@ struct SpeakerInformers: Sendable {
 }
 
 extension SpeakerInformers {
+  /// Calls the handler with each Service that changes, or whose endpoints do.
+  func onServiceChange(_ handler: @escaping @Sendable (NamespacedName) -> Void) {
+    services.onChange { handler($0.key) }
+    endpointSlices.onChange { change in
+      let (old, new) = (change.old?.service, change.new?.service)
+      if let old, old != new { handler(old) }
+      if let new { handler(new) }
+    }
+  }
+
   /// The present facts of one Service.
   ///
   /// - Parameter loadBalancerClass: the class of Services to handle; nil for those without a class.

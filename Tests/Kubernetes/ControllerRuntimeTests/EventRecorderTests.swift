@@ -160,16 +160,17 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       let recorder = EventRecorder(
         client: APIClient(configuration: server.configuration), component: "c",
         time: TimeSource(clock: clock), logger: silent)
-      await withThrowingTaskGroup(of: Void.self) { group in
-        group.addTask { try await recorder.run() }
-        recorder.record(.normal, reason: "R", "m", on: service("ns"))
-        await clock.waitForSleepers()
-        clock.advance(by: .seconds(1))
-        while server.requests.count < 2 { await Task.yield() }
-        #expect(server.requests.map(\.body).first == server.requests.map(\.body).last)
-        #expect(recorder.droppedCount == 0)
-        group.cancelAll()
-      }
+      let group = ServiceGroup(services: [recorder], logger: silent)
+      async let running: Void = group.run()
+      recorder.record(.normal, reason: "R", "m", on: service("ns"))
+      await clock.waitForSleepers()
+      clock.advance(by: .seconds(1))
+      // The recorder ends once it has read the answer.
+      await group.triggerGracefulShutdown()
+      try await running
+      #expect(server.requests.count == 2)
+      #expect(server.requests.first?.body == server.requests.last?.body)
+      #expect(recorder.droppedCount == 0)
     }
   }
 }

@@ -1,4 +1,6 @@
+import Cryptography
 import KubernetesAPI
+import KubernetesTesting
 import ManualTime
 import Synchronization
 import Testing
@@ -20,6 +22,35 @@ import Timekeeping
     _ credentials: ClientConfiguration.Credentials
   ) -> ClientConfiguration {
     ClientConfiguration(server: "http://127.0.0.1", credentials: credentials)
+  }
+
+  @Test(.timeLimit(.minutes(3)), .needsClusterOfItsOwn)
+  func `new certificates apply to the next request, and open watches go on`() async throws {
+    try await withTestCluster { cluster in
+      let folder = try TemporaryFolder()
+      defer { folder.remove() }
+      var configuration = cluster.configuration
+      let trusted = try #require(configuration.tls.certificateAuthority).read()
+      configuration.tls.certificateAuthority = .file(
+        try folder.write("ca.crt", String(decoding: trusted, as: UTF8.self)))
+      let client = APIClient(configuration: configuration)
+      var events = try await client.watch(
+        ConfigMap.resource, namespace: cluster.namespace,
+        options: .init(fieldSelector: "metadata.name=later")
+      ).makeAsyncIterator()
+
+      let other = try CertificateTemplate(
+        .authority, CertificateSubject(commonName: "other"), validity: 0..<4_000_000_000
+      ).selfSigned(with: PrivateKey.p256())
+      try folder.write("ca.crt", other.pem)
+      await client.renewCredentials()
+      let error = await #expect(throws: KubernetesError.self) { try await client.json("/version") }
+      #expect(error?.failure == .connection)
+
+      _ = try await cluster.client.create(
+        ConfigMap(metadata: ObjectMeta(name: "later", namespace: cluster.namespace)))
+      #expect(try await events.next() != nil)
+    }
   }
 
   @Test func `a token file is read again after a minute`() async throws {

@@ -4,14 +4,15 @@ import KubernetesYAML
 import MetalLBAPI
 
 extension Inspector {
-  /// The files of a support case: reports of the other commands, objects, events, and logs. Secrets are not read.
+  /// The files of a support case: reports of the other commands, objects, events, rules of nodes, and logs. Secrets are not read.
   ///
   /// - Parameter limit: the size of all files together, in bytes.
   /// - Throws: when the API server cannot be reached, or rejects the user's credentials.
   package func gather(limit: Int) async throws -> CaseFiles {
     var files = CaseFiles(limit: limit)
     let reader = SourceReader(client: client)
-    let namespace = try await cluster(reader).location.namespace
+    let cluster = try await cluster(reader)
+    let namespace = cluster.location.namespace
 
     let status = try await self.status(asksSpeakers: true)
     files.add(status.text(.plain, commands: commands), path: "status.txt")
@@ -29,13 +30,23 @@ extension Inspector {
     for kind in try Self.gatheredKinds(namespace: namespace) {
       let place = kind.isInstallations ? namespace : nil
       do {
-        let objects = try await client.list(
-          kind.resource, namespace: place, options: ListOptions(omitsManagedFields: true)
-        ).items.filter(kind.isWanted)
+        let objects = try await client.list(kind.resource, namespace: place, options: .init()) {
+          var object = $0.value
+          object[path: ["metadata", "managedFields"]] = JSONValue?.none
+          return object
+        }.items.filter(kind.isWanted)
         let texts = try objects.map { try "---\n" + kind.resource.whole($0).yamlText() }
         files.add(texts.joined(), path: "objects/\(kind.resource.plural).yaml")
       } catch let error as KubernetesError where !error.concernsAllRequests {
         if !error.isNotFound { gaps.append("objects/\(kind.resource.plural).yaml: \(error.words)") }
+      }
+    }
+    let answers = try await ask(.rules, in: cluster, reader)
+    for node in SpeakerInquiry.speakers(cluster.states.items).keys.sorted() {
+      if let rules = answers[node]?.rules {
+        files.add(rules.map { "\($0)\n" }.joined(), path: "rules/\(node).txt")
+      } else {
+        gaps.append("rules/\(node).txt: the speaker could not be asked")
       }
     }
     gaps += try await addLogs(of: namespace, to: &files)

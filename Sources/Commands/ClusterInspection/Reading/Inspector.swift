@@ -325,7 +325,7 @@ package struct Inspector: Sendable {
   }
 
   /// Sends the same question to all speakers, and notes those that do not answer.
-  private func ask(
+  func ask(
     _ want: SpeakerQuestion.Want, in cluster: ClusterKnowledge, _ reader: SourceReader
   ) async throws -> [String: SpeakerAnswer] {
     let speakers = SpeakerInquiry.speakers(cluster.states.items)
@@ -375,20 +375,17 @@ extension SourceReader {
     let wanted = Set(services)
     var found: [NamespacedName: UsableEndpoints] = [:]
     let result = try await read(EndpointSlice.resource, in: nil) {
-      let options = ListOptions(omitsManagedFields: true)
-      try await client.forEachPage(EndpointSlice.resource, options: options) { page in
-        for item in page.items {
-          let slice = try item.decode(EndpointSlice.self)
-          let name = NamespacedName(
-            namespace: slice.metadata.namespace ?? "",
-            name: slice.metadata.labels[EndpointSlice.serviceNameLabel] ?? "")
-          guard wanted.contains(name) else { continue }
-          let usable = UsableEndpoints([slice])
-          var known = found[name] ?? .none
-          known.exist = known.exist || usable.exist
-          known.nodes.formUnion(usable.nodes)
-          found[name] = known
-        }
+      try await client.forEach(EndpointSlice.resource) { item in
+        let slice = try item.decode(EndpointSlice.self)
+        let name = NamespacedName(
+          namespace: slice.metadata.namespace ?? "",
+          name: slice.metadata.labels[EndpointSlice.serviceNameLabel] ?? "")
+        guard wanted.contains(name) else { return }
+        let usable = UsableEndpoints([slice])
+        var known = found[name] ?? .none
+        known.exist = known.exist || usable.exist
+        known.nodes.formUnion(usable.nodes)
+        found[name] = known
       }
     }
     return result.isUnreadable

@@ -132,17 +132,16 @@ extension SourceReader {
     in namespace: String?, fieldSelector: String?
   ) async throws -> [Service] {
     var services: [Service] = []
-    let options = ListOptions(fieldSelector: fieldSelector, omitsManagedFields: true)
-    try await client.forEachPage(Service.resource, namespace: namespace, options: options) { page in
-      for item in page.items where item[path: ["spec", "type"]] == "LoadBalancer" {
-        var service = try item.decode(Service.self)
-        service.metadata.ownerReferences = []
-        // Annotations of other programs may be very long.
-        service.metadata.annotations = service.metadata.annotations.filter {
-          $0.key.hasPrefix("metallb.")
-        }
-        services.append(service)
+    let options = ListOptions(fieldSelector: fieldSelector)
+    try await client.forEach(Service.resource, namespace: namespace, options: options) { item in
+      guard item["spec"]?["type"]?.stringValue == "LoadBalancer" else { return }
+      var service = try item.decode(Service.self)
+      service.metadata.ownerReferences = []
+      // Annotations of other programs may be very long.
+      service.metadata.annotations = service.metadata.annotations.filter {
+        $0.key.hasPrefix("metallb.")
       }
+      services.append(service)
     }
     return services
   }

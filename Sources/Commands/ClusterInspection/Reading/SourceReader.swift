@@ -102,28 +102,7 @@ package final class SourceReader: Sendable {
     isNoted: Bool = true
   ) async throws -> Source<[R]> {
     try await read(R.resource, in: namespace, isNoted: isNoted) {
-      do {
-        var items: [R] = []
-        var options = options
-        options.omitsManagedFields = !R.keepsManagedFields
-        // Only one page at a time is in memory in its undecoded form, as there may be thousands of objects.
-        try await client.forEachPage(R.resource, namespace: namespace, options: options) { page in
-          for item in page.items { items.append(try Self.decode(item)) }
-        }
-        return items
-      } catch let error as KubernetesError where error.isGone {
-        return try await client.list(R.self, namespace: namespace, options: options).items
-      }
-    }
-  }
-
-  private static func decode<R: KubernetesResource>(_ item: JSONValue) throws -> R {
-    do {
-      return try item.decode(R.self)
-    } catch {
-      throw KubernetesError(
-        .malformedResponse,
-        detail: "an object of \(R.resource) does not decode: \(error.plainText)", cause: error)
+      try await client.list(R.self, namespace: namespace, options: options).items
     }
   }
 

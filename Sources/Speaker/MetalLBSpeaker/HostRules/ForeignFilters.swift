@@ -1,3 +1,4 @@
+import ErrorText
 import LinuxNetwork
 import MetalLBAPI
 import NetworkAddresses
@@ -15,6 +16,19 @@ enum ForeignFilters {
     }
     let filters = filters(chains ?? [], on: addresses)
     return filters.isEmpty ? nil : Array(filters.prefix(limit))
+  }
+
+  /// Lines for a support case: all chains that drop packets, then the contents of our own table.
+  static func allRules() async -> [String] {
+    do {
+      return try await NetworkThread.run(name: "nftables") {
+        let socket = try NetfilterSocket()
+        let chains = Set(try socket.droppingChains().map { "chain \($0) drops packets" })
+        return chains.sorted() + HostTable.listing(socket)
+      }
+    } catch {
+      return ["not read, which takes the rights of hostRules: \(error.plainText)"]
+    }
   }
 
   static func filters(

@@ -75,13 +75,8 @@ final class HostRulesKeeper: ServiceLifecycle.Service {
     self.ending = ending
     queue = WorkQueue(time: time)
     state = Mutex(State(nextQuestion: time.now, modeDeadline: time.now + Self.modeTimeout))
-    informers.services.onChange { [weak self] in self?.note($0.key) }
-    informers.endpointSlices.onChange { [weak self] change in
-      for service in Set([change.old?.service, change.new?.service].compactMap(\.self)) {
-        self?.note(service)
-      }
-    }
-    for lane in lanes { lane.onAnswer { [weak self] in self?.note($0) } }
+    informers.onServiceChange { [self] in note($0) }
+    for lane in lanes { lane.onAnswer { [self] in note($0) } }
   }
 
   /// What `hostRules` promise and this node lacks.

@@ -61,6 +61,27 @@ package struct HostTable: Sendable {
     return addresses
   }
 
+  /// One line for each element in the kernel, such as `ports4: 192.0.2.1 protocol 6 port 80`.
+  static func listing(_ socket: borrowing NetfilterSocket) -> [String] {
+    var lines: [String] = []
+    for family in AddressFamily.allCases {
+      for kind in SetKind.allCases {
+        for key in (try? socket.keys(of: kind.name(family), in: name)) ?? [] {
+          guard let address = IPAddress(bytes: Array(key.prefix(family.byteWidth))) else {
+            continue
+          }
+          let rest = Array(key.dropFirst(family.byteWidth))
+          let detail =
+            kind == .ports && rest.count == 8
+            ? " protocol \(rest[0]) port \(Int(rest[4]) << 8 | Int(rest[5]))"
+            : IPAddress(bytes: rest).map { " from the range at \($0)" } ?? ""
+          lines.append("\(kind.name(family)): \(address)\(detail)")
+        }
+      }
+    }
+    return lines.sorted()
+  }
+
   // MARK: Sets
 
   private enum SetKind: String, CaseIterable {

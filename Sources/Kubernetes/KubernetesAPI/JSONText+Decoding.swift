@@ -1,0 +1,270 @@
+extension JSONText {
+  /// Reads a typed value out of this JSON. A member that is `null` counts as absent.
+  ///
+  /// - Throws: `DecodingError`, whose coding path names the field.
+  package func decode<Value: Decodable>(_ type: Value.Type = Value.self) throws -> Value {
+    try JSONTextDecoder(text: self, root: index).decode(type)
+  }
+}
+
+extension JSONValue: Decodable {
+  /// Reads a typed value, as ``JSONText/decode(_:)`` does.
+  package func decode<Value: Decodable>(_ type: Value.Type = Value.self) throws -> Value {
+    try JSONText(parsing: jsonBytes).decode(type)
+  }
+
+  package init(from decoder: any Decoder) throws {
+    guard let decoder = decoder as? JSONTextDecoder else {
+      throw DecodingError.dataCorrupted(
+        .init(codingPath: decoder.codingPath, debugDescription: "JSONValue decodes from JSON"))
+    }
+    self = decoder.text.value
+  }
+}
+
+private struct JSONCodingKey: CodingKey {
+  var stringValue: String
+  var intValue: Int?
+
+  init(stringValue: String) { self.stringValue = stringValue }
+  init(intValue: Int) {
+    self.stringValue = String(intValue)
+    self.intValue = intValue
+  }
+}
+
+private struct JSONTextDecoder: Decoder {
+  let text: JSONText
+  /// The index of the value at which coding paths begin.
+  let root: Int32
+
+  var userInfo: [CodingUserInfoKey: Any] { [:] }
+
+  /// Only errors need the path, so it is searched for and not recorded.
+  var codingPath: [any CodingKey] {
+    var path: [any CodingKey] = []
+    var outer = text.at(root)
+    while outer.index < text.index,
+      let (offset, inner) = outer.contents.enumerated().first(where: { $1.token.next > text.index })
+    {
+      let name = outer.token.kind == .object ? text.at(inner.index - 1).stringValue : nil
+      path.append(name.map { JSONCodingKey(stringValue: $0) } ?? JSONCodingKey(intValue: offset))
+      outer = inner
+    }
+    return path
+  }
+
+  func decoder(of inner: JSONText) -> Self { Self(text: inner, root: root) }
+
+  func container<Key: CodingKey>(keyedBy type: Key.Type) throws -> KeyedDecodingContainer<Key> {
+    KeyedDecodingContainer(JSONKeyedDecoding(members: try JSONMembers(self)))
+  }
+
+  func unkeyedContainer() throws -> any UnkeyedDecodingContainer {
+    JSONUnkeyedDecoding(array: self, rest: try elements)
+  }
+
+  func singleValueContainer() -> any SingleValueDecodingContainer { self }
+
+  var elements: JSONText.Contents {
+    get throws {
+      guard text.token.kind == .array else { throw mismatch([JSONValue].self, "a list") }
+      return text.contents
+    }
+  }
+
+  var members: JSONText.Contents {
+    get throws {
+      guard text.token.kind == .object else { throw mismatch(JSONObject.self, "an object") }
+      return text.contents
+    }
+  }
+
+  private func mismatch(_ type: Any.Type, _ expected: String) -> DecodingError {
+    let found =
+      switch text.token.kind {
+      case .null: "null"
+      case .false, .true: "a boolean"
+      case .number: "a number"
+      case .string, .escapedString: "a string"
+      case .array: "a list"
+      case .object: "an object"
+      }
+    return .typeMismatch(
+      type, .init(codingPath: codingPath, debugDescription: "must be \(expected), not \(found)"))
+  }
+}
+
+extension JSONTextDecoder: SingleValueDecodingContainer {
+  func decodeNil() -> Bool { text.token.kind == .null }
+
+  func decode(_ type: Bool.Type) throws -> Bool {
+    guard let value = text.value.boolValue else { throw mismatch(type, "a boolean") }
+    return value
+  }
+
+  func decode(_ type: String.Type) throws -> String {
+    guard let value = text.stringValue else { throw mismatch(type, "a string") }
+    return value
+  }
+
+  func decode(_ type: Double.Type) throws -> Double {
+    guard let value = text.value.doubleValue else { throw mismatch(type, "a number") }
+    return value
+  }
+
+  func decode(_ type: Float.Type) throws -> Float { Float(try decode(Double.self)) }
+
+  private func integer<Value: FixedWidthInteger>(_ type: Value.Type) throws -> Value {
+    guard let wide = text.value.integerValue else { throw mismatch(type, "an integer") }
+    guard let narrow = Value(exactly: wide) else {
+      throw DecodingError.dataCorrupted(
+        .init(codingPath: codingPath, debugDescription: "\(wide) is out of range"))
+    }
+    return narrow
+  }
+
+  func decode(_ type: Int.Type) throws -> Int { try integer(type) }
+  func decode(_ type: Int8.Type) throws -> Int8 { try integer(type) }
+  func decode(_ type: Int16.Type) throws -> Int16 { try integer(type) }
+  func decode(_ type: Int32.Type) throws -> Int32 { try integer(type) }
+  func decode(_ type: Int64.Type) throws -> Int64 { try integer(type) }
+  func decode(_ type: UInt.Type) throws -> UInt { try integer(type) }
+  func decode(_ type: UInt8.Type) throws -> UInt8 { try integer(type) }
+  func decode(_ type: UInt16.Type) throws -> UInt16 { try integer(type) }
+  func decode(_ type: UInt32.Type) throws -> UInt32 { try integer(type) }
+  func decode(_ type: UInt64.Type) throws -> UInt64 { try integer(type) }
+
+  func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
+    // Every object has such collections, and the standard library decodes them several times slower.
+    if type == [String: String].self, let value = try stringsByName() as? Value { return value }
+    if type == [String].self,
+      let value = try elements.map({ try decoder(of: $0).decode(String.self) }) as? Value
+    {
+      return value
+    }
+    return try Value(from: self)
+  }
+
+  private func stringsByName() throws -> [String: String] {
+    var (strings, rest) = ([String: String](), try members)
+    while let (name, value) = rest.nextMember() {
+      strings[name] = try decoder(of: value).decode(String.self)
+    }
+    return strings
+  }
+}
+
+/// Finds the members of one object.
+private struct JSONMembers {
+  /// The largest object that is searched from its start for each key. Larger ones get a table, or a dictionary would take
+  /// quadratic time.
+  private static let searchLimit = 64
+
+  let object: JSONTextDecoder
+  private var table: [String: JSONText]?
+
+  init(_ object: JSONTextDecoder) throws {
+    self.object = object
+    let members = try object.members
+    if object.text.token.next - object.text.index > 2 * Self.searchLimit,
+      members.count(where: { _ in true }) > 2 * Self.searchLimit
+    {
+      table = all
+    }
+  }
+
+  var all: [String: JSONText] {
+    var (all, rest) = ([String: JSONText](), object.text.contents)
+    while let (name, value) = rest.nextMember() { all[name] = value }
+    return all
+  }
+
+  subscript(name: String) -> JSONTextDecoder? {
+    (table.map { $0[name] } ?? object.text[name]).map(object.decoder)
+  }
+}
+
+private struct JSONKeyedDecoding<Key: CodingKey>: KeyedDecodingContainerProtocol {
+  let members: JSONMembers
+  var codingPath: [any CodingKey] { members.object.codingPath }
+
+  var allKeys: [Key] { members.all.keys.sorted().compactMap { Key(stringValue: $0) } }
+
+  func contains(_ key: Key) -> Bool { members[key.stringValue] != nil }
+
+  private func required(_ key: Key) throws -> JSONTextDecoder {
+    guard let member = members[key.stringValue] else {
+      throw DecodingError.keyNotFound(
+        key, .init(codingPath: codingPath, debugDescription: "required value"))
+    }
+    return member
+  }
+
+  private func present(_ key: Key) -> JSONTextDecoder? {
+    members[key.stringValue].flatMap { $0.decodeNil() ? nil : $0 }
+  }
+
+  func decodeNil(forKey key: Key) -> Bool { present(key) == nil }
+
+  func decode<Value: Decodable>(_ type: Value.Type, forKey key: Key) throws -> Value {
+    try required(key).decode(type)
+  }
+
+  // The default implementations look the key up three times.
+  func decodeIfPresent(_ type: String.Type, forKey key: Key) throws -> String? {
+    try present(key)?.decode(type)
+  }
+  func decodeIfPresent<Value: Decodable>(_ type: Value.Type, forKey key: Key) throws -> Value? {
+    guard let member = present(key) else { return nil }
+    return try member.decode(type)
+  }
+
+  func nestedContainer<Nested: CodingKey>(
+    keyedBy type: Nested.Type, forKey key: Key
+  ) throws -> KeyedDecodingContainer<Nested> {
+    try required(key).container(keyedBy: type)
+  }
+  func nestedUnkeyedContainer(forKey key: Key) throws -> any UnkeyedDecodingContainer {
+    try required(key).unkeyedContainer()
+  }
+  func superDecoder() -> any Decoder { members.object }
+  func superDecoder(forKey key: Key) throws -> any Decoder { try required(key) }
+}
+
+private struct JSONUnkeyedDecoding: UnkeyedDecodingContainer {
+  let array: JSONTextDecoder
+  var rest: JSONText.Contents
+  var currentIndex = 0
+
+  var codingPath: [any CodingKey] { array.codingPath }
+  var count: Int? { nil }
+  var isAtEnd: Bool { rest.isEmpty }
+
+  private mutating func next() throws -> JSONTextDecoder {
+    guard let element = rest.next() else {
+      let path = codingPath + [JSONCodingKey(intValue: currentIndex)]
+      throw DecodingError.valueNotFound(
+        JSONValue.self, .init(codingPath: path, debugDescription: "end of list"))
+    }
+    currentIndex += 1
+    return array.decoder(of: element)
+  }
+
+  mutating func decodeNil() throws -> Bool {
+    var after = self
+    guard try after.next().decodeNil() else { return false }
+    self = after
+    return true
+  }
+  mutating func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
+    try next().decode(type)
+  }
+  mutating func nestedContainer<Nested: CodingKey>(
+    keyedBy type: Nested.Type
+  ) throws -> KeyedDecodingContainer<Nested> { try next().container(keyedBy: type) }
+  mutating func nestedUnkeyedContainer() throws -> any UnkeyedDecodingContainer {
+    try next().unkeyedContainer()
+  }
+  mutating func superDecoder() throws -> any Decoder { try next() }
+}

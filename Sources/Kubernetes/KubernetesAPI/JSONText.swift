@@ -1,0 +1,122 @@
+/// One value in a JSON text that has been checked, and not yet converted.
+///
+/// Most of what an API server sends is never used, such as `managedFields`. So a text is only indexed at first. Members are found
+/// without allocations, and ``decode(_:)`` builds a typed value straight from the bytes. Each value keeps the whole text in memory.
+package struct JSONText: Sendable {
+  /// One value, or the name of a member. Tokens are in the order of the text, so the contents of a container follow it.
+  struct Token {
+    enum Kind { case null, `false`, `true`, number, string, escapedString, array, object }
+
+    var kind: Kind
+    /// The bytes of a number, or of a string without its quotes.
+    var start: Int32
+    var end: Int32
+    /// The index of the first token behind this value and its contents.
+    var next: Int32
+  }
+
+  private final class Storage: Sendable {
+    let bytes: [UInt8]
+    let tokens: [Token]
+
+    init(_ bytes: [UInt8]) throws(JSONParsingError) {
+      tokens = try JSONParser.tokens(of: bytes.span)
+      self.bytes = bytes
+    }
+  }
+
+  private let storage: Storage
+  private(set) var index: Int32 = 0
+
+  /// Checks one JSON text (RFC 8259) that fills `bytes`.
+  package init(parsing bytes: [UInt8]) throws(JSONParsingError) { storage = try Storage(bytes) }
+
+  var token: Token { storage.tokens[Int(index)] }
+
+  /// Another value of the same text.
+  func at(_ index: Int32) -> JSONText {
+    var other = self
+    other.index = index
+    return other
+  }
+
+  private func withBytes<Result>(_ body: (UnsafeBufferPointer<UInt8>) -> Result) -> Result {
+    let range = Int(token.start)..<Int(token.end)
+    return storage.bytes.withUnsafeBufferPointer { body(.init(rebasing: $0[range])) }
+  }
+
+  // MARK: Containers
+
+  /// The member of an object. Of duplicate members the last one counts, as in Go's decoder.
+  package subscript(key: String) -> JSONText? {
+    guard token.kind == .object else { return nil }
+    let tokens = storage.tokens
+    let length = key.utf8.count
+    var (name, found) = (index + 1, Int32?.none)
+    while name < tokens[Int(index)].next {
+      let token = tokens[Int(name)]
+      if token.end - token.start == length || token.kind == .escapedString, at(name).spells(key) {
+        found = name + 1
+      }
+      name = tokens[Int(name) + 1].next
+    }
+    return found.map(at)
+  }
+
+  private func spells(_ key: String) -> Bool {
+    guard token.kind == .string else { return stringValue == key }
+    var key = key
+    return key.withUTF8 { key in withBytes { $0.elementsEqual(key) } }
+  }
+
+  /// The elements of an array; of an object, names and values in turn.
+  struct Contents: Sequence, IteratorProtocol {
+    fileprivate var position: JSONText
+    fileprivate let end: Int32
+
+    var isEmpty: Bool { position.index >= end }
+
+    mutating func next() -> JSONText? {
+      guard !isEmpty else { return nil }
+      defer { position.index = position.token.next }
+      return position
+    }
+
+    mutating func nextMember() -> (name: String, value: JSONText)? {
+      guard let name = next()?.stringValue, let value = next() else { return nil }
+      return (name, value)
+    }
+  }
+
+  var contents: Contents { Contents(position: at(index + 1), end: token.next) }
+
+  package var arrayValue: [JSONText]? { token.kind == .array ? Array(contents) : nil }
+
+  // MARK: Conversion
+
+  package var stringValue: String? {
+    switch token.kind {
+    case .string: withBytes { String(decoding: $0, as: UTF8.self) }
+    case .escapedString: withBytes { JSONParser.unescaped($0.span) }
+    case .null, .false, .true, .number, .array, .object: nil
+    }
+  }
+
+  /// The value with all its contents. Integers that fit 64 bits stay integers.
+  package var value: JSONValue {
+    switch token.kind {
+    case .null: return .null
+    case .false: return .bool(false)
+    case .true: return .bool(true)
+    case .number:
+      let digits = withBytes { String(decoding: $0, as: UTF8.self) }
+      return Int64(digits).map(JSONValue.integer) ?? .double(Double(digits) ?? 0)
+    case .string, .escapedString: return .string(stringValue ?? "")
+    case .array: return .array(contents.map(\.value))
+    case .object:
+      var (object, members) = (JSONObject(), contents)
+      while let (name, member) = members.nextMember() { object[name] = member.value }
+      return .object(object)
+    }
+  }
+}

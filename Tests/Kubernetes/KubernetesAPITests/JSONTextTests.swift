@@ -1,0 +1,102 @@
+import ErrorText
+import KubernetesAPI
+import SeededRandomness
+import Testing
+
+@Suite struct JSONTextTests {
+  private static func parsed(_ text: String) throws -> JSONText {
+    try JSONText(parsing: Array(text.utf8))
+  }
+
+  @Test(
+    arguments: [
+      (#"{"kind":"a}\"]","labels":{"type":[1,{"y":"\\"}]},"type":"n","spec":{}}"#, "n"),
+      (#" { "type" : { "whole" : [ 1 ] } } "#, ["whole": [1]]),
+      (#"{"\u0074ype":1,"t\"e":2}"#, 1),
+      (#"{"type":1,"type":2}"#, 2),
+      (#"{"other":"type","and":true}"#, JSONValue?.none),
+      (#"["type",2]"#, JSONValue?.none),
+    ] as [(String, JSONValue?)])
+  func `A member is found by its name`(text: String, value: JSONValue?) throws {
+    #expect(try Self.parsed(text)["type"]?.value == value)
+  }
+
+  @Test(arguments: [
+    "", "{", #"{"a"#, #"{"a":"#, #"{"a":}"#, #"{"a":]}"#, #"{"a":{"b":1}"#, #"{"a":"b\"#,
+    #"{"a":"b\""#,
+    #"{"type":tru}"#, #"{"a":1}}"#, #"{"a":1 "b":2}"#, #"{,"a":1}"#, #"{"a":1,}"#,
+  ])
+  func `A text that is cut or unbalanced is refused`(text: String) {
+    #expect(throws: JSONParsingError.self) {
+      try Self.parsed(text)
+    }
+  }
+
+  @Test func `Nesting is bounded`() {
+    let text = #"{"a":"# + String(repeating: "[", count: 100_000)
+    #expect(throws: JSONParsingError.self) {
+      try Self.parsed(text)
+    }
+  }
+
+  @Test func `An error names the field from the decoded value on`() throws {
+    let text = #"{"object":{"metadata":{},"spec":{"ports":[{"port":1},{"name":"a","port":[2]}]}}}"#
+    let error = #expect(throws: DecodingError.self) {
+      try Self.parsed(text)["object"]?.decode(Service.self)
+    }
+    #expect(error?.plainText == "spec.ports[1].port: must be an integer, not a list")
+  }
+
+  @Test(arguments: [0, 1, 64, 65, 5000])
+  func `Dictionaries of any size come back`(count: Int) throws {
+    let lists = Dictionary(uniqueKeysWithValues: (0..<count).map { ("k\"\($0)[", [$0, nil]) })
+    #expect(try JSONValue(encoding: lists).decode([String: [Int?]].self) == lists)
+  }
+
+  @Test func `Each member says the same as in the whole value`() throws {
+    var generator = SeededGenerator(seed: 11)
+    for _ in 0..<2000 {
+      let value = Self.random(depth: 5, using: &generator)
+      let text = try JSONText(parsing: value.jsonBytes)
+      #expect(text.value == value)
+      #expect(try JSONValue(encoding: [value]) == [value])
+      for name in ["type", "name", "a\"b"] { #expect(text[name]?.value == value[name]) }
+    }
+  }
+
+  @Test func `Any bytes are read or refused`() {
+    var generator = SeededGenerator(seed: 12)
+    let alphabet = Array(#"{}[]",:\u01tpe.-fal "#.utf8) + [0, 0xC3, 0xFF]
+    for _ in 0..<20_000 {
+      let bytes = (0..<Int.random(in: 0...24, using: &generator)).compactMap { _ in
+        alphabet.randomElement(using: &generator)
+      }
+      for bytes in [bytes, Array(#"{""#.utf8) + bytes + Array(#"":1}"#.utf8)] {
+        guard let text = try? JSONText(parsing: bytes) else { continue }
+        #expect(text["t"]?.value == text.value["t"])
+      }
+    }
+  }
+
+  private static func random(depth: Int, using generator: inout SeededGenerator) -> JSONValue {
+    let texts = ["", "name", "a\"b", "\\", "}", "[1", "é,:"]
+    switch Int.random(in: 0..<(depth > 0 ? 8 : 4), using: &generator) {
+    case 0: return .null
+    case 1: return .bool(.random(using: &generator))
+    case 2: return .integer(.random(in: -1000...1000, using: &generator))
+    case 3: return .string(texts.randomElement(using: &generator) ?? "")
+    case 4:
+      return .array(
+        (0..<Int.random(in: 0...3, using: &generator)).map { _ in
+          random(depth: depth - 1, using: &generator)
+        })
+    default:
+      var object = JSONObject()
+      for key in ["type", "object", "metadata", "name", "managedFields", "a\"b"]
+      where Bool.random(using: &generator) {
+        object[key] = random(depth: depth - 1, using: &generator)
+      }
+      return .object(object)
+    }
+  }
+}
