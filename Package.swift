@@ -516,7 +516,11 @@ let wings: [[Target]] = [
       dependencies: [
         "KubernetesAPI", "KubernetesYAML", "KubernetesClient", "KubernetesTesting", "MetalLBAPI",
         "OperatorRendering", "NetworkLab", "LabCluster", "LabJourney", "metallb", subprocess,
-      ], exclude: ["Releases", "chart.py", "load.py", "release-faults.sh", "requirements.txt"],
+      ],
+      exclude: [
+        "Releases", "chart.py", "host-rules.sh", "load.py", "release-faults.sh", "requirements.txt",
+        "shadow.py",
+      ],
       swiftSettings: settings),
   ],
 ]

@@ -1,10 +1,11 @@
 import Foundation
+import KubernetesAPI
 import Testing
 
 /// What people try first at a new address: ping, and a wrong port.
 extension SharedLabTests {
   @Suite struct HostRulesTests {
-    @Test(.timeLimit(.minutes(5)))
+    @Test(.timeLimit(.minutes(10)))
     func `With host rules, an address answers ping and refuses ports, and stays what it is`()
       async throws
     {
@@ -31,13 +32,31 @@ extension SharedLabTests {
           """
           kubectl -n metallb-system patch ipaddresspool default --type=json \
             -p '[{"op": "add", "path": "/spec/addresses/-", "value": "'$ADDRESSES6'"}]'
+          kubectl patch deployment web -p '{"spec": {"template": {"spec": {"containers": [{"name": "web",
+            "args": ["--host", "::"], "readinessProbe": {"timeoutSeconds": 10}}]}}}}'
+          kubectl rollout status deployment web --timeout=2m
+          kubectl -n metallb-system rollout status daemonset/speaker --timeout=2m
           kubectl apply -f - <<END
           {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "both"}, "spec": {"type": "LoadBalancer",
-            "ipFamilyPolicy": "RequireDualStack", "selector": {"app": "web"}, "ports": [{"port": 80}]}}
+            "ipFamilyPolicy": "RequireDualStack", "selector": {"app": "web"}, "ports": [{"port": 80, "targetPort": 8080}]}}
           END
           until \(shell.echo(second)); do sleep 0.2; done
           """)
         #expect(try await shell.connect(to: 81, "[\(second)]") < 0.01)
+
+        // From behind a router too, and with kube-proxy in either mode. Streams stay open through all changes of the rules.
+        let routed = try await shell.announceToRouter()
+        let counts = try await shell.underLoad("${ADDRESSES%%-*}", streams: 1000) {
+          try await shell("Tests/EndToEndTests/host-rules.sh \(routed)")
+        }
+        #expect(counts["streams"] == 1000)
+        #expect(counts["broken"] == 0)
+
+        try await shell(
+          """
+          \(try Program.path()) gather --output $HOME/case.tar
+          tar -xOf $HOME/case.tar --wildcards '*/rules/node-1.txt' | grep -x 'ports4: \(routed) protocol 6 port 80'
+          """)
 
         // Another program removes the rules.
         let owner = try await shell.output(

@@ -20,56 +20,78 @@ extension SharedLabTests {
           "kubectl -n metallb-system get pods -l component=controller -o jsonpath='{.items[*].spec.nodeName}'"
         )
         #expect(Set(controllers.split(separator: " ")).count == 2, "\(controllers)")
-        try await shell.quickStart()
-        try await shell(
-          """
-          kubectl scale deployment web --replicas=3
-          kubectl rollout status deployment web --timeout=2m
-          """)
-        // The node that has the address, and with it a controller in most runs.
-        let node = try await shell.output(
-          "kubectl -n metallb-system get servicel2statuses -o jsonpath='{.items[0].status.node}'")
-        let cable = "nsenter --net=${CLIENT%client}switch ip link set \(node)"
-        let connections = try await shell.beside(
-          "nsenter --net=$CLIENT bash -c '\(Self.connections)'"
-        ) {
-          try await shell(
-            """
-            date +%s%N >$HOME/cut; \(cable) down
-            kubectl wait pods -l app=web --field-selector spec.nodeName=\(node) \
-              --for=condition=Ready=False --timeout=10s
-            sleep 8
-            """)
-        }
-        let cut = try #require(Int(try await shell.output("cat $HOME/cut").trimmed))
-        let failures = connections.split(separator: "\n").filter { $0.hasSuffix(" 000") }
-          .compactMap { $0.split(separator: " ").first.flatMap { Int($0) } }
-        let last = Duration.nanoseconds((failures.max() ?? cut) - cut)
-        // For `hack/bench restarts`.
-        print("a node died: the last connection failed after \(last)")
+        let (node, last) = try await shell.cutOwnerOff(.ours, noticedWithin: 10)
         // Generous, as the machine may be busy. Kubernetes itself needs 16 s here.
         #expect(last < .seconds(8), "the last connection failed after \(last)")
 
         let history = try await shell.output("\(try Program.path()) explain web --history")
         #expect(history.contains("\(node) is dead: new connections avoid web-"), "\(history)")
-        try await shell(
-          """
-          \(cable) up
-          kubectl wait nodes --all --for=condition=Ready --timeout=2m
-          kubectl wait pods -l app=web --for=condition=Ready --timeout=1m
-          """)
+        try await shell.reconnect(node)
       }
     }
-
-    /// A program that opens a connection twenty times a second, and says when and how each ended.
-    private static let connections = """
-      while :; do
-        curl --silent --output /dev/null --noproxy "*" --max-time 0.5 --write-out "$(date +%s%N) %{http_code}\\n" \
-          http://${ADDRESSES%%-*}/ &
-        sleep 0.05
-      done
-      """
   }
+}
+
+extension Shell {
+  /// Starts a Service with three Pods, and takes the cable of the node with its address while a client opens connections.
+  ///
+  /// - Parameter seconds: the time in which the Pod of that node has to become unready.
+  /// - Returns: the node, and the time until the last connection that failed.
+  func cutOwnerOff(
+    _ implementation: Implementation, noticedWithin seconds: Int
+  ) async throws -> (node: String, lastFailure: Duration) {
+    try await quickStart()
+    try await self(
+      """
+      kubectl scale deployment web --replicas=3
+      kubectl rollout status deployment web --timeout=2m
+      """)
+    // The node that has the address, and with it a controller in most runs.
+    let node = try await output(
+      "kubectl -n metallb-system get servicel2statuses -o jsonpath='{.items[0].status.node}'")
+    let connections = try await beside("nsenter --net=$CLIENT bash -c '\(Self.connections)'") {
+      try await self(
+        """
+        date +%s%N >$HOME/cut; \(Self.cable) \(node) down
+        kubectl wait pods -l app=web --field-selector spec.nodeName=\(node) \
+          --for=condition=Ready=False --timeout=\(seconds)s
+        sleep 8
+        """)
+    }
+    let cut = try #require(Int(try await output("cat $HOME/cut").trimmed))
+    func starts(ending code: String) -> [Duration] {
+      connections.split(separator: "\n").filter { $0.hasSuffix(" \(code)") }
+        .compactMap { $0.split(separator: " ").first.flatMap { Int($0) } }
+        .map { .milliseconds(($0 - cut) / 1_000_000) }.sorted()
+    }
+    let failures = starts(ending: "000")
+    let answer = starts(ending: "200").first { $0 > failures.first ?? .zero }
+    // For `hack/bench restarts`.
+    print(
+      "a node died; \(implementation): the first connection worked after \(try #require(answer)),",
+      "the last one failed after \(failures.last ?? .zero)")
+    return (node, failures.last ?? .zero)
+  }
+
+  func reconnect(_ node: String) async throws {
+    try await self(
+      """
+      \(Self.cable) \(node) up
+      kubectl wait nodes --all --for=condition=Ready --timeout=2m
+      kubectl wait pods -l app=web --for=condition=Ready --timeout=1m
+      """)
+  }
+
+  private static let cable = "nsenter --net=${CLIENT%client}switch ip link set"
+
+  /// A program that opens a connection twenty times a second, and says when and how each ended.
+  private static let connections = """
+    while :; do
+      curl --silent --output /dev/null --noproxy "*" --max-time 0.5 --write-out "$(date +%s%N) %{http_code}\\n" \
+        http://${ADDRESSES%%-*}/ &
+      sleep 0.05
+    done
+    """
 }
 
 extension String {

@@ -86,6 +86,10 @@ extension SharedLabTests {
         try await run("README.md: Install on a cluster")
         try await shell.fetchWeb()
         try await run("docs/installation.md: Check a release")
+        try await run("docs/installation.md: A support case on OpenShift")
+        try await shell(
+          "tar -xOf $HOME/page/must-gather.local.*/*/metallb.tar --wildcards '*/services.json' | grep web"
+        )
         try await run("README.md: Come from upstream")
         try await shell.fetchWeb()
         try await run("docs/installation.md: Upgrade, and remove")

@@ -1,4 +1,5 @@
 import Foundation
+import KubernetesAPI
 import Subprocess
 
 /// Runs command lines as a person types them, at the top of the checkout.
@@ -19,11 +20,16 @@ struct Shell: Sendable {
     try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(at: folder) }
     let kubeconfig = folder.appending(path: "kubeconfig").path
-    _ = try await RunningProgram.run([
-      "lab", "up", "--router", "bird", "--dual-stack", "--kubeconfig", kubeconfig,
-      "--node-grace-period", "16",
+    var arguments = [
+      "lab", "up", "--dual-stack", "--kubeconfig", kubeconfig,
       "--image", "localhost/metallb:v\(SharedLabTests.lastRelease)",
-    ]) { lab in
+    ]
+    // Measurements use Kubernetes' own timing.
+    arguments +=
+      ProcessInfo.processInfo.environment["METALLB_TEST_FIGURES"] == nil
+      ? ["--router", "bird", "--node-grace-period", "16"] : ["--router", "frr"]
+    if let folder = Implementation.upstreamFolder { arguments += ["--upstream", folder] }
+    _ = try await RunningProgram.run(arguments) { lab in
       // A cluster must not stay when the tests are killed.
       async let _ = Subprocess.run(
         .name("sh"),
@@ -170,8 +176,10 @@ extension Shell {
     try await self(
       "sed \"s/192.0.2.240-192.0.2.250/$ADDRESSES/\" samples/ipaddresspool.yaml | kubectl apply -f -"
     )
+    // Without a request for processor time, the server would be the first to starve.
     try await self(
-      "sed 's/image: .*/image: lab\\/echo:1/' samples/service.yaml | kubectl apply -f -")
+      "sed 's|image: .*|image: lab/echo:1\\n        resources: {requests: {cpu: 200m}}|' samples/service.yaml | kubectl apply -f -"
+    )
     try await self("kubectl wait --for=condition=Available deployment/web --timeout=3m")
     try await self("until kubectl get service web | grep -F \"${ADDRESSES%%-*}\"; do :; done")
     try await self(
@@ -179,5 +187,38 @@ extension Shell {
       until nsenter --net="$CLIENT" curl --silent --fail --noproxy '*' --max-time 1 \
         "http://${ADDRESSES%%-*}/"; do :; done
       """)
+  }
+
+  /// Announces the Pods of ``quickStart()`` to the router too, by a Service `routed` and without BFD. Returns its address once the
+  /// router has all three nodes for it.
+  func announceToRouter() async throws -> String {
+    try await output(
+      """
+      set -e
+      sed '0,/^kind: BFDProfile/d' $ROUTER_OBJECTS | sed '0,/^---/d; /bfdProfile/d' | kubectl apply -f - >&2
+      kubectl expose deployment web --name routed --type LoadBalancer --port 80 --target-port 8080 \
+        --overrides '{"metadata": {"annotations": {"metallb.io/address-pool": "router"}}}' >&2
+      ip='{.status.loadBalancer.ingress[0].ip}'
+      kubectl wait service/routed --for=jsonpath="$ip" --timeout=1m >&2
+      address=$(kubectl get service routed -o jsonpath="$ip")
+      until [ $(nsenter --net=${CLIENT%client}router ip route show $address | grep -c nexthop) = 3 ]; do sleep 0.2; done
+      printf $address
+      """)
+  }
+
+  /// Keeps streams to an address open beside `body`, and opens 20 connections a second. Returns the last counts of `load.py`.
+  func underLoad(
+    _ address: String, streams: Int = 200, _ body: () async throws -> Void
+  ) async throws -> JSONValue {
+    let report = try await beside(
+      "nsenter --net=$CLIENT Tests/EndToEndTests/load.py \(address) \(streams)"
+    ) {
+      try await self(
+        """
+        until [ $(nsenter --net=$CLIENT ss -Htn state established dst \(address) | wc -l) -ge \(streams) ]; do sleep 0.2; done
+        """)
+      try await body()
+    }
+    return try JSONValue(parsing: String(report.split(separator: "\n").last ?? ""))
   }
 }

@@ -1,19 +1,21 @@
 #!/usr/bin/env python3
-"""load.py ADDRESS: keeps 200 streams open and opens 20 connections a second, and prints what became of them as JSON, one line
+"""load.py ADDRESS STREAMS: keeps streams open and opens 20 connections a second, and prints what became of them as JSON, one line
 every half a second."""
 import asyncio
 import json
+import resource
 import sys
 import time
 
 ADDRESS = sys.argv[1]
-STREAMS, PER_SECOND, LIMIT = 200, 20, 5
+STREAMS, PER_SECOND, LIMIT = int(sys.argv[2]), 20, 5
 counts = {"streams": 0, "broken": 0, "silence": 0.0, "fetches": 0, "failed": 0, "slowest": 0.0}
 
 
-async def stream():
+async def stream(number):
+    await asyncio.sleep(number / 250)  # All at once would overflow the backlog of a server.
     reader, writer = await asyncio.open_connection(ADDRESS, 80)
-    writer.write(b"GET /stream HTTP/1.1\r\nHost: load\r\n\r\n")
+    writer.write(b"GET /stream%s HTTP/1.1\r\nHost: load\r\n\r\n" % (b"?slow" if STREAMS > 200 else b""))
     counts["streams"] += 1
     last = time.monotonic()
     try:
@@ -46,7 +48,7 @@ async def fetch():
 
 
 async def main():
-    tasks = {asyncio.create_task(stream()) for _ in range(STREAMS)}
+    tasks = {asyncio.create_task(stream(number)) for number in range(STREAMS)}
     for number in range(1 << 30):
         task = asyncio.create_task(fetch())
         tasks.add(task)
@@ -56,4 +58,5 @@ async def main():
             print(json.dumps(counts), flush=True)
 
 
+resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
 asyncio.run(main())

@@ -29,6 +29,7 @@ parts() { # FOLDER, of the present commit
       --config.label "org.opencontainers.image.revision=$(git -C "$clone" rev-parse HEAD)"
     umoci gc --layout "$layout" 2>/dev/null
     tar -C "$layout" -cf "$HOME/$1/metallb-linux-$arch.tar" .
+    cp "$HOME/$1"/{metallb,must-gather}"-linux-$arch.tar"
     tar -C "$clone" -czf "$HOME/$1/kubectl-metallb-linux-$arch.tar.gz" LICENSE
     echo '{}' >"$HOME/$1/contents-linux-$arch.spdx.json"
   done

@@ -34,6 +34,12 @@ struct LabOptions: ParsableArguments {
   @Option(help: "A further name that the program's image has on the nodes.")
   var image: [String] = []
 
+  @Option(
+    help: .init(
+      "A folder with upstream's programs controller and speaker, named for their release. Nodes get them as images, such as localhost/speaker:v0.16.1."
+    ))
+  var upstream: String?
+
   func validate() throws {
     guard 1...ClusterTopology.nodeLimit ~= nodes else {
       throw ValidationError("A cluster has 1 to \(ClusterTopology.nodeLimit) nodes.")
@@ -55,7 +61,7 @@ struct LabOptions: ParsableArguments {
       programs: try KubernetesPrograms(folder: kubernetes),
       images: [
         try await ProgramImage.archive(names: [Installation.defaultImage] + image, hasFRR: hasFRR)
-      ])
+      ] + (upstream.map { [ProgramImage.archive(ofUpstream: $0)] } ?? []))
     cluster.proxyMode = proxy
     cluster.nodeGracePeriod = nodeGracePeriod.map { .seconds($0) }
     var options = LabSession.Options(cluster: cluster)

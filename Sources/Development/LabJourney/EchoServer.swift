@@ -6,7 +6,8 @@ internal import NIOCore
 internal import ServiceLifecycle
 
 /// Answers every request with one line that says which Pod on which node answered, and whom: what a
-/// lab's Service serves. A request for `/stream` gets a line every 100 ms until the client closes.
+/// lab's Service serves. A request for `/stream` gets a line every 100 ms until the client closes, one for
+/// `/stream?slow` every 2 s, and one for `/large` a million bytes.
 package struct EchoServer: ServiceLifecycle.Service {
   private let host: String
   private let port: Int
@@ -29,7 +30,12 @@ package struct EchoServer: ServiceLifecycle.Service {
       limits: ConnectionLimits(total: 10_000, perClient: 10_000, idleTime: .seconds(600)),
       logger: logger
     ) { request, client in
-      guard request.uri.path != "/stream" else { return Self.stream }
+      guard request.uri.path != "/stream" else {
+        return Self.stream(every: .milliseconds(request.uri.query == "slow" ? 2000 : 100))
+      }
+      guard request.uri.path != "/large" else {
+        return .text(.ok, String(repeating: "x", count: 1_000_000), type: "text/plain")
+      }
       let answer = EchoAnswer(pod: pod, node: node, client: client?.ipAddress ?? "somebody")
       var response = Response.text(.ok, "\(answer)\n", type: "text/plain")
       // One connection for each request, so that each one is balanced.
@@ -39,13 +45,13 @@ package struct EchoServer: ServiceLifecycle.Service {
     try await server.run()
   }
 
-  private static var stream: Response {
+  private static func stream(every interval: Duration) -> Response {
     Response(
       status: .ok,
       body: ResponseBody { writer in
         while true {
           try await writer.write(ByteBuffer(string: "still here\n"))
-          try await Task.sleep(for: .milliseconds(100))
+          try await Task.sleep(for: interval)
         }
       })
   }

@@ -33,4 +33,20 @@ package enum ProgramImage {
     }
     return archive
   }
+
+  /// The name of an image of upstream. Its tag is the name of the folder, by which the operator knows the release.
+  package static func name(of component: String, upstream folder: String) -> String {
+    "localhost/\(component):\(folder.split(separator: "/").last ?? "main")"
+  }
+
+  /// - Parameter folder: has the programs `controller` and `speaker`.
+  package static func archive(ofUpstream folder: String) -> ProgramArchive {
+    ProgramArchive(
+      layers: [
+        .init(files: ["/controller": "\(folder)/controller", "/speaker": "\(folder)/speaker"])
+      ],
+      images: ["controller", "speaker"].map {
+        .init(name: name(of: $0, upstream: folder), entrypoint: ["/\($0)"])
+      })
+  }
 }

@@ -1,0 +1,79 @@
+import Foundation
+import LabJourney
+import Testing
+
+/// The controller and speakers that our operator deploys.
+enum Implementation: Sendable {
+  case ours, upstream
+
+  /// The folder with upstream's programs `controller` and `speaker`.
+  static let upstreamFolder = ProcessInfo.processInfo.environment["METALLB_UPSTREAM"]
+  static let available: [Self] = upstreamFolder == nil ? [.ours] : [.ours, .upstream]
+
+  /// The operator's manifest, in the shell's words.
+  var manifest: String {
+    let file = "bundle/metallb-operator.yaml"
+    guard self == .upstream, let folder = Self.upstreamFolder else { return file }
+    let changes = ["controller", "speaker"].map { component in
+      let image = ProgramImage.name(of: component, upstream: folder)
+      return "/name: \(component.uppercased())_IMAGE/{n;s,value: .*,value: \(image),}"
+    }
+    return "<(sed '\(changes.joined(separator: ";"))' \(file))"
+  }
+}
+
+/// Upstream's own programs on the nodes of the lab.
+extension SharedLabTests {
+  @Suite(
+    .enabled(if: Implementation.upstreamFolder != nil, "needs METALLB_UPSTREAM"),
+    .timeLimit(.minutes(10)))
+  struct BesideUpstreamTests {
+    @Test func `A cluster moves here and back, and every Service keeps address and node`()
+      async throws
+    {
+      try await Shell.withInstallation(manifest: Implementation.upstream.manifest) { shell in
+        try await shell.quickStart()
+        let owners = """
+          kubectl -n metallb-system get servicel2statuses --no-headers \
+            -o custom-columns=S:.status.serviceName,N:.status.node | sort
+          """
+        let state = "{ kubectl get services -o jsonpath='{..ingress}'; \(owners); }"
+        try await shell(
+          """
+          for n in $(seq 11); do kubectl expose deployment web --name web-$n --type LoadBalancer --port 80; done
+          until [ $(\(owners) | grep -c node-) = 12 ]; do sleep 0.5; done
+          \(state) >$HOME/before
+          """)
+        for next in [Implementation.ours, .upstream] {
+          try await shell(
+            """
+            set -e
+            image() { kubectl -n metallb-system get daemonset/speaker -o jsonpath='{..image}'; }
+            old=$(image)
+            kubectl apply --server-side -f \(next.manifest)
+            until [ "$(image)" != "$old" ]; do sleep 0.5; done
+            kubectl -n metallb-system rollout status daemonset/speaker deployment/controller --timeout=3m
+            until \(state) | cmp -s - $HOME/before; do sleep 0.5; done
+            nsenter --net=$CLIENT ip neighbour flush all
+            nsenter --net=$CLIENT curl -sf --noproxy '*' --max-time 5 http://${ADDRESSES%%-*}/
+            """)
+        }
+      }
+    }
+
+    @Test func `shadow reports the planted differences and no others, by reading alone`()
+      async throws
+    {
+      try await Shell.withInstallation(manifest: Implementation.upstream.manifest) { shell in
+        try await shell.quickStart()
+        try await shell("nsenter --net=$CLIENT Tests/EndToEndTests/shadow.py \(try Program.path())")
+      }
+    }
+
+    @Test func `Under our operator, its speakers take over from a dead node`() async throws {
+      try await Shell.withInstallation(manifest: Implementation.upstream.manifest) { shell in
+        try await shell.reconnect(shell.cutOwnerOff(.upstream, noticedWithin: 90).node)
+      }
+    }
+  }
+}
