@@ -10,15 +10,17 @@ struct BenchmarkCluster: Sendable {
   static let namespace = "metallb-system"
   /// Where Services wait for the controller.
   static let waiting = "waiting"
-  /// Where Services are that nobody but the bare loop writes.
-  static let bare = "bare"
+  /// The node of the speaker, with the address of `eth0`.
+  static let node = "node-1"
+  /// Text that makes each Service larger, as the annotations of other tools do.
+  private static let padding = String(
+    repeating: "x",
+    count: 1024 * (processEnvironment()["METALLB_ANNOTATION_KB"].flatMap { Int($0) } ?? 0))
   /// How many requests are under way at the same time; as many as the controller has writers.
   static let writers = 16
 
   var program: Program
   var client: APIClient
-  /// The server's process id.
-  var server: Int32
   var kubeconfig: String { Self.kubeconfig(program) }
 
   private static func kubeconfig(_ program: Program) -> String { "\(program.folder)/kubeconfig" }
@@ -31,8 +33,7 @@ struct BenchmarkCluster: Sendable {
       try Data(own.kubeconfig.utf8).write(to: URL(filePath: kubeconfig(program)))
       let cluster = Self(
         program: program,
-        client: APIClient(configuration: own.configuration, userAgent: "benchmark"),
-        server: try own.serverProcess())
+        client: APIClient(configuration: own.configuration, userAgent: "benchmark"))
       try await cluster.prepare()
       return try await body(cluster)
     }
@@ -45,7 +46,7 @@ struct BenchmarkCluster: Sendable {
           document, Self.customResourceDefinitions, fieldManager: "benchmark", force: true)
       }
     }
-    for name in [Self.namespace, Self.waiting, Self.bare] {
+    for name in [Self.namespace, Self.waiting] {
       _ = try await client.create(Namespace(metadata: ObjectMeta(name: name)))
     }
     let pool = IPAddressPool(
@@ -63,36 +64,50 @@ struct BenchmarkCluster: Sendable {
   }
 
   /// Creates Services that want an address. They look like those of users: labels, an annotation, a selector, two ports.
-  func createServices(_ count: Int, in namespace: String, class name: String? = nil) async throws {
+  func createServices(_ count: Int) async throws {
     try await forEach(0..<count) { index in
-      _ = try await client.create(Self.service("web-\(index)", in: namespace, class: name))
+      _ = try await client.create(Self.service("web-\(index)"))
+    }
+  }
+
+  var services: [Service] {
+    get async throws { try await client.list(Service.self, namespace: Self.waiting).items }
+  }
+
+  var changedServices: ChangedObjects {
+    get async throws {
+      try await ChangedObjects(Service.resource, in: Self.waiting, client: client)
     }
   }
 
   /// Deletes one by one: the server gives up a request for thousands of them after a minute.
-  func deleteServices(in namespace: String) async throws {
-    try await forEach(client.list(Service.self, namespace: namespace).items) { service in
-      try await client.delete(service)
+  func deleteAll<R: KubernetesResource>(_ kind: R.Type, in namespace: String) async throws {
+    try await forEach(client.list(kind, namespace: namespace).items) { object in
+      do { try await client.delete(object) } catch let error as KubernetesError
+        where error.isNotFound
+      {}
     }
   }
 
-  static func service(
-    _ name: String, in namespace: String, class loadBalancerClass: String? = nil
-  ) -> Service {
+  func deleteStatusObjects() async throws {
+    try await deleteAll(ServiceL2Status.self, in: Self.namespace)
+    try await deleteAll(ServiceBGPStatus.self, in: Self.namespace)
+  }
+
+  static func service(_ name: String) -> Service {
     var spec = Service.Spec(type: "LoadBalancer")
     spec.ports = [
       Service.Port(name: "http", protocol: "TCP", port: 80, targetPort: 8080),
       Service.Port(name: "https", protocol: "TCP", port: 443, targetPort: 8443),
     ]
     spec.selector = ["app.kubernetes.io/name": name]
-    spec.loadBalancerClass = loadBalancerClass
     // There are fewer ports on nodes than Services here.
     spec.allocateLoadBalancerNodePorts = false
     return Service(
       metadata: ObjectMeta(
-        name: name, namespace: namespace,
+        name: name, namespace: waiting,
         labels: ["app.kubernetes.io/name": name, "app.kubernetes.io/part-of": "shop"],
-        annotations: ["example.com/contact": "shop@example.com"]),
+        annotations: ["example.com/contact": "shop@example.com" + padding]),
       spec: spec)
   }
 
@@ -130,10 +145,11 @@ struct BenchmarkCluster: Sendable {
   }
 
   /// A node with a speaker, and Services with an address and an endpoint on it each.
-  func createAnnouncedServices(_ count: Int, on node: String, address: String) async throws {
+  func createAnnouncedServices(_ count: Int) async throws {
+    let (node, address) = (Self.node, "192.0.2.1")
     try await createNode(node, address: address)
     try await createSpeaker(on: node, address: address)
-    try await createServices(count, in: Self.waiting)
+    try await createServices(count)
     try await forEach(0..<count) { index in
       let name = "web-\(index)"
       var slice = EndpointSlice(
@@ -150,20 +166,18 @@ struct BenchmarkCluster: Sendable {
 
   /// Has a controller give `count` Services their addresses.
   func serveWaiting(_ count: Int) async throws {
-    try await runningController { _ in
-      let writes = try await RequestCount("PUT", "services/status", client: client)
-      _ = try await writes.reach(count)
-    }
+    var written = try await changedServices
+    _ = try await runningController { _ in try await written.reach(count) }
   }
 
   /// Calls `body` with every element, for ``writers`` of them at the same time.
   func forEach<Element: Sendable>(
-    _ elements: some Collection<Element>, writers: Int = Self.writers,
+    _ elements: some Collection<Element>,
     _ body: @escaping @Sendable (Element) async throws -> Void
   ) async throws {
     var rest = elements.makeIterator()
     try await withThrowingTaskGroup(of: Void.self) { group in
-      for _ in 0..<writers {
+      for _ in 0..<Self.writers {
         guard let element = rest.next() else { break }
         group.addTask { try await body(element) }
       }
@@ -172,28 +186,6 @@ struct BenchmarkCluster: Sendable {
         group.addTask { try await body(element) }
       }
     }
-  }
-
-  /// Runs a controller beside `body`, which gets its process id.
-  func runningController<Result: Sendable>(
-    _ body: (Int32) async throws -> Result
-  ) async throws -> Result {
-    try await program.running(
-      [
-        "controller", "--kubeconfig", kubeconfig, "--namespace", Self.namespace, "--port", "0",
-        "--health-probe-port", "27472", "--webhook-mode", "disabled",
-      ], log: "controller", body)
-  }
-
-  /// Runs the speaker of a node beside `body`, which gets its process id. It announces on every interface.
-  func runningSpeaker<Result: Sendable>(
-    on node: String, variables: [String] = [], _ body: (Int32) async throws -> Result
-  ) async throws -> Result {
-    try await program.running(
-      [
-        "speaker", "--kubeconfig", kubeconfig, "--namespace", Self.namespace, "--port", "27473",
-        "--health-probe-port", "27474", "--node-name", node, "--pod-name", "speaker-\(node)",
-      ], log: "speaker", variables: variables, body)
   }
 
   private static let customResourceDefinitions = ResourceKind(

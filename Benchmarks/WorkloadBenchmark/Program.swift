@@ -46,9 +46,8 @@ struct ProgramFailure: Error, CustomStringConvertible {
 
 /// What /proc says about a process (proc(5)).
 struct ProcessFigures: Sendable {
-  /// Bytes in memory at this moment, and at most so far. Parts of the program itself count, which the kernel can drop.
+  /// Bytes in memory at this moment. Parts of the program itself count, which the kernel can drop.
   var resident = 0
-  var peak = 0
   /// Of ``resident``, what is not a file's.
   var anonymous = 0
   /// User and system time.
@@ -59,7 +58,6 @@ struct ProcessFigures: Sendable {
       let words = line.split { $0 == " " || $0 == "\t" }
       guard words.count == 3, let kilobytes = Int(words[1]) else { continue }
       if words[0] == "VmRSS:" { resident = kilobytes * 1024 }
-      if words[0] == "VmHWM:" { peak = kilobytes * 1024 }
       if words[0] == "RssAnon:" { anonymous = kilobytes * 1024 }
     }
     let stat = try Self.read("/proc/\(process)/stat")
@@ -77,4 +75,11 @@ struct ProcessFigures: Sendable {
 
 extension Duration {
   var seconds: Double { self / .seconds(1) }
+}
+
+extension [Duration] {
+  /// Nil without any duration.
+  func milliseconds(percentile: Int) -> Double? {
+    isEmpty ? nil : sorted()[(count - 1) * percentile / 100] / .milliseconds(1)
+  }
 }

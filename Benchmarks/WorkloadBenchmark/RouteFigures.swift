@@ -9,22 +9,25 @@ import NetworkAddresses
 import ServiceLifecycle
 import UnixSignals
 
-/// How long a BGP speaker takes to tell two routers of many routes that it has, beside what others take for the same.
+/// How long a BGP speaker takes to tell routers of many routes that it has, beside what others take for the same.
 struct RouteFigures: Sendable {
-  enum Speaker: String, CaseIterable {
-    case ours, bird, gobgp
+  enum Speaker: String, CaseIterable, CustomStringConvertible {
+    case ours
+    case bird = "BIRD"
+    case gobgp = "GoBGP"
+
+    var description: String { rawValue }
   }
 
-  /// From the first session in good order to the last route at the second router.
-  var time: Duration
-  /// Of the speaker in that time.
-  var processorTime: Duration
-  var memory: ProcessFigures
+  /// From the first `connect` to the last route at one router, and at two.
+  var toOne: Duration
+  var toTwo: Duration
+  var process: ProcessFigures
 
   /// Of the speaker, and of the routers: the last one finds out when the speaker has all routes.
   private static let own = IPv4Address(rawValue: 0xc000_0201)
-  private static let routers = (11...13).map { IPv4Address(rawValue: 0xc000_0200 + $0) }
-  /// Who tells GoBGP the routes, as it reads none from a file.
+  private static let routers = (11...14).map { IPv4Address(rawValue: 0xc000_0200 + $0) }
+  /// The peer that gives GoBGP the routes, as GoBGP reads none from a file.
   private static let source = IPv4Address(rawValue: 0xc000_020a)
   private static let asNumber = ASNumber(64512)
 
@@ -32,20 +35,24 @@ struct RouteFigures: Sendable {
     for address in Self.routers + [Self.source] {
       try await TestProcess.run("ip", "address", "replace", "\(address)/32", "dev", "lo")
     }
-    self = try await Self.running(speaker, count, program) { process in
-      let first = try await RouteSinks.dial(Self.own, from: [Self.routers[2]])
-      _ = try await NetworkThread.run(name: "routers") { try first.reach(count) }
-      let before = try ProcessFigures(process: process)
-      let sinks = try await RouteSinks.dial(Self.own, from: Array(Self.routers[..<2]))
-      let (start, end) = try await NetworkThread.run(name: "routers") { try sinks.reach(count) }
-      let after = try ProcessFigures(process: process)
-      return RouteFigures(
-        time: end - start, processorTime: after.processorTime - before.processorTime, memory: after)
+    (toOne, toTwo, process) = try await Self.running(speaker, count, program) { process in
+      // Sessions stay, so that the end of one is no work during the next measurement.
+      var sessions: [RouteSinks] = []
+      func time(_ routers: ArraySlice<IPv4Address>) async throws -> Duration {
+        let start = ContinuousClock.now
+        let sinks = try await RouteSinks.dial(Self.own, from: Array(routers))
+        sessions.append(sinks)
+        let end = try await NetworkThread.run(name: "routers") {
+          try sinks.reach(count, isTalkative: true)
+        }
+        guard let end else { throw ProgramFailure(description: "\(speaker): routes are missing") }
+        return end - start
+      }
+      _ = try await time(Self.routers[3...])
+      return try await (
+        time(Self.routers[2...2]), time(Self.routers[..<2]), ProcessFigures(process: process)
+      )
     }
-  }
-
-  private init(time: Duration, processorTime: Duration, memory: ProcessFigures) {
-    (self.time, self.processorTime, self.memory) = (time, processorTime, memory)
   }
 
   private static func running<Result: Sendable>(
@@ -136,16 +143,20 @@ struct RouteFigures: Sendable {
           name: "\(router)", endpoint: .address(.v4(router)), localAS: asNumber,
           remoteAS: .number(RouteSinks.asNumber), identifier: own, families: [.ipv4])
         peer.connection.sourceAddress = .v4(own)
+        peer.acceptsConnections = true
         return peer
       })
+    // As in a speaker, the routes come while the daemon runs.
+    async let running: Void = ServiceGroup(
+      services: [speaker], gracefulShutdownSignals: [.sigterm], logger: logger
+    ).run()
     for index in 0..<count {
+      if index % 1000 == 0 { try await Task.sleep(for: .milliseconds(5)) }
       speaker.setRoutes(
         [RouteAnnouncement(prefix: CIDRBlock(.v4(route(index))))],
         of: RouteSource(namespace: "default", name: "web-\(index)"))
     }
     speaker.completeInitialRoutes()
-    try await ServiceGroup(
-      services: [speaker], gracefulShutdownSignals: [.sigterm], logger: logger
-    ).run()
+    try await running
   }
 }

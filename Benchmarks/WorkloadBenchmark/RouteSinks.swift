@@ -8,13 +8,17 @@ import Synchronization
 /// that is measured.
 final class RouteSinks: Sendable {
   static let asNumber = ASNumber(64513)
+  /// The longest wait for routes.
+  static let timeout = Duration.seconds(60)
 
   /// One session, by its socket.
   fileprivate struct Session {
     var socket: Int32
     var stream = MessageStream()
-    /// The IPv4 prefixes that the router has: the length, then the address.
-    var prefixes: Set<UInt64> = []
+    /// One bit for each host route in 10.0.0.0/8. A set would take longer to fill than the fastest speaker takes to send.
+    var routes = [UInt64](repeating: 0, count: 1 << 18)
+    var count = 0
+    var isEstablished = false
   }
 
   private let sessions: Mutex<[Session]>
@@ -65,7 +69,6 @@ final class RouteSinks: Sendable {
 
   private static func greet(_ socket: Int32, as address: IPv4Address) throws {
     var bytes: [UInt8] = []
-    // Longer than any measurement: nothing is sent but answers.
     OpenMessage(
       asNumber: Self.asNumber, holdTime: 3600, identifier: address,
       capabilities: [.multiprotocol(RouteFamily(.ipv4))]
@@ -75,38 +78,45 @@ final class RouteSinks: Sendable {
 
   // MARK: Routes
 
-  /// Blocks until every router has `count` prefixes. Returns when the first session stood, and when the last prefix came.
-  func reach(
-    _ count: Int
-  ) throws -> (first: ContinuousClock.Instant, last: ContinuousClock.Instant) {
-    try sessions.withLock { sessions in
-      var first: ContinuousClock.Instant?
-      while sessions.contains(where: { $0.prefixes.count < count }) {
-        if try Self.read(&sessions), first == nil { first = .now }
-      }
-      return (first ?? .now, .now)
-    }
+  /// Blocks until every router has `count` prefixes. Returns when the last prefix came, and nil after ``timeout``.
+  ///
+  /// - Parameter isTalkative: whether a KEEPALIVE follows each millisecond of silence. An idle BIRD sends its last UPDATE only with
+  ///   its next event.
+  func reach(_ count: Int, isTalkative: Bool = false) throws -> ContinuousClock.Instant? {
+    try read(isTalkative: isTalkative) { $0.count >= count }
   }
 
   /// Blocks until every router has the route to an address, or none has it. Returns when the last one noted it.
   func follow(_ address: IPv4Address, until isThere: Bool) throws -> ContinuousClock.Instant {
-    let prefix = UInt64(32) << 32 | UInt64(address.rawValue)
+    guard let end = try read(isTalkative: false, until: { $0.has(address.rawValue) == isThere })
+    else { throw ProgramFailure(description: "no UPDATE for \(address)") }
+    return end
+  }
+
+  private func read(
+    isTalkative: Bool, until isDone: (Session) -> Bool
+  ) throws -> ContinuousClock.Instant? {
+    let deadline = ContinuousClock.now + Self.timeout
     return try sessions.withLock { sessions in
-      while sessions.contains(where: { $0.prefixes.contains(prefix) != isThere }) {
-        _ = try Self.read(&sessions)
+      while !sessions.allSatisfy(isDone) {
+        guard .now < deadline else { return nil }
+        if try Self.read(&sessions, milliseconds: isTalkative ? 1 : 1000) { continue }
+        for session in sessions where session.isEstablished { try Self.keepAlive(session.socket) }
       }
       return .now
     }
   }
 
-  /// Waits for bytes of any session. Returns whether a KEEPALIVE was among them.
-  private static func read(_ sessions: inout [Session]) throws -> Bool {
+  private static func keepAlive(_ socket: Int32) throws {
+    var bytes: [UInt8] = []
+    KeepaliveMessage.encode(into: &bytes)
+    try send(bytes, to: socket)
+  }
+
+  /// Waits for bytes of any session. Returns whether some came in time.
+  private static func read(_ sessions: inout [Session], milliseconds: Int32) throws -> Bool {
     var polled = sessions.map { pollfd(fd: $0.socket, events: Int16(POLLIN), revents: 0) }
-    guard poll(&polled, nfds_t(polled.count), 60_000) > 0 else {
-      throw ProgramFailure(
-        description: "no news for a minute, with \(sessions.map(\.prefixes.count)) prefixes")
-    }
-    var isAlive = false
+    guard poll(&polled, nfds_t(polled.count), milliseconds) > 0 else { return false }
     for index in polled.indices where polled[index].revents != 0 {
       let bytes = try [UInt8](unsafeUninitializedCapacity: 1 << 18) { buffer, count in
         count = recv(sessions[index].socket, buffer.baseAddress, buffer.count, 0)
@@ -118,11 +128,9 @@ final class RouteSinks: Sendable {
       sessions[index].stream.append(bytes)
       while let message = try sessions[index].stream.next(MessageFormat()) {
         switch message.type {
-        case .open:
-          var answer: [UInt8] = []
-          KeepaliveMessage.encode(into: &answer)
-          try send(answer, to: sessions[index].socket)
-        case .keepalive: isAlive = true
+        case .open, .keepalive:
+          try keepAlive(sessions[index].socket)
+          sessions[index].isEstablished = true
         case .update: sessions[index].note(Array(message.body))
         case .notification:
           throw ProgramFailure(description: "the speaker refuses: \(Array(message.body))")
@@ -130,15 +138,17 @@ final class RouteSinks: Sendable {
         }
       }
     }
-    return isAlive
+    return true
   }
 
   // MARK: Sockets
 
   private static func socket(at address: IPv4Address, port: UInt16) throws -> Int32 {
-    let socket = try check(Glibc.socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0))
+    let socket = try check(
+      Glibc.socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0))
     var yes: Int32 = 1
     setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &yes, 4)
+    setsockopt(socket, Int32(IPPROTO_TCP), TCP_NODELAY, &yes, 4)
     _ = try with(address, port: port) { try check(bind(socket, $0, $1)) }
     return socket
   }
@@ -179,19 +189,21 @@ extension RouteSinks.Session {
   fileprivate mutating func note(_ body: [UInt8]) {
     func length(at index: Int) -> Int { Int(body[index]) << 8 | Int(body[index + 1]) }
     let attributes = 2 + length(at: 0)
-    prefixes.subtract(Self.prefixes(in: body[2..<attributes]))
-    prefixes.formUnion(Self.prefixes(in: body[(attributes + 2 + length(at: attributes))...]))
+    note(body[2..<attributes], isThere: false)
+    note(body[(attributes + 2 + length(at: attributes))...], isThere: true)
   }
 
-  private static func prefixes(in bytes: ArraySlice<UInt8>) -> [UInt64] {
-    var prefixes: [UInt64] = []
-    var position = bytes.startIndex
-    while position < bytes.endIndex {
-      let end = position + 1 + (Int(bytes[position]) + 7) / 8
-      let rest = (position + 1..<position + 5).map { $0 < end ? UInt64(bytes[$0]) : 0 }
-      prefixes.append(rest.reduce(UInt64(bytes[position])) { $0 << 8 | $1 })
-      position = end
+  fileprivate func has(_ address: UInt32) -> Bool {
+    routes[Int(address & 0xff_ffff) / 64] >> (address % 64) & 1 == 1
+  }
+
+  /// Each host route is its length, 32, and four bytes.
+  private mutating func note(_ prefixes: ArraySlice<UInt8>, isThere: Bool) {
+    for start in stride(from: prefixes.startIndex, to: prefixes.endIndex, by: 5) {
+      let address = (1...4).reduce(UInt32(0)) { $0 << 8 | UInt32(prefixes[start + $1]) }
+      guard has(address) != isThere else { continue }
+      routes[Int(address & 0xff_ffff) / 64] ^= 1 << UInt64(address % 64)
+      count += isThere ? 1 : -1
     }
-    return prefixes
   }
 }

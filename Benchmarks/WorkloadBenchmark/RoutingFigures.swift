@@ -16,44 +16,57 @@ struct RoutingFigures: Sendable {
     case native, frr
   }
 
-  private static let node = "node-1"
   private static let routers = (21...24).map { IPv4Address(rawValue: 0xc000_0200 + $0) }
   private static let changes = 200
 
-  /// From the start of the speaker to the last route at the last router.
-  var told: Duration
-  var memory: ProcessFigures
-  /// From the request that takes the endpoint of a Service away, or gives it one, until the last router has heard of it. The
-  /// shortest first.
+  /// From the start of the speaker to the last route at the last router; nil if that takes too long.
+  var told: Duration?
+  var process: ProcessFigures
+  /// From the request that takes the endpoint of a Service away, or gives it one, until the last router has heard of it.
   var delays: [Duration]
 
-  init(_ count: Int, _ backend: Backend, _ cluster: BenchmarkCluster) async throws {
-    try await Self.prepare(count, cluster)
-    (told, memory, delays) = try await TestNamespace.with { namespaces in
-      let network = namespaces[0]
-      try await TestProcess.run("ip", "link", "set", "eth1", "netns", network.name)
-      for router in Self.routers {
-        try await network.ip("address", "add", "\(router)/24", "dev", "eth1")
-      }
-      try await network.ip("link", "set", "eth1", "up")
-      return try await Self.withBackend(backend, cluster) { variables in
+  init(
+    _ count: Int, _ backend: Backend, _ implementation: Implementation, _ cluster: BenchmarkCluster
+  ) async throws {
+    let services = try await cluster.services.prefix(Self.changes / 2)
+    (told, process, delays) = try await Self.withRouters { network in
+      try await Self.withBackend(backend, cluster) { variables in
         let start = ContinuousClock.now
-        return try await cluster.runningSpeaker(on: Self.node, variables: variables) { process in
+        return try await cluster.runningSpeaker(implementation, variables: variables) { process in
           let (sinks, end) = try await NetworkThread.run(
             name: "routers", in: network.networkNamespace
           ) {
             let sinks = try RouteSinks.await(at: Self.routers)
-            return (sinks, try sinks.reach(count).last)
+            return (sinks, try sinks.reach(count))
           }
-          let memory = try ProcessFigures(process: process)
-          try await Self.waitUntilIdle(process)
-          return (end - start, memory, try await Self.change(cluster, sinks).sorted())
+          let figures = try ProcessFigures(process: process)
+          guard let end else { return (Duration?.none, figures, [Duration]()) }
+          return (end - start, figures, try await Self.change(services, cluster, sinks))
         }
       }
     }
   }
 
-  private static func prepare(_ count: Int, _ cluster: BenchmarkCluster) async throws {
+  /// Lends `eth1` to a network with the addresses of the routers.
+  private static func withRouters<Result: Sendable>(
+    _ body: (TestNamespace) async throws -> Result
+  ) async throws -> Result {
+    try await TestNamespace.with { namespaces in
+      let network = namespaces[0]
+      try await TestProcess.run("ip", "link", "set", "eth1", "netns", network.name)
+      for router in routers {
+        try await network.ip("address", "add", "\(router)/24", "dev", "eth1")
+      }
+      try await network.ip("link", "set", "eth1", "up")
+      let result = try await body(network)
+      try await network.ip(
+        "link", "set", "eth1", "netns", "\(ProcessInfo.processInfo.processIdentifier)")
+      return result
+    }
+  }
+
+  /// Creates the peers, their advertisement, and the Services.
+  static func prepare(_ count: Int, _ cluster: BenchmarkCluster) async throws {
     let namespace = BenchmarkCluster.namespace
     for router in routers {
       _ = try await cluster.client.create(
@@ -64,7 +77,7 @@ struct RoutingFigures: Sendable {
     }
     _ = try await cluster.client.create(
       BGPAdvertisement(metadata: ObjectMeta(name: "all", namespace: namespace), spec: .init()))
-    try await cluster.createAnnouncedServices(count, on: node, address: "192.0.2.1")
+    try await cluster.createAnnouncedServices(count)
   }
 
   /// Runs what the speaker needs beside it, and `body` with its variables.
@@ -90,24 +103,12 @@ struct RoutingFigures: Sendable {
     }
   }
 
-  /// The speaker writes status objects first.
-  private static func waitUntilIdle(_ process: Int32) async throws {
-    var before = Duration.zero
-    while true {
-      let time = try ProcessFigures(process: process).processorTime
-      if time - before < .milliseconds(50) { return }
-      before = time
-      try await Task.sleep(for: .seconds(2))
-    }
-  }
-
   private static func change(
-    _ cluster: BenchmarkCluster, _ sinks: RouteSinks
+    _ services: ArraySlice<Service>, _ cluster: BenchmarkCluster, _ sinks: RouteSinks
   ) async throws -> [Duration] {
     let namespace = BenchmarkCluster.waiting
-    let services = try await cluster.client.list(Service.self, namespace: namespace).items
     var delays: [Duration] = []
-    for service in services.prefix(changes / 2) {
+    for service in services {
       guard let text = service.status?.loadBalancer?.ingress?.first?.ip,
         case .v4(let address)? = IPAddress(text)
       else { continue }

@@ -3,45 +3,54 @@ import KubernetesClient
 import LinuxNetwork
 import MetalLBAPI
 
-/// How soon a speaker that starts alone in its cluster has told the network of all addresses, and its memory.
-///
-/// It runs in the network that this process is in, which has to be one of its own, with a link from `eth0` to `eth1`.
+/// One phase of a speaker that starts alone in its cluster.
 struct SpeakerFigures: Sendable {
-  private static let node = "node-1"
+  var time: Duration
+  /// The memory at the end of the phase, and the processor time within it.
+  var process: ProcessFigures
 
   /// From the start of the process to the first frame about the last address.
-  var told: Duration
-  /// From the start of the process to the last status object.
-  var time: Duration
-  /// When the last Service was announced.
-  var processorTime: Duration
-  var memory: ProcessFigures
-  /// Half a minute later.
-  var memoryAtRest: ProcessFigures
-
-  init(_ count: Int, _ cluster: BenchmarkCluster) async throws {
-    try await cluster.createAdvertisement()
-    try await cluster.createAnnouncedServices(count, on: Self.node, address: "192.0.2.1")
-    var listener = try AddressListener(interface: "eth1")
-    let start = ContinuousClock.now
-    (told, time, memory, memoryAtRest) = try await cluster.runningSpeaker(on: Self.node) {
-      process in
-      while try listener.heard() < count { try await Task.sleep(for: .milliseconds(10)) }
-      let told = ContinuousClock.now - start
-      while try await cluster.announced < count {
-        try await Task.sleep(for: .milliseconds(200))
-      }
-      let time = ContinuousClock.now - start
-      let memory = try ProcessFigures(process: process)
-      try await Task.sleep(for: .seconds(30))
-      return (told, time, memory, try ProcessFigures(process: process))
-    }
-    processorTime = memory.processorTime
+  static func start(
+    _ count: Int, _ implementation: Implementation, _ cluster: BenchmarkCluster
+  ) async throws -> Self {
+    try await afterStart(count, implementation, cluster) { figures, _ in figures }
   }
 
+  /// From that frame to the last status object.
+  static func statusObjects(
+    _ count: Int, _ implementation: Implementation, _ cluster: BenchmarkCluster
+  ) async throws -> Self {
+    var written = try await ChangedObjects(
+      ServiceL2Status.resource, in: BenchmarkCluster.namespace, client: cluster.client)
+    return try await afterStart(count, implementation, cluster) { before, process in
+      let start = ContinuousClock.now
+      var figures = Self(
+        time: try await written.reach(count) - start, process: try ProcessFigures(process: process))
+      figures.process.processorTime -= before.process.processorTime
+      return figures
+    }
+  }
+
+  private static func afterStart(
+    _ count: Int, _ implementation: Implementation, _ cluster: BenchmarkCluster,
+    _ body: (Self, _ process: Int32) async throws -> Self
+  ) async throws -> Self {
+    var listener = try AddressListener(interface: "eth1")
+    let start = ContinuousClock.now
+    return try await cluster.runningSpeaker(implementation) { process in
+      while try listener.heard() < count {
+        guard .now - start < .seconds(120) else {
+          throw ProgramFailure(description: "\(implementation): addresses are not announced")
+        }
+        try await Task.sleep(for: .milliseconds(5))
+      }
+      return try await body(
+        Self(time: .now - start, process: ProcessFigures(process: process)), process)
+    }
+  }
 }
 
-/// Counts the addresses that somebody tells a link about with ARP.
+/// Counts the addresses that are announced on a link by ARP.
 private struct AddressListener: ~Copyable {
   private let socket: PacketSocket
   private var frames = ReceivedFrames()
@@ -64,14 +73,5 @@ private struct AddressListener: ~Copyable {
       }
     } while frames.isFull
     return addresses.count
-  }
-}
-
-extension BenchmarkCluster {
-  /// How many Services a speaker says that it announces.
-  fileprivate var announced: Int {
-    get async throws {
-      try await client.list(ServiceL2Status.self, namespace: Self.namespace).items.count
-    }
   }
 }

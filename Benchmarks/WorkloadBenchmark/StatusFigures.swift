@@ -34,7 +34,7 @@ struct StatusFigures: Sendable {
     }
     try await createParts(client)
     try await cluster.createAdvertisement()
-    try await cluster.createServices(count, in: BenchmarkCluster.waiting)
+    try await cluster.createServices(count)
     try await cluster.serveWaiting(count)
     try await cluster.forEach(0..<count) { index in
       let (name, node) = ("web-\(index)", node(index % nodes))

@@ -1,135 +1,121 @@
 import FoundationEssentials
 import Glibc
 
-// workload-benchmark backlog|speaker|status|bgp|bgp-services|frr-services [BINARY] [COUNT…]: controller and speaker as processes of their own, beside an API
-// server that is one too.
+// workload-benchmark MEASUREMENT [COUNT…]: controller and speaker as processes of their own, beside a real API server. It needs a
+// network namespace of its own, with a link from eth0 to eth1. `hack/bench` makes one, and describes measurements and variables.
 //
-// backlog: how fast the controller gives addresses to Services that wait when it starts, beside a bare loop of status
-// writes to the same API server; and how long one Service waits when nothing else happens.
-// speaker: how soon a speaker that starts has told the network of so many addresses, and how much memory it takes. Only in a network of its own.
-// status: how long the command takes that says how a cluster with so many Services is.
-// bgp: how soon two routers have so many routes, from our BGP speaker, BIRD and GoBGP. Only in a network of its own.
-// bgp-services, frr-services: how soon four routers have the routes to so many Services when a speaker starts, and a single one that changes. The same.
-//
-// BINARY is metallb, by default the one beside this program. What it prints goes to a folder that is named at the end.
+// It measures the `metallb` beside it. After an error it names the folder with the logs.
 
 let arguments = Array(CommandLine.arguments.dropFirst())
+let environment = ProcessInfo.processInfo.environment
 let own = URL(filePath: CommandLine.arguments[0]).deletingLastPathComponent().path
-let binary = arguments.dropFirst().first { Int($0) == nil } ?? "\(own)/metallb"
-let counts = arguments.compactMap { Int($0) }
 let folder = FileManager.default.temporaryDirectory.appending(
   path: "workload-benchmark-\(getpid())"
 ).path
+let program = Program(binary: "\(own)/metallb", folder: folder)
+let implementations: [Implementation] =
+  [.ours] + (environment["METALLB_UPSTREAM"].map { [.upstream(folder: $0)] } ?? [])
+
+func measureBacklog(_ count: Int, _ cluster: BenchmarkCluster) async throws {
+  let single = try await Comparison(
+    "A Service is created beside an idle controller", of: implementations
+  ) { try await LatencyFigures(200, $0, cluster) }
+  single.row("until it has its address, p50", "ms") { $0.delays.milliseconds(percentile: 50) }
+  single.row("p99", "ms") { $0.delays.milliseconds(percentile: 99) }
+
+  try await cluster.createServices(count)
+  let table = try await Comparison(
+    "\(count) Services wait when the controller starts", of: implementations
+  ) { try await BacklogFigures(count, $0, cluster) }
+  table.row("until the last one has its address", "s") { $0.time.seconds }
+  table.row("beside a bare loop of status writes", "×") { $0.time / $0.bareTime }
+  table.row("processor time", "s") { $0.process.processorTime.seconds }
+  table.memory("at the end", \.process)
+}
+
+func measureSpeaker(_ count: Int, _ cluster: BenchmarkCluster) async throws {
+  try await cluster.createAdvertisement()
+  try await cluster.createAnnouncedServices(count)
+  let start = try await Comparison(
+    "A speaker starts with \(count) addresses on layer 2", of: implementations, rounds: 5
+  ) { try await SpeakerFigures.start(count, $0, cluster) }
+  start.row("until the link is told of the last one", "s") { $0.time.seconds }
+  start.row("processor time", "s") { $0.process.processorTime.seconds }
+  let status = try await Comparison("It writes \(count) status objects", of: implementations) {
+    try await SpeakerFigures.statusObjects(count, $0, cluster)
+  }
+  status.row("until the last one exists", "s") { $0.time.seconds }
+  status.row("processor time", "s") { $0.process.processorTime.seconds }
+  status.memory("at the end", \.process)
+}
+
+func measureStatus(_ count: Int, _ cluster: BenchmarkCluster) async throws {
+  let table = try await Comparison("`metallb status`", of: [Implementation.ours]) { _ in
+    try await StatusFigures(count, cluster)
+  }
+  table.row("\(count) Services on 100 nodes, median", "s") { $0.time.seconds }
+  table.row("slowest", "s") { $0.slowest.seconds }
+}
+
+func measureRoutes(_ count: Int) async throws {
+  let table = try await Comparison("\(count) routes", of: RouteFigures.Speaker.allCases, rounds: 3)
+  {
+    try await RouteFigures($0, count, program)
+  }
+  table.row("from `connect` until one router has all", "s") { $0.toOne.seconds }
+  table.row("two routers", "s") { $0.toTwo.seconds }
+  table.memory("at the end", \.process)
+}
+
+func measureRouting(
+  _ backend: RoutingFigures.Backend, _ count: Int, _ cluster: BenchmarkCluster
+) async throws {
+  try await RoutingFigures.prepare(count, cluster)
+  let table = try await Comparison(
+    "A speaker starts with \(count) Services and four routers, backend `\(backend)`",
+    of: backend == .native ? implementations : [.ours]
+  ) { try await RoutingFigures(count, backend, $0, cluster) }
+  table.row("until all have all routes (\(RouteSinks.timeout) at most)", "s") { $0.told?.seconds }
+  table.row("right afterwards an endpoint changes: until all know, p50", "ms") {
+    $0.delays.milliseconds(percentile: 50)
+  }
+  table.row("p99", "ms") { $0.delays.milliseconds(percentile: 99) }
+  table.memory("after the start", \.process)
+}
+
+/// The counts of the command line, or else the usual ones.
+func counts(or usual: Int...) -> [Int] {
+  let given = arguments.compactMap { Int($0) }
+  return given.isEmpty ? usual : given
+}
+
+/// Measures each count on a cluster of its own.
+func onClusters(_ counts: [Int], _ measure: (Int, BenchmarkCluster) async throws -> Void)
+  async throws
+{
+  for count in counts {
+    try await BenchmarkCluster.running(program) { try await measure(count, $0) }
+  }
+}
+
+if arguments.first == "announce" {
+  try await RouteFigures.announce(counts(or: 0)[0])
+  exit(0)
+}
 try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-let program = Program(binary: binary, folder: folder)
-
-func row(_ cells: [String]) {
-  print(cells.map { $0 + String(repeating: " ", count: max(1, 11 - $0.count)) }.joined())
-  fflush(nil)
-}
-
-/// Resident, and in brackets what of it is not the program's own file.
-func megabytes(_ figures: ProcessFigures) -> String {
-  "\(figures.resident >> 20) (\(figures.anonymous >> 20))"
-}
-
-func tenths(_ value: Double) -> String { "\((value * 10).rounded() / 10)" }
-
-func measureBacklog() async throws {
-  row([
-    "services", "bare 1/s", "bare 16/s", "ours/s", "ratio", "cost", "time s", "CPU s", "MB",
-    "rest MB", "writes", "served", "events",
-  ])
-  for count in counts.isEmpty ? [5000, 20_000] : counts {
-    let figures = try await BenchmarkCluster.running(program) { cluster in
-      try await BacklogFigures(count, cluster)
-    }
-    row([
-      "\(count)", "\(Int(figures.singleWriter.rate))", "\(Int(figures.bare.rate))",
-      "\(Int(figures.ours.rate))", "\(Int(figures.ours.rate / figures.bare.rate * 100)) %",
-      "\(Int(figures.bare.cost / figures.ours.cost * 100)) %",
-      tenths(figures.time.seconds), tenths(figures.processorTime.seconds),
-      megabytes(figures.memory), megabytes(figures.memoryAtRest), tenths(figures.writesPerService),
-      "\(figures.served)", "\(figures.events.0), \(figures.events.1)",
-    ])
-  }
-  let latency = try await BenchmarkCluster.running(program) { cluster in
-    try await LatencyFigures(200, cluster)
-  }
-  print(
-    "create to address: p50 \(tenths(latency.median.seconds * 1000)) ms, p99 \(tenths(latency.percentile99.seconds * 1000)) ms"
-  )
-}
-
-func measureSpeaker() async throws {
-  row(["services", "told s", "status s", "CPU s", "MB", "rest MB", "peak MB"])
-  for count in counts.isEmpty ? [1, 1000, 5000, 10_000] : counts {
-    let figures = try await BenchmarkCluster.running(program) { cluster in
-      try await SpeakerFigures(count, cluster)
-    }
-    row([
-      "\(count)", tenths(figures.told.seconds), tenths(figures.time.seconds),
-      tenths(figures.processorTime.seconds), megabytes(figures.memory),
-      megabytes(figures.memoryAtRest), "\(figures.memoryAtRest.peak >> 20)",
-    ])
-  }
-}
-
-func measureStatus() async throws {
-  row(["services", "median s", "slowest s"])
-  for count in counts.isEmpty ? [10_000] : counts {
-    let figures = try await BenchmarkCluster.running(program) { cluster in
-      try await StatusFigures(count, cluster)
-    }
-    row(["\(count)", tenths(figures.time.seconds), tenths(figures.slowest.seconds)])
-  }
-}
-
-func measureRoutes() async throws {
-  row(["speaker", "routes", "seconds", "CPU s", "MB", "peak MB"])
-  for count in counts.isEmpty ? [100_000] : counts {
-    for speaker in RouteFigures.Speaker.allCases {
-      let figures = try await RouteFigures(speaker, count, program)
-      row([
-        speaker.rawValue, "\(count)", "\(figures.time.seconds)", "\(figures.processorTime.seconds)",
-        megabytes(figures.memory), "\(figures.memory.peak >> 20)",
-      ])
-    }
-  }
-}
-
-func measureRouting(_ backend: RoutingFigures.Backend, _ standard: Int) async throws {
-  row(["services", "told s", "MB", "peak MB", "change ms", "p99 ms"])
-  for count in counts.isEmpty ? [standard] : counts {
-    let figures = try await BenchmarkCluster.running(program) { cluster in
-      try await RoutingFigures(count, backend, cluster)
-    }
-    let delays = figures.delays
-    row([
-      "\(count)", tenths(figures.told.seconds), megabytes(figures.memory),
-      "\(figures.memory.peak >> 20)", tenths(delays[delays.count / 2].seconds * 1000),
-      tenths(delays[delays.count * 99 / 100].seconds * 1000),
-    ])
-  }
-}
-
 do {
   switch arguments.first {
-  case "backlog": try await measureBacklog()
-  case "speaker": try await measureSpeaker()
-  case "status": try await measureStatus()
-  case "bgp": try await measureRoutes()
-  case "bgp-services": try await measureRouting(.native, 10_000)
-  case "frr-services": try await measureRouting(.frr, 1000)
-  case "announce":
-    try await RouteFigures.announce(counts.first ?? 0)
-    exit(0)
-  default:
-    print(
-      "workload-benchmark backlog|speaker|status|bgp|bgp-services|frr-services [BINARY] [COUNT…]")
-    exit(2)
+  case "backlog": try await onClusters(counts(or: 5000, 20_000), measureBacklog)
+  case "speaker": try await onClusters(counts(or: 1, 1000, 5000, 10_000), measureSpeaker)
+  case "status": try await onClusters(counts(or: 10_000), measureStatus)
+  case "bgp": for count in counts(or: 100_000) { try await measureRoutes(count) }
+  case "bgp-services":
+    try await onClusters(counts(or: 10_000)) { try await measureRouting(.native, $0, $1) }
+  case "frr-services":
+    try await onClusters(counts(or: 1000)) { try await measureRouting(.frr, $0, $1) }
+  default: throw ProgramFailure(description: "no such measurement: see hack/bench help")
   }
-  print("logs in \(folder)")
+  try FileManager.default.removeItem(atPath: folder)
 } catch {
   print("error: \(error); logs in \(folder)")
   exit(1)

@@ -74,15 +74,6 @@ struct ControlPlane: Sendable {
     return plane
   }
 
-  /// The process of one of the programs.
-  func process(_ program: String) throws -> Int32 {
-    let text = try String(contentsOf: URL(filePath: "\(folder)/\(program).pid"), encoding: .utf8)
-    guard let id = Int32(text.split(separator: "\n").first ?? "") else {
-      throw ControlPlaneError(description: "\(program) does not run")
-    }
-    return id
-  }
-
   private func script(ports: [Int]) throws -> String {
     let shared = ControlPlaneCommands(
       identities: "\(folder)/pki", storage: storage, services: "10.96.0.0/16")

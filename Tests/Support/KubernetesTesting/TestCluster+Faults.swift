@@ -1,5 +1,4 @@
 package import LabCluster
-package import Testing
 
 extension TestCluster {
   /// Whether ``withTestCluster(isAlone:_:)`` puts a ``FaultProxy`` in front of the API server.
@@ -34,21 +33,3 @@ extension TestCluster {
 
 /// The test lacks the trait ``Testing/Trait/faultsOnRequest``.
 private struct NoProxy: Error {}
-
-/// Puts a proxy between a test and its API server, so that requests can go wrong.
-package struct FaultsOnRequest: TestTrait, SuiteTrait, TestScoping {
-  package var isRecursive: Bool { true }
-
-  @concurrent
-  package func provideScope(
-    for test: Test, testCase: Test.Case?,
-    performing function: @concurrent @Sendable () async throws -> Void
-  ) async throws {
-    try await TestCluster.$isBehindProxy.withValue(true, operation: function)
-  }
-}
-
-extension Trait where Self == FaultsOnRequest {
-  /// See ``TestCluster/inject(_:_:verbs:namespaces:users:_:)``.
-  package static var faultsOnRequest: Self { FaultsOnRequest() }
-}

@@ -2,7 +2,6 @@ internal import FoundationEssentials
 internal import KubernetesAPI
 package import KubernetesClient
 internal import LabCluster
-package import Testing
 
 /// A Kubernetes API to test against, and a namespace of its own for the test.
 package struct TestCluster: Sendable {
@@ -38,12 +37,6 @@ package struct TestCluster: Sendable {
   package func kubeconfig(ofUser user: String, group: String) throws -> String {
     guard let plane else { throw ControlPlaneError(description: "the cluster is not ours") }
     return try plane.identities.addAccount(uniqueName(user), user: user, group: group)
-  }
-
-  /// The process of kube-apiserver. Only for clusters that can be alone.
-  package func serverProcess() throws -> Int32 {
-    guard let plane else { throw ControlPlaneError(description: "the cluster is not ours") }
-    return try plane.process("kube-apiserver")
   }
 
   /// `prefix` and a part that no other test has: for cluster-scoped objects.
@@ -140,12 +133,5 @@ extension TestCluster {
       kind: kind, configuration: configuration,
       client: APIClient(configuration: configuration, userAgent: "metallb-tests"),
       kubeconfig: kubeconfig, namespace: namespace, route: route, isShared: isShared, plane: plane)
-  }
-}
-
-extension Trait where Self == ConditionTrait {
-  /// For tests that change or count what concerns the whole cluster.
-  package static var needsClusterOfItsOwn: Self {
-    .enabled("the cluster is shared with others") { TestCluster.canBeAlone }
   }
 }

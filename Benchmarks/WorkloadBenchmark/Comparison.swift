@@ -1,0 +1,59 @@
+import Glibc
+
+/// Prints a Markdown table of figures, ours beside those of peers. Less is better in every row.
+struct Comparison<Figures> {
+  /// The runs of each program, ours first.
+  private let runs: [[Figures]]
+
+  /// Measures the programs in turn, `rounds` times, and prints the head of the table.
+  ///
+  /// - Parameter programs: ours first.
+  init<Program: CustomStringConvertible>(
+    _ title: String, of programs: [Program], rounds: Int = 1,
+    _ measure: (Program) async throws -> Figures
+  ) async throws {
+    var runs = programs.map { _ in [Figures]() }
+    for _ in 0..<rounds {
+      for (index, program) in programs.enumerated() {
+        runs[index].append(try await measure(program))
+      }
+    }
+    self.runs = runs
+    print()
+    Self.line([title + (rounds > 1 ? " (median of \(rounds))" : "")] + programs.map(\.description))
+    Self.line(Array(repeating: "---", count: programs.count + 1))
+  }
+
+  /// Prints the median of each program, and how many times ours a peer's is.
+  ///
+  /// - Parameter value: nil for a run that did not get so far.
+  func row(_ name: String, _ unit: String, _ value: (Figures) -> Double?) {
+    let medians = runs.map { $0.map { value($0) ?? .infinity }.sorted()[$0.count / 2] }
+    let cells = medians.enumerated().map { index, median in
+      guard median.isFinite else { return "not reached" }
+      let hasRatio = index > 0 && medians[0] > 0 && unit != "×"
+      return "\(Self.text(median)) \(unit)"
+        + (hasRatio ? " (\(Self.text(median / medians[0])) ×)" : "")
+    }
+    Self.line([name] + cells)
+  }
+
+  /// Prints the private and the shared memory.
+  func memory(_ moment: String, _ figures: (Figures) -> ProcessFigures) {
+    let megabyte = Double(1 << 20)
+    row("private memory \(moment)", "MB") { Double(figures($0).anonymous) / megabyte }
+    row("with the shared pages of the program", "MB") { Double(figures($0).resident) / megabyte }
+  }
+
+  /// At least two significant digits.
+  private static func text(_ value: Double) -> String {
+    guard value < 10 else { return "\(Int(value.rounded()))" }
+    let scale = value < 0.1 ? 1000.0 : value < 2 ? 100 : 10
+    return "\((value * scale).rounded() / scale)"
+  }
+
+  private static func line(_ cells: [String]) {
+    print("| \(cells.joined(separator: " | ")) |")
+    fflush(nil)
+  }
+}

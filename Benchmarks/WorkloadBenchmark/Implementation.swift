@@ -1,0 +1,51 @@
+/// A MetalLB whose controller and speaker are measured.
+enum Implementation: Sendable, CustomStringConvertible {
+  case ours
+  /// The folder has the programs `controller` and `speaker`.
+  case upstream(folder: String)
+
+  var description: String {
+    switch self {
+    case .ours: "ours"
+    case .upstream: "upstream"
+    }
+  }
+}
+
+extension BenchmarkCluster {
+  /// Runs a controller beside `body`, which gets its process id.
+  func runningController<Result: Sendable>(
+    _ implementation: Implementation = .ours, _ body: (Int32) async throws -> Result
+  ) async throws -> Result {
+    try await running(
+      "controller", of: implementation, ["--webhook-mode", "disabled"], variables: [], body)
+  }
+
+  /// Runs the speaker of ``node`` beside `body`, which gets its process id. It announces on every interface, and finds no status
+  /// objects of an earlier speaker.
+  func runningSpeaker<Result: Sendable>(
+    _ implementation: Implementation, variables: [String] = [],
+    _ body: (Int32) async throws -> Result
+  ) async throws -> Result {
+    let result = try await running(
+      "speaker", of: implementation,
+      ["--node-name", Self.node, "--pod-name", "speaker-\(Self.node)"], variables: variables, body)
+    try await deleteStatusObjects()
+    return result
+  }
+
+  private func running<Result: Sendable>(
+    _ command: String, of implementation: Implementation, _ arguments: [String],
+    variables: [String], _ body: (Int32) async throws -> Result
+  ) async throws -> Result {
+    var program = program
+    var arguments = arguments + ["--kubeconfig", kubeconfig, "--namespace", Self.namespace]
+    switch implementation {
+    case .ours: arguments.insert(command, at: 0)
+    case .upstream(let folder): program.binary = "\(folder)/\(command)"
+    }
+    return try await program.running(
+      arguments, log: "\(command)-\(implementation)",
+      variables: ["METALLB_BGP_TYPE=native"] + variables, body)
+  }
+}
