@@ -49,6 +49,13 @@ struct BenchmarkCluster: Sendable {
     for name in [Self.namespace, Self.waiting] {
       _ = try await client.create(Namespace(metadata: ObjectMeta(name: name)))
     }
+    // A controller reads its own Pod.
+    var spec = PodSpec()
+    spec.containers = [Container(name: "controller", image: "example.org/metallb:v1")]
+    spec.serviceAccountName = "controller"
+    let metadata = ObjectMeta(name: "controller", namespace: Self.namespace)
+    _ = try await client.create(ServiceAccount(metadata: metadata))
+    _ = try await client.create(Pod(metadata: metadata, spec: spec))
     let pool = IPAddressPool(
       metadata: ObjectMeta(name: "all", namespace: Self.namespace),
       spec: IPAddressPool.Spec(addresses: ["10.0.0.0/8"]))

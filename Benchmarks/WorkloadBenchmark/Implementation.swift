@@ -18,7 +18,8 @@ extension BenchmarkCluster {
     _ implementation: Implementation = .ours, _ body: (Int32) async throws -> Result
   ) async throws -> Result {
     try await running(
-      "controller", of: implementation, ["--webhook-mode", "disabled"], variables: [], body)
+      "controller", of: implementation, ["--webhook-mode", "disabled", "--pod-name", "controller"],
+      variables: [], body)
   }
 
   /// Runs the speaker of ``node`` beside `body`, which gets its process id. It announces on every interface, and finds no status

@@ -326,10 +326,4 @@ extension KubernetesError {
   var isVersionTooLarge: Bool {
     status?.details?.causes?.contains { $0.reason == "ResourceVersionTooLarge" } ?? false
   }
-
-  /// Servers since 1.31 refuse watches until their cache of the kind is complete. Only the text distinguishes this from
-  /// an overloaded server.
-  var isCacheFilling: Bool {
-    failure == .tooManyRequests && message.contains("storage is (re)initializing")
-  }
 }

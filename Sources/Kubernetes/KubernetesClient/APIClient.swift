@@ -109,7 +109,9 @@ package struct APIClient: Sendable {
         response.code == 429 || response.code == 503,
         let wait = response.retryAfter, transport.time.now.advanced(by: wait) < deadline
       else { throw Self.error(response, request) }
-      try await transport.time.sleep(for: wait)
+      // A cache fills within milliseconds, although the server asks for a second. Only the last attempt waits that long.
+      let isBrief = attempts < Self.attemptLimit - 1 && Self.error(response, request).isCacheFilling
+      try await transport.time.sleep(for: isBrief ? min(wait, .milliseconds(50 * attempts)) : wait)
     }
   }
 

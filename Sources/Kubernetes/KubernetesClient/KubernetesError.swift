@@ -160,3 +160,11 @@ extension Error {
   /// The error as `KubernetesError`, if it is one.
   package var asKubernetesError: KubernetesError? { self as? KubernetesError }
 }
+
+extension KubernetesError {
+  /// Servers since 1.31 refuse lists and watches until their cache of the kind is complete. Only the text distinguishes this from
+  /// an overloaded server.
+  package var isCacheFilling: Bool {
+    failure == .tooManyRequests && message.contains("storage is (re)initializing")
+  }
+}

@@ -7,6 +7,13 @@ import NIOHTTP1
 struct KubeProxy: Sendable {
   private static let timeout = TimeAmount.milliseconds(250)
   private static let limit = 4 << 20
+  /// The shared client would repeat a refused connection until the time-out, and new addresses would wait for that on every node
+  /// without kube-proxy.
+  private static let http = {
+    var options = HTTPClient.Configuration()
+    options.connectionPool.retryConnectionEstablishment = false
+    return HTTPClient(eventLoopGroupProvider: .singleton, configuration: options)
+  }()
 
   /// `--metrics-bind-address` and `--healthz-bind-address`, at their defaults for nodes of either family.
   var pages = ["http://127.0.0.1:10249/metrics", "http://[::1]:10249/metrics"]
@@ -22,9 +29,9 @@ struct KubeProxy: Sendable {
     }
   }
 
-  static func get(_ url: String) async -> [UInt8]? {
+  static func get(_ url: String, timeout: TimeAmount = timeout) async -> [UInt8]? {
     guard
-      let response = try? await HTTPClient.shared.execute(
+      let response = try? await http.execute(
         HTTPClientRequest(url: url), timeout: timeout), response.status == .ok,
       let body = try? await response.body.collect(upTo: limit)
     else { return nil }

@@ -108,6 +108,18 @@ import Timekeeping
     }
   }
 
+  @Test(.timeLimit(.minutes(3))) func `a cache that fills is asked again at once`() async throws {
+    try await ScriptedServer.run { request, response in
+      guard request.number == 0 else { return try await response.send(200) }
+      try await response.fail(
+        429, reason: "TooManyRequests", message: "storage is (re)initializing",
+        headers: ["Retry-After": "300"])
+    } _: { server in
+      _ = try await APIClient(configuration: server.configuration).timeout(.seconds(600)).json("/")
+      #expect(server.requests.count == 2)
+    }
+  }
+
   @Test func `401 renews the credentials and repeats once`() async throws {
     let folder = try TemporaryFolder()
     defer { folder.remove() }

@@ -144,10 +144,12 @@ import Testing
     }
   }
 
-  @Test func `Configuration that is not taken is counted, and said in the documented words`()
+  @Test(.needsClusterOfItsOwn)
+  func `Configuration that is not taken is counted, and said in the documented words`()
     async throws
   {
-    try await Scene.with(nodes: 1) { scene in
+    // Each Node of another test would have the configuration judged, and counted, once more.
+    try await Scene.with(nodes: 1, isAlone: true) { scene in
       try await scene.withSpeaker(on: scene.nodes[0], logger: log.logger) { speaker in
         try await speaker.isAnnouncing([scene.address])
         let good = speaker.registry.render()

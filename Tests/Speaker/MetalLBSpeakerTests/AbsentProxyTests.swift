@@ -1,0 +1,11 @@
+import NIOCore
+import Testing
+
+@testable import MetalLBSpeaker
+
+@Suite struct AbsentProxyTests {
+  @Test(.timeLimit(.minutes(1))) func `A closed port is not tried again until the time-out`() async
+  {
+    #expect(await KubeProxy.get("http://127.0.0.1:1/metrics", timeout: .hours(1)) == nil)
+  }
+}
