@@ -164,6 +164,7 @@ extension Shell {
   private func uninstall(manifest: String) async throws {
     try await self(
       """
+      kubectl label nodes --all node.kubernetes.io/exclude-from-external-load-balancers-
       kubectl delete services,deployments --all --wait=false
       ! kubectl get crd metallbs.metallb.io >/dev/null 2>&1 || kubectl -n metallb-system delete metallb --all --timeout=2m
       kubectl delete --ignore-not-found --timeout=3m -f \(manifest)
