@@ -46,7 +46,7 @@ extension SharedLabTests {
 
         // From behind a router too, and with kube-proxy in either mode. Streams stay open through all changes of the rules.
         let routed = try await shell.announceToRouter()
-        let counts = try await shell.underLoad("${ADDRESSES%%-*}", streams: 1000) {
+        let counts = try await shell.underLoad("${ADDRESSES%%-*}", streams: 1000, isSlow: true) {
           try await shell("Tests/EndToEndTests/host-rules.sh \(routed)")
         }
         #expect(counts["streams"] == 1000)

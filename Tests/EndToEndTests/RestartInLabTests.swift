@@ -12,7 +12,7 @@ extension SharedLabTests {
       try await Shell.withInstallation(manifest: implementation.manifest) { shell in
         try await shell.quickStart()
         var layer2 = JSONValue.null
-        let routed = try await shell.underLoad(shell.announceToRouter()) {
+        let routed = try await shell.underLoad(shell.announceToRouter(), isSlow: true) {
           layer2 = try await shell.underLoad("${ADDRESSES%%-*}") {
             try await shell(
               """

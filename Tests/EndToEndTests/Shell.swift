@@ -208,11 +208,13 @@ extension Shell {
   }
 
   /// Keeps streams to an address open beside `body`, and opens 20 connections a second. Returns the last counts of `load.py`.
+  ///
+  /// - Parameter isSlow: a line every 2 s instead of ten a second. More than 200 fast streams overload the test server.
   func underLoad(
-    _ address: String, streams: Int = 200, _ body: () async throws -> Void
+    _ address: String, streams: Int = 200, isSlow: Bool = false, _ body: () async throws -> Void
   ) async throws -> JSONValue {
     let report = try await beside(
-      "nsenter --net=$CLIENT Tests/EndToEndTests/load.py \(address) \(streams)"
+      "nsenter --net=$CLIENT Tests/EndToEndTests/load.py \(address) \(streams) '/stream\(isSlow ? "?slow" : "")'"
     ) {
       try await self(
         """

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""load.py ADDRESS STREAMS: keeps streams open and opens 20 connections a second, and prints what became of them as JSON, one line
+"""load.py ADDRESS STREAMS PATH: keeps streams open and opens 20 connections a second, and prints what became of them as JSON, one line
 every half a second."""
 import asyncio
 import json
@@ -15,7 +15,7 @@ counts = {"streams": 0, "broken": 0, "silence": 0.0, "fetches": 0, "failed": 0, 
 async def stream(number):
     await asyncio.sleep(number / 250)  # All at once would overflow the backlog of a server.
     reader, writer = await asyncio.open_connection(ADDRESS, 80)
-    writer.write(b"GET /stream%s HTTP/1.1\r\nHost: load\r\n\r\n" % (b"?slow" if STREAMS > 200 else b""))
+    writer.write(b"GET %s HTTP/1.1\r\nHost: load\r\n\r\n" % sys.argv[3].encode())
     counts["streams"] += 1
     last = time.monotonic()
     try:
