@@ -168,7 +168,7 @@ struct NodeWatch: Sendable {
     change(member.name, to: .present, now: now)
   }
 
-  /// Somebody who knows the key sent a datagram from an address.
+  /// A datagram with the right key came from an address.
   mutating func noteDatagram(from address: MemberAddress, now: ContinuousClock.Instant) {
     guard isOn, let name = names[address], let node = nodes[name] else { return }
     switch node.state {
@@ -222,9 +222,9 @@ struct NodeWatch: Sendable {
     nodes[member.name]?.isListed = false
     guard isOn, let node = nodes[member.name], node.state == .present else { return }
     let isPolite = member.state == .left
-    let hasAnswered = node.lastAnswer.map { now - $0 < Self.retryInterval * 3 } ?? false
     // A goodbye comes from a node that lives, whether or not its kernel answers questions: the next one tells.
-    guard isPolite || (node.isTrusted && hasAnswered) else { return forget(member.name) }
+    // The age of the last answer says nothing, as this process may have stood still.
+    guard isPolite || (node.isTrusted && !node.wasSilent) else { return forget(member.name) }
     // A speaker that gossip gives up while its port is open is starved, and has not crashed.
     noteAbsence(of: member.name, isCrash: false, now: now)
   }
@@ -359,7 +359,7 @@ struct NodeWatch: Sendable {
     guard !question.isRoutine else { return }
     nodes[name]?.nextQuestion = now + Self.retryInterval
     if case .away = node.state, !node.isTrusted {
-      // Nobody would notice the death of the node.
+      // The death of this node would go unnoticed.
       return change(name, to: .gone(since: now), now: now)
     }
     guard node.lastSign < question.start, node.isTrusted, !question.isImpossible,

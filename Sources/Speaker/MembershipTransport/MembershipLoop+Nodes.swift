@@ -1,42 +1,49 @@
-import Glibc
 import Membership
 import NIOCore
-import NIOPosix
 
 /// Questions to the kernels of silent nodes: connections to the gossip port that are closed at once.
 extension MembershipLoop {
+  struct OpenQuestion {
+    let question: KernelQuestion
+    let probe: KernelProbe
+    let start = ContinuousClock.now
+  }
+
   /// The core decides much earlier. This only frees the socket.
-  private static let questionTimeout = TimeAmount.milliseconds(500)
+  private static let questionTimeout = Duration.milliseconds(500)
+  private static let firstPollInterval = Duration.milliseconds(1)
+  private static let longestPollInterval = Duration.milliseconds(20)
 
   func ask(_ question: KernelQuestion, of address: MemberAddress) {
     guard let target = address.socketAddress else { return }
-    ClientBootstrap(group: eventLoop)
-      .connectTimeout(Self.questionTimeout)
-      .connect(to: target)
-      .whenComplete { result in
-        let answer: KernelAnswer?
-        switch result {
-        case .success(let channel):
-          channel.close(promise: nil)
-          answer = .accepted
-        case .failure(let error): answer = KernelAnswer(error)
-        }
-        guard let answer else { return }
-        self.assumeIsolated { $0.noteAnswer(answer, to: question) }
-      }
+    questions.append(OpenQuestion(question: question, probe: KernelProbe(target)))
+    pollQuestions(after: Self.firstPollInterval)
   }
-}
 
-extension KernelAnswer {
-  /// The answer behind a failed connection; nil for silence.
-  init?(_ error: any Error) {
-    if case .connectTimeout? = error as? ChannelError { return nil }
-    switch (error as? IOError)?.errnoCode {
-    case ECONNREFUSED, ECONNRESET: self = .refused
-    // Nobody answered ARP.
-    case EHOSTUNREACH, EHOSTDOWN, ETIMEDOUT: return nil
-    // No route, no descriptor, a firewall on this node: the other one was not asked.
-    case _?, nil: self = .impossible
+  /// Passes the answers that have arrived to the core. It has to precede every timer that may count silence.
+  func readAnswers() {
+    let now = ContinuousClock.now
+    var answers: [(KernelQuestion, KernelAnswer)] = []
+    questions.removeAll { open in
+      switch open.probe.outcome {
+      case .pending: return now - open.start >= Self.questionTimeout
+      case .silence: return true
+      case .answer(let answer):
+        answers.append((open.question, answer))
+        return true
+      }
+    }
+    for (question, answer) in answers { noteAnswer(answer, to: question) }
+  }
+
+  private func pollQuestions(after delay: Duration) {
+    questionPoll?.cancel()
+    questionPoll = eventLoop.scheduleTask(in: TimeAmount(delay)) {
+      self.assumeIsolated { loop in
+        loop.readAnswers()
+        guard !loop.questions.isEmpty else { return }
+        loop.pollQuestions(after: min(delay * 2, Self.longestPollInterval))
+      }
     }
   }
 }

@@ -48,6 +48,8 @@ actor MembershipLoop {
   private var signs: SignsOfLife
   private let observer: Observer
   var streams = StreamTable()
+  var questions: [OpenQuestion] = []
+  var questionPoll: Scheduled<Void>?
   let streamTimeout: Duration
 
   init(
@@ -151,6 +153,8 @@ actor MembershipLoop {
     firstJoinTimer?.cancel()
     for timer in timers.values { timer.cancel() }
     timers = [:]
+    questionPoll?.cancel()
+    questions = []
     for channel in streams.removeAll() { channel.close(promise: nil) }
     core = nil
     reopening?.cancel()
@@ -216,6 +220,7 @@ actor MembershipLoop {
 
   private func timerFired(_ timer: Memberlist.Timer) {
     timers[timer] = nil
+    readAnswers()
     perform(core?.timerFired(timer, now: .now, using: &generator))
   }
 

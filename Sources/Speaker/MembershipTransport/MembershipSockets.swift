@@ -1,3 +1,4 @@
+import Glibc
 import LinuxNetwork
 import Membership
 import NIOCore
@@ -13,10 +14,36 @@ struct MembershipSockets: Sendable {
   /// Fulfilled when one of the two sockets is closed.
   let lost: EventLoopFuture<Void>
 
-  /// The number of connections that may wait to be accepted.
-  private static let backlog: CInt = 64
+  /// The number of connections that may wait to be accepted. With more, the kernel falls silent, and other members would take the
+  /// node of a process that stands still for dead.
+  private static let backlog: CInt = 4096
+  /// The seconds for which a connection without data is not queued (tcp(7)). So a ``KernelProbe`` never takes a place there.
+  private static let deferral = 1
   /// The number of attempts to find any free port. The port of the TCP socket may be in use on UDP.
   private static let attempts = 10
+
+  /// Binds the TCP socket.
+  static func listen(
+    _ configuration: MembershipConfiguration, on eventLoop: any EventLoop,
+    acceptStream: @escaping @Sendable (any Channel) -> EventLoopFuture<Void>
+  ) async throws -> any Channel {
+    try await ServerBootstrap(group: eventLoop)
+      .serverChannelOption(.backlog, value: backlog)
+      .serverChannelOption(.tcpOption(.init(rawValue: TCP_DEFER_ACCEPT)), value: deferral)
+      .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+      .childChannelOption(.allowRemoteHalfClosure, value: true)
+      // Pauses when the process has no descriptors left.
+      .serverChannelInitializer { channel in
+        channel.eventLoop.makeCompletedFuture {
+          try channel.pipeline.syncOperations.addHandler(AcceptBackoffHandler())
+        }
+      }
+      .childChannelInitializer(acceptStream)
+      .bind(
+        to: SocketAddress(ipAddress: "\(configuration.bindAddress)", port: Int(configuration.port))
+      )
+      .get()
+  }
 
   /// Binds both.
   ///
@@ -32,18 +59,7 @@ struct MembershipSockets: Sendable {
     var attempt = 1
     while true {
       do {
-        let streams = try await ServerBootstrap(group: eventLoop)
-          .serverChannelOption(.backlog, value: backlog)
-          .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
-          .childChannelOption(.allowRemoteHalfClosure, value: true)
-          // Pauses when the process has no descriptors left.
-          .serverChannelInitializer { channel in
-            channel.eventLoop.makeCompletedFuture {
-              try channel.pipeline.syncOperations.addHandler(AcceptBackoffHandler())
-            }
-          }
-          .childChannelInitializer(acceptStream)
-          .bind(to: SocketAddress(ipAddress: "\(address)", port: Int(configuration.port))).get()
+        let streams = try await listen(configuration, on: eventLoop, acceptStream: acceptStream)
         do {
           let port = streams.localAddress?.port ?? Int(configuration.port)
           let datagrams = try await GossipSocket.bind(

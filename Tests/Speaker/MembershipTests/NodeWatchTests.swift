@@ -105,6 +105,22 @@ struct NodeWatchTests {
     }
   }
 
+  @Test(arguments: 0..<5)
+  func `A member that stood still waits for a speaker that gossip gave up meanwhile`(seed: Int)
+    throws
+  {
+    var simulation = try cluster(3, seed: seed)
+    simulation.run(for: .seconds(5))
+    simulation.pause(0)
+    simulation.pause(1)
+    try simulation.run(
+      until: { $0.verdict(of: 2, about: 1)?.isAbsence == true }, within: .seconds(60))
+    simulation.run(for: .seconds(1))
+    simulation.resume(0, timersFirst: false)
+    simulation.run(for: .seconds(10))
+    #expect(simulation.verdict(of: 0, about: 1)?.isAbsence == true)
+  }
+
   @Test func `Nobody dies in an hour in which a third of all datagrams get lost`() throws {
     var simulation = try cluster(3, seed: 1)
     simulation.network.loss = 0.3

@@ -1,0 +1,37 @@
+import Membership
+import NIOCore
+import NIOPosix
+import Testing
+
+@testable import MembershipTransport
+
+/// Questions to the kernel of this machine, without an event loop.
+@Suite(.timeLimit(.minutes(1))) struct KernelProbeTests {
+  private let block = LoopbackBlock()
+
+  /// Pending where the kernel is silent for a second.
+  private func ask() throws -> KernelProbe.Outcome {
+    let probe = KernelProbe(try #require(try block.member(1).socketAddress))
+    let end = ContinuousClock.now + .seconds(1)
+    while probe.outcome == .pending, .now < end {}
+    return probe.outcome
+  }
+
+  @Test func `A node without a speaker refuses`() throws {
+    #expect(try ask() == .answer(.refused))
+  }
+
+  @Test func `The node of a speaker that stands still answers more questions than its queue holds`()
+    async throws
+  {
+    let loop = MultiThreadedEventLoopGroup.singleton.next()
+    let configuration = MembershipConfiguration(name: "frozen", bindAddress: try block.host(1))
+    let streams = try await MembershipSockets.listen(configuration, on: loop) {
+      $0.eventLoop.makeSucceededVoidFuture()
+    }
+    defer { streams.close(promise: nil) }
+    // From here on it accepts no connection.
+    try await streams.setOption(.autoRead, value: false).get()
+    for _ in 0..<5000 { try #require(try ask() == .answer(.accepted)) }
+  }
+}
