@@ -27,7 +27,7 @@ extension Layer2Ownership {
     var commands: [Command] = []
     var isUnanswered = false
     for (address, check) in answerChecks where check.service == situation.key {
-      if cluster.away[check.owner] == nil {
+      if cluster.away[check.owner] == nil || isAnswering(address) {
         answerChecks[address] = nil
       } else if check.isAnswered == nil, now - check.begin >= Self.answerTime {
         answerChecks[address]?.isAnswered = false
@@ -35,9 +35,7 @@ extension Layer2Ownership {
       } else {
         continue
       }
-      if check.isAnswered == nil, table.services(of: address).isEmpty {
-        commands.append(.withdraw(address))
-      }
+      if check.isAnswered == nil, !isAnswering(address) { commands.append(.withdraw(address)) }
     }
     guard case .withheld(.otherNodeLeads(let owner)) = outcome, cluster.away[owner] != nil,
       assistance[situation.key] == nil, !answerChecks.values.contains(where: { $0.owner == owner }),
@@ -59,12 +57,17 @@ extension Layer2Ownership {
       of: service.first, among: known.candidates.filter { $0.node != helper }) == rules.node
   }
 
+  /// Whether this node answers for an address itself, for example after the assisting node has gone away, too.
+  private func isAnswering(_ address: IPAddress) -> Bool {
+    assistedServices[address] != nil || !table.services(of: address).isEmpty
+  }
+
   /// Notes that a node answers for an address. Returns the end of its check.
-  mutating func noteAnswer(of node: String, for address: IPAddress) -> [Command] {
-    guard let check = answerChecks[address], check.isAnswered == nil, check.owner == node else {
-      return []
-    }
+  ///
+  /// Any node counts: a speaker that has just started does not know the absent one, and announces the address as its own.
+  mutating func noteAnswer(for address: IPAddress) -> [Command] {
+    guard let check = answerChecks[address], check.isAnswered == nil else { return [] }
     answerChecks[address]?.isAnswered = true
-    return [.withdraw(address)]
+    return isAnswering(address) ? [] : [.withdraw(address)]
   }
 }

@@ -104,7 +104,7 @@ extension Layer2Ownership {
     consequence.lookAgain(
       at: announced + watched, after: LinkKnowledge.witnessLife + .milliseconds(100))
     // After the overlap, the node that lost the election should have stopped.
-    consequence.commands = noteAnswer(of: node, for: claim.address)
+    consequence.commands = noteAnswer(for: claim.address)
     guard claim.stage == .announcing, witness.last - witness.first >= Self.overlap else { return }
     consequence.commands = [.defend(claim.address)]
     if link.tellWitness(node, of: claim.address) {

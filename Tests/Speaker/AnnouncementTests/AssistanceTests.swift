@@ -56,7 +56,9 @@ import Testing
   }
 
   @Test func `A third node asks whether the answers arrive`() throws {
-    for isAnswered in [true, false] {
+    // The next node answers as itself when its speaker has started after the owner's went away.
+    for peer in ["node3", "node1", nil] {
+      let isAnswered = peer != nil
       var ownership = ownership("node2")
       _ = try look(&ownership)
       let begin = try look(&ownership, away: ["node3": links])
@@ -64,7 +66,7 @@ import Testing
       #expect(begin.checksAnswers)
       if isAnswered {
         let claim = AddressClaim(
-          address: address, hardwareAddress: .zero, interface: "eth0", peer: "node3",
+          address: address, hardwareAddress: .zero, interface: "eth0", peer: peer,
           stage: .watching)
         let consequence = ownership.handle(.claimed(claim), now: start)
         #expect(consequence.commands == [.withdraw(address)])
@@ -75,6 +77,16 @@ import Testing
       #expect(try !look(&ownership, away: ["node3": links], after: .seconds(9)).missesAnswers)
       #expect(try look(&ownership).commands == [])
     }
+  }
+
+  @Test func `A third node that has to assist itself stops asking, and goes on answering`() throws {
+    var ownership = ownership("node2")
+    _ = try look(&ownership, away: ["node3": links])
+    let away = ["node3": links, "node1": links]
+    #expect(try look(&ownership, away: away).commands == [.assist(address, .all, as: links)])
+    let end = try look(&ownership, away: away, after: Layer2Ownership.answerTime)
+    #expect(end.commands == [])
+    #expect(!end.missesAnswers)
   }
 
   @Test func `It takes over when the owner dies`() throws {

@@ -101,6 +101,9 @@ struct Layer2Advertiser: Advertiser {
             return .done
           }),
         Controller(
+          name: "gracefulRestart", queue: serviceAnnouncer.pause.queue, logger: logger,
+          reconcile: { _ in serviceAnnouncer.pause.end() }),
+        Controller(
           name: "doubts", queue: doubts, logger: logger,
           reconcile: { _ in
             serviceAnnouncer.announceAgain()

@@ -38,7 +38,7 @@ final class Layer2News: Sendable {
     tellYielded(change.outcome, of: key)
     if change.missesAnswers {
       news.logger.warning(
-        "nobody hears the node that answers for a restarting speaker: do switches inspect ARP? Addresses move during restarts from now on",
+        "the answers for a restarting speaker do not arrive: do switches inspect ARP? Addresses move during restarts for ten minutes; with such switches, set onRestart: Move on the L2Advertisement",
         metadata: [LogKey.service: "\(key)"])
     }
   }

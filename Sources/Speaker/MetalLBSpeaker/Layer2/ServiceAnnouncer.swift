@@ -17,6 +17,7 @@ final class ServiceAnnouncer: Sendable {
   let statusQueue: WorkQueue<NamespacedName>
   /// Asks for ``settleOwners(_:)``.
   let ownersQueue: WorkQueue<SingleKey>
+  let pause: GracefulRestartPause
   private let queue: WorkQueue<NamespacedName>
   private let announcer: any AddressAnnouncing
   private let services: Store<KubernetesAPI.Service>
@@ -55,6 +56,12 @@ final class ServiceAnnouncer: Sendable {
     self.time = time
     statusQueue = WorkQueue(time: time)
     ownersQueue = WorkQueue(time: time)
+    pause = GracefulRestartPause(time: time) { isOffered in
+      gossip.tell {
+        $0.capabilities.remove(.gracefulRestart)
+        if isOffered { $0.capabilities.insert(.gracefulRestart) }
+      }
+    }
     ownership = Mutex(Layer2Ownership(rules: rules))
   }
 
@@ -101,10 +108,7 @@ final class ServiceAnnouncer: Sendable {
       statusQueue.add(key)
     }
     if change.checksAnswers { queue.add(key, after: Layer2Ownership.answerTime) }
-    if change.missesAnswers {
-      // All speakers follow upstream's way from here on: they need the capability of every member.
-      gossip.tell { $0.capabilities.remove(.gracefulRestart) }
-    }
+    if change.missesAnswers { pause.begin() }
     if !change.outcome.watched.isEmpty {
       // By then, the other node may have stopped answering.
       queue.add(key, after: LinkKnowledge.witnessLife + .milliseconds(100))
