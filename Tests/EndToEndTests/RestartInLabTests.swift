@@ -5,41 +5,52 @@ import Testing
 /// Speakers that restart on a cluster of three nodes, with default settings.
 extension SharedLabTests {
   @Suite struct RestartTests {
-    @Test(.timeLimit(.minutes(8)), arguments: Implementation.available)
+    /// `hack/bench restarts` sets them.
+    private static let rounds =
+      ProcessInfo.processInfo.environment["METALLB_TEST_ROUNDS"].flatMap { Int($0) } ?? 1
+
+    @Test(.timeLimit(.minutes(5 + 3 * rounds)), arguments: Implementation.available)
     func `A restart of all speakers, and the crash of each, break no connection`(
       implementation: Implementation
     ) async throws {
       try await Shell.withInstallation(manifest: implementation.manifest) { shell in
         try await shell.quickStart()
-        var layer2 = JSONValue.null
-        let routed = try await shell.underLoad(shell.announceToRouter(), isSlow: true) {
-          layer2 = try await shell.underLoad("${ADDRESSES%%-*}") {
-            try await shell(
-              """
-              sleep 2
-              kubectl -n metallb-system rollout restart daemonset/speaker
-              kubectl -n metallb-system rollout status daemonset/speaker --timeout=3m
-              speakers='kubectl -n metallb-system get pods -l component=speaker'
-              for id in $($speakers -o jsonpath='{.items[*].status.containerStatuses[0].containerID}'); do
-                kill -9 $(grep -l "${id##*/}" /proc/[0-9]*/cgroup | cut -d/ -f3)
-                until $speakers -o jsonpath='{.items[*].status.containerStatuses[0].containerID}' |
-                  grep -qv "$id"; do sleep 0.1; done
-                kubectl -n metallb-system rollout status daemonset/speaker --timeout=1m
-              done
-              sleep 2
-              """)
-          }
+        let address = try await shell.announceToRouter()
+        for _ in 0..<Self.rounds { try await restart(implementation, shell, routed: address) }
+      }
+    }
+
+    private func restart(
+      _ implementation: Implementation, _ shell: Shell, routed address: String
+    ) async throws {
+      var layer2 = JSONValue.null
+      let routed = try await shell.underLoad(address, isSlow: true) {
+        layer2 = try await shell.underLoad("${ADDRESSES%%-*}") {
+          try await shell(
+            """
+            sleep 2
+            kubectl -n metallb-system rollout restart daemonset/speaker
+            kubectl -n metallb-system rollout status daemonset/speaker --timeout=3m
+            speakers='kubectl -n metallb-system get pods -l component=speaker'
+            for id in $($speakers -o jsonpath='{.items[*].status.containerStatuses[0].containerID}'); do
+              kill -9 $(grep -l "${id##*/}" /proc/[0-9]*/cgroup | cut -d/ -f3)
+              until $speakers -o jsonpath='{.items[*].status.containerStatuses[0].containerID}' |
+                grep -qv "$id"; do sleep 0.1; done
+              kubectl -n metallb-system rollout status daemonset/speaker --timeout=1m
+            done
+            sleep 2
+            """)
         }
-        for (way, counts) in [("layer 2", layer2), ("BGP", routed)] {
-          // For `hack/bench restarts`.
-          print(
-            "speakers restarted, and each was killed; \(implementation), \(way): \(counts.jsonText)"
-          )
-          #expect(counts["streams"] == 200)
-          guard implementation == .ours else { continue }
-          #expect(counts["broken"] == 0, "\(way)")
-          #expect(counts["failed"] == 0, "\(way)")
-        }
+      }
+      for (way, counts) in [("layer 2", layer2), ("BGP", routed)] {
+        // For `hack/bench restarts`.
+        print(
+          "speakers restarted, and each was killed; \(implementation), \(way): \(counts.jsonText)"
+        )
+        #expect(counts["streams"] == 200)
+        guard implementation == .ours else { continue }
+        #expect(counts["broken"] == 0, "\(way)")
+        #expect(counts["failed"] == 0, "\(way)")
       }
     }
   }

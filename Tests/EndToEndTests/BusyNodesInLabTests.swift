@@ -1,0 +1,81 @@
+import Foundation
+import KubernetesAPI
+import Testing
+
+/// Pods take all the processor time that they can get, beside speakers with default settings.
+extension SharedLabTests {
+  @Suite struct BusyNodesTests {
+    /// `hack/bench busy` sets the minutes.
+    private static let duration =
+      ProcessInfo.processInfo.environment["METALLB_TEST_BUSY_MINUTES"].flatMap { Int($0) }
+      .map { Duration.seconds(60 * $0) } ?? .seconds(10)
+
+    /// The longest time of one client, as a command has four minutes.
+    private static let round = Duration.seconds(120)
+
+    /// The lines in which a speaker gives another one up, or changes what it announces.
+    private static let changes = [
+      "is dead", "does not come back", "is away", "inspect ARP", "service withdrawn",
+      "service announced",
+    ]
+
+    @Test(.timeLimit(.minutes(8 + Int(duration.components.seconds) / 50)))
+    func `Four busy loops on each node move no address, and no node is taken for dead`()
+      async throws
+    {
+      try await Shell.withInstallation { shell in
+        try await shell.quickStart()
+        let start = try await shell.output(
+          """
+          set -e
+          kubectl create deployment busy --image lab/echo:1 --replicas 0 >&2
+          kubectl patch deployment busy -p '\(Self.loops)' >&2
+          date -u +%FT%TZ -d '+1 second'
+          sleep 1
+          kubectl scale deployment busy --replicas 3 >&2
+          kubectl rollout status deployment busy --timeout=2m >&2
+          """)
+        let end = ContinuousClock.now + Self.duration
+        var (fetches, failed, broken): (Int64, Int64, Int64) = (0, 0, 0)
+        while case let rest = end - .now, rest > .zero {
+          let counts = try await shell.underLoad("${ADDRESSES%%-*}", isSlow: true) {
+            try await shell("sleep \(min(rest, Self.round).components.seconds + 1)")
+          }
+          fetches += counts["fetches"]?.integerValue ?? 0
+          failed += counts["failed"]?.integerValue ?? 0
+          broken += counts["broken"]?.integerValue ?? 0
+        }
+        let log = try await shell.output(
+          "kubectl -n metallb-system logs -l component=speaker --tail=-1 --prefix --since-time=\(start)"
+        )
+        let changes = log.split(separator: "\n").filter { line in
+          Self.changes.contains { line.contains($0) }
+        }
+        // For `hack/bench busy`.
+        print(
+          "busy nodes for \(Self.duration): \(changes.count) deaths or moves,",
+          "\(broken) streams broken, \(failed) of \(fetches) new connections failed")
+        #expect(changes == [])
+        #expect(broken == 0)
+        #expect(fetches > 0)
+        // A speaker that has restarted has lost its log.
+        let restarts = try await shell.output(
+          "kubectl -n metallb-system get pods -l component=speaker -o jsonpath='{..restartCount}'")
+        #expect(restarts == "0 0 0")
+      }
+    }
+
+    /// One Pod for each node, with the machine's BusyBox. Each loop requests as much processor time as a speaker does.
+    private static let loops = """
+      {"spec": {"template": {"spec": {
+        "terminationGracePeriodSeconds": 0,
+        "affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [
+          {"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app": "busy"}}}]}},
+        "volumes": [{"name": "shell", "hostPath": {"path": "/bin/busybox"}}],
+        "containers": [{
+          "name": "echo", "resources": {"requests": {"cpu": "400m"}},
+          "volumeMounts": [{"name": "shell", "mountPath": "/busybox"}],
+          "command": ["/busybox", "sh", "-c", "for loop in 1 2 3 4; do while :; do :; done & done; wait"]}]}}}}
+      """
+  }
+}
