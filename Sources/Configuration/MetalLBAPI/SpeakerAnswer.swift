@@ -145,25 +145,21 @@ package struct SpeakerAnswer: Codable, Sendable, Hashable {
     }
   }
 
-  /// One BGP session of the node. For a new field, declare it here, set it in `BGPSessionReporter.session`, and add its row to
-  /// `SessionReport.Session.fields`, for `metallb peers`. If `BGPSessionState` objects are to have it, too, see ``BGPSessionState``.
+  /// One BGP session of the node. A new field is one row of `SessionDetail.all`.
   package struct Session: Codable, Sendable, Hashable {
     /// The name of the BGPPeer.
     package var peer: String
     /// One of the six states of RFC 4271 §8.2.2.
     package var state: String
     package var since: Timestamp?
-    /// The number of prefixes that were announced to the peer, and by it.
+    /// The number of prefixes that were announced to the peer.
     package var sent: Int?
-    package var received: Int?
     /// `up`, `down` or absent without BFD.
     package var bfd: String?
     /// The local reason why the node cannot watch the path.
     package var bfdError: String?
-    /// Seconds, as negotiated.
-    package var holdTime: Int?
-    /// The number of times that the session was lost.
-    package var flaps: Int?
+    /// An object with the fields that are only printed, by the keys of `SessionDetail`.
+    package var details: JSONValue?
     package var error: SessionError?
     package var routes: [Route]?
     /// Settings that have changed and take effect with the next session, such as `password`.

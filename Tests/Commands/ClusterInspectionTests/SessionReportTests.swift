@@ -54,7 +54,7 @@ import Testing
 
   @Test func `Machines get the facts of a session, and a wide table has more columns`() {
     var answer = answer("Active", error: .init(code: 2, subcode: 3, message: "Bad BGP Identifier"))
-    answer.peers?[0].holdTime = 90
+    answer.peers?[0].details = ["holdTime": 90]
     let report = SessionReport(cluster(), answers: ["worker-1": answer])
     #expect(
       report.json["sessions"]?[0] == [

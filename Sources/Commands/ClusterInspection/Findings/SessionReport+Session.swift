@@ -1,3 +1,4 @@
+import Announcement
 import ClusterConfiguration
 import KubernetesAPI
 import MetalLBAPI
@@ -23,8 +24,10 @@ extension SessionReport {
 }
 
 extension SessionReport.Session: ReportRow {
-  /// For a new field, see ``SpeakerAnswer/Session``.
-  static let fields: [ReportField<Self>] = [
+  /// For a new field, see ``SessionDetail``.
+  static let fields = basics + details + faults
+
+  private static let basics: [ReportField<Self>] = [
     .init(column: "NODE", key: "node") { .text($0.node) },
     .init(column: "PEER", key: "peer") { .text($0.peer) },
     .init(column: "ADDRESS", key: "address") { .text($0.address) },
@@ -37,9 +40,16 @@ extension SessionReport.Session: ReportRow {
     .init(column: "BFD", key: "bfd") { .text($0.reported?.bfd) },
     .init(column: "VRF", key: "vrf", detail: .wide) { .text($0.settings.vrf) },
     .init(column: "LOCAL AS", key: "localAS", detail: .wide) { .number($0.localAS) },
-    .init(column: "HOLD", detail: .wide) { .number($0.reported?.holdTime) },
-    .init(column: "RECEIVED", key: "received", detail: .wide) { .number($0.reported?.received) },
-    .init(column: "FLAPS", detail: .wide) { .number($0.reported?.flaps) },
+  ]
+
+  private static let details = SessionDetail.all.map { detail in
+    ReportField<Self>(column: detail.column, key: detail.isInJSON ? detail.key : nil, detail: .wide)
+    {
+      $0.reported?.details?[detail.key]
+    }
+  }
+
+  private static let faults: [ReportField<Self>] = [
     .init(column: "LAST ERROR", placeholder: "") { .text($0.lastError) },
     .init(key: "error") { $0.reported?.error.flatMap { try? JSONValue(encoding: $0) } },
     .init(key: "fix") { .text($0.fix) },

@@ -126,24 +126,19 @@ final class BGPSessionReporter: ServiceLifecycle.Service, NodeStatusSource {
     return .contents(contents)
   }
 
-  /// All that users learn of a session. Its object has a part of it. For a new field, see ``SpeakerAnswer/Session``.
+  /// All that users learn of a session. Its object has a part of it. For a new field, see ``SessionDetail``.
   func session(
     _ status: PeerStatus, _ routes: [AnnouncedRoute] = []
   ) -> SpeakerAnswer.Session {
     let name = status.name
     let isEstablished = status.state == .established
-    let counters = status.counters
     var session = SpeakerAnswer.Session(
       peer: name, state: status.state.rawValue,
       since: timestamp(status.failingSince ?? status.since, name))
     session.sent = routes.count
-    if status.isCounted {
-      session.received = max(0, counters.receivedAnnouncements - counters.receivedWithdrawals)
-      session.flaps = max(0, status.sessionCount - (isEstablished ? 1 : 0))
-    }
+    session.details = SessionDetail.values(of: status)
     session.bfd = paths?.status(of: name) ?? status.isPathUp.map { $0 ? "up" : "down" }
     session.bfdError = paths?.problem(of: name)
-    session.holdTime = status.agreement.map { Int($0.holdTime.components.seconds) }
     session.error =
       isEstablished
       ? status.withheldFamilies.first.map { SpeakerAnswer.SessionError(message: $0.noNextHop) }

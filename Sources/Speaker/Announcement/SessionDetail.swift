@@ -1,0 +1,51 @@
+package import BGP
+package import KubernetesAPI
+
+/// A field of a BGP session that speakers report, and `metallb peers -o wide` prints.
+package struct SessionDetail: Sendable {
+  /// In the order of the columns. A new field of a session is one row here.
+  package static let all: [SessionDetail] = [
+    // Seconds, as negotiated.
+    .init("holdTime", column: "HOLD") {
+      $0.agreement.map { .integer($0.holdTime.components.seconds) }
+    },
+    // The number of prefixes that the peer has announced.
+    .init("received", column: "RECEIVED", isInJSON: true) {
+      $0.counted($0.counters.receivedAnnouncements - $0.counters.receivedWithdrawals)
+    },
+    // The number of times that the session was lost.
+    .init("flaps", column: "FLAPS") {
+      $0.counted($0.sessionCount - ($0.state == .established ? 1 : 0))
+    },
+  ]
+
+  /// The member in the details of a speaker's answer. Keys get added, never renamed.
+  package let key: String
+  package let column: String
+  /// Whether `metallb peers -o json` prints it too, under its key.
+  package let isInJSON: Bool
+  private let value: @Sendable (PeerStatus) -> JSONValue?
+
+  /// - Parameter value: nil where it is unknown.
+  private init(
+    _ key: String, column: String, isInJSON: Bool = false,
+    value: @escaping @Sendable (PeerStatus) -> JSONValue?
+  ) {
+    self.key = key
+    self.column = column
+    self.isInJSON = isInJSON
+    self.value = value
+  }
+
+  /// An object with the known details of a session, by key.
+  package static func values(of status: PeerStatus) -> JSONValue {
+    .object(JSONObject(all.compactMap { detail in detail.value(status).map { (detail.key, $0) } }))
+  }
+}
+
+extension PeerStatus {
+  /// A number that follows from the counters. Nil for a session of FRR, whose counters the speaker does not have.
+  fileprivate func counted(_ number: Int) -> JSONValue? {
+    isCounted ? .integer(Int64(max(0, number))) : nil
+  }
+}

@@ -1,0 +1,22 @@
+import Announcement
+import BGP
+import KubernetesAPI
+import Testing
+
+@Suite struct SessionDetailTests {
+  @Test func `Counted details are reported only where the speaker holds the session`() {
+    var status = PeerStatus(name: "router", port: 179, state: .established, since: .now)
+    status.sessionCount = 3
+    status.counters.receivedAnnouncements = 7
+    status.counters.receivedWithdrawals = 2
+    #expect(SessionDetail.values(of: status)["received"] == 5)
+    #expect(SessionDetail.values(of: status)["flaps"] == 2)
+    status.isCounted = false
+    #expect(SessionDetail.values(of: status)["received"] == nil)
+    #expect(SessionDetail.values(of: status)["flaps"] == nil)
+  }
+
+  @Test func `No two details have the same key`() {
+    #expect(Set(SessionDetail.all.map(\.key)).count == SessionDetail.all.count)
+  }
+}
