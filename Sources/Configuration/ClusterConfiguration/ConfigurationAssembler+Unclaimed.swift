@@ -1,5 +1,6 @@
 import KubernetesAPI
 import LegacyConfiguration
+import MetalLBAPI
 
 extension ConfigurationAssembler {
   /// The entries that only the ConfigMap has, with the obstacle to replacing each of them.

@@ -1,5 +1,6 @@
 import KubernetesAPI
 import LegacyConfiguration
+import MetalLBAPI
 
 /// The present ConfigMap `config`, or the last one that the operator rendered.
 struct LegacySource {

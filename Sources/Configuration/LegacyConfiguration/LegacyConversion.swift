@@ -86,11 +86,11 @@ package struct LegacyConversion: Sendable {
     ObjectMeta(name: name, namespace: options.namespace)
   }
 
-  private mutating func add(_ profile: LegacyBFDProfile, name: String) {
+  private mutating func add(_ profile: BFDProfileEntry, name: String) {
     var object = profile.bfdProfile(namespace: options.namespace)
     object.metadata.name = name
-    object.spec?.echoMode = profile.echoMode ?? false
-    object.spec?.passiveMode = profile.passiveMode ?? false
+    object.spec?.echoMode = profile.spec.echoMode ?? false
+    object.spec?.passiveMode = profile.spec.passiveMode ?? false
     bfdProfiles.append(object)
   }
 

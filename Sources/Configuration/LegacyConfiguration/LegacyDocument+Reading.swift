@@ -1,4 +1,5 @@
 import KubernetesYAML
+import MetalLBAPI
 
 /// The contents of a text, and the entries that cannot be used.
 package struct LegacyReading: Sendable, Hashable {
@@ -97,7 +98,7 @@ private struct LegacyReader {
     for (index, node) in (try mapping.readNodes("bfd-profiles") ?? []).enumerated() {
       let entry = node.name.map { LegacyProblem.Entry.bfdProfile($0) } ?? .document
       readEntry(node, entry: entry, path: "bfd-profiles[\(index)]") {
-        (mapping) throws(LegacyProblem) in try LegacyBFDProfile(reading: &mapping)
+        (mapping) throws(LegacyProblem) in try BFDProfileEntry(reading: &mapping)
       }.map { document.bfdProfiles.append($0) }
     }
     try mapping.finish()

@@ -129,17 +129,17 @@ extension LabelSelector {
   }
 }
 
-extension LegacyBFDProfile {
+extension BFDProfileEntry {
   fileprivate var yaml: JSONValue {
     var members = Members()
     members.object["name"] = .string(name)
-    members.add("receive-interval", receiveInterval)
-    members.add("transmit-interval", transmitInterval)
-    members.add("detect-multiplier", detectMultiplier)
-    members.add("echo-interval", echoInterval)
-    members.add("echo-mode", echoMode)
-    members.add("passive-mode", passiveMode)
-    members.add("minimum-ttl", minimumTTL)
+    members.add("receive-interval", spec.receiveInterval)
+    members.add("transmit-interval", spec.transmitInterval)
+    members.add("detect-multiplier", spec.detectMultiplier)
+    members.add("echo-interval", spec.echoInterval)
+    members.add("echo-mode", spec.echoMode)
+    members.add("passive-mode", spec.passiveMode)
+    members.add("minimum-ttl", spec.minimumTtl)
     return members.node
   }
 }

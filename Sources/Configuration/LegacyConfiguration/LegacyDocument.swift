@@ -1,4 +1,5 @@
 package import KubernetesAPI
+package import MetalLBAPI
 
 /// The configuration of the ConfigMap era: the YAML under the data key `config` of the ConfigMap `config`.
 ///
@@ -15,11 +16,11 @@ package struct LegacyDocument: Sendable, Hashable {
   /// Names for communities, in the order written. Read for users' files; the operator never writes any.
   package var communities: [LegacyCommunity]
   package var pools: [LegacyPool]
-  package var bfdProfiles: [LegacyBFDProfile]
+  package var bfdProfiles: [BFDProfileEntry]
 
   package init(
     peers: [LegacyPeer] = [], communities: [LegacyCommunity] = [], pools: [LegacyPool] = [],
-    bfdProfiles: [LegacyBFDProfile] = []
+    bfdProfiles: [BFDProfileEntry] = []
   ) {
     self.peers = peers
     self.communities = communities
@@ -82,18 +83,4 @@ package struct LegacyPeer: Sendable, Hashable {
 extension LegacyPeer: CustomStringConvertible, CustomReflectable {
   package var description: String { "peer \(peerAddress) (AS \(peerASN))" }
   package var customMirror: Mirror { Mirror(self, children: ["peer": description]) }
-}
-
-/// One entry of `bfd-profiles`. Intervals are in milliseconds; the BFD implementation chooses absent ones.
-package struct LegacyBFDProfile: Sendable, Hashable {
-  package var name: String
-  package var receiveInterval: UInt32?
-  package var transmitInterval: UInt32?
-  package var detectMultiplier: UInt32?
-  package var echoInterval: UInt32?
-  package var echoMode: Bool?
-  package var passiveMode: Bool?
-  package var minimumTTL: UInt32?
-
-  package init(name: String) { self.name = name }
 }

@@ -22,21 +22,6 @@ extension LegacyPeer {
   }
 }
 
-extension LegacyBFDProfile {
-  /// The entry as the current kind.
-  package func bfdProfile(namespace: String) -> BFDProfile {
-    var spec = BFDProfile.Spec()
-    spec.receiveInterval = receiveInterval
-    spec.transmitInterval = transmitInterval
-    spec.detectMultiplier = detectMultiplier
-    spec.echoInterval = echoInterval
-    spec.echoMode = echoMode
-    spec.passiveMode = passiveMode
-    spec.minimumTtl = minimumTTL
-    return BFDProfile(metadata: ObjectMeta(name: name, namespace: namespace), spec: spec)
-  }
-}
-
 extension LegacyAdvertisement {
   /// The entry as the current kind, for one pool.
   package func bgpAdvertisement(

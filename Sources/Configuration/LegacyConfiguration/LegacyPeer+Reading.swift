@@ -1,4 +1,5 @@
 import KubernetesAPI
+import MetalLBAPI
 
 extension LegacyPeer {
   /// Reads one item of `peers`.
@@ -37,16 +38,16 @@ extension LabelSelector {
   }
 }
 
-extension LegacyBFDProfile {
+extension BFDProfileEntry {
   /// Reads one item of `bfd-profiles`.
   init(reading mapping: inout LegacyMapping) throws(LegacyProblem) {
     self.init(name: try mapping.readRequiredString("name"))
-    receiveInterval = try mapping.readInteger("receive-interval")
-    transmitInterval = try mapping.readInteger("transmit-interval")
-    detectMultiplier = try mapping.readInteger("detect-multiplier")
-    echoInterval = try mapping.readInteger("echo-interval")
-    echoMode = try mapping.readBool("echo-mode")
-    passiveMode = try mapping.readBool("passive-mode")
-    minimumTTL = try mapping.readInteger("minimum-ttl")
+    spec.receiveInterval = try mapping.readInteger("receive-interval")
+    spec.transmitInterval = try mapping.readInteger("transmit-interval")
+    spec.detectMultiplier = try mapping.readInteger("detect-multiplier")
+    spec.echoInterval = try mapping.readInteger("echo-interval")
+    spec.echoMode = try mapping.readBool("echo-mode")
+    spec.passiveMode = try mapping.readBool("passive-mode")
+    spec.minimumTtl = try mapping.readInteger("minimum-ttl")
   }
 }

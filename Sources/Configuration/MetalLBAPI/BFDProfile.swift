@@ -30,3 +30,32 @@ package struct BFDProfile: KubernetesResource {
     self.spec = spec
   }
 }
+
+/// A profile as an entry of a list: `bfd-profiles` of the ConfigMap, or `bfdProfiles` of an ``FRRConfiguration``.
+package struct BFDProfileEntry: Sendable, Hashable {
+  package var name: String
+  package var spec = BFDProfile.Spec()
+
+  package init(name: String) { self.name = name }
+
+  /// The entry as an object.
+  package func bfdProfile(namespace: String) -> BFDProfile {
+    BFDProfile(metadata: ObjectMeta(name: name, namespace: namespace), spec: spec)
+  }
+}
+
+/// The settings stand beside the name.
+extension BFDProfileEntry: Codable {
+  private enum CodingKeys: CodingKey { case name }
+
+  package init(from decoder: any Decoder) throws {
+    name = try decoder.container(keyedBy: CodingKeys.self).decode(String.self, forKey: .name)
+    spec = try BFDProfile.Spec(from: decoder)
+  }
+
+  package func encode(to encoder: any Encoder) throws {
+    var container = encoder.container(keyedBy: CodingKeys.self)
+    try container.encode(name, forKey: .name)
+    try spec.encode(to: encoder)
+  }
+}

@@ -27,9 +27,9 @@ package struct FRRConfiguration: KubernetesResource {
 
   package struct BGP: Codable, Sendable, Hashable {
     package var routers: [Router]?
-    package var bfdProfiles: [BFDProfile]?
+    package var bfdProfiles: [BFDProfileEntry]?
 
-    package init(routers: [Router]? = nil, bfdProfiles: [BFDProfile]? = nil) {
+    package init(routers: [Router]? = nil, bfdProfiles: [BFDProfileEntry]? = nil) {
       self.routers = routers
       self.bfdProfiles = bfdProfiles
     }
@@ -139,19 +139,6 @@ package struct FRRConfiguration: KubernetesResource {
     package var ge: UInt32?
 
     package init() {}
-  }
-
-  package struct BFDProfile: Codable, Sendable, Hashable {
-    package var name: String
-    package var receiveInterval: UInt32?
-    package var transmitInterval: UInt32?
-    package var detectMultiplier: UInt32?
-    package var echoInterval: UInt32?
-    package var echoMode: Bool?
-    package var passiveMode: Bool?
-    package var minimumTtl: UInt32?
-
-    package init(name: String) { self.name = name }
   }
 
   package struct Raw: Codable, Sendable, Hashable {

@@ -75,9 +75,14 @@ package struct Subject: Codable, Sendable, Hashable {
   }
 }
 
-package struct RoleBinding: KubernetesResource {
-  package static let resource = ResourceKind(
-    group: "rbac.authorization.k8s.io", version: "v1", kind: "RoleBinding", plural: "rolebindings")
+/// Grants a role to subjects: in one namespace with the scope of ``Role``, everywhere with that of ``ClusterRole``.
+package struct Binding<Scope: KubernetesResource>: KubernetesResource {
+  package static var resource: ResourceKind {
+    var kind = Scope.resource
+    kind.kind += "Binding"
+    kind.plural = kind.kind.lowercased() + "s"
+    return kind
+  }
 
   package var metadata: ObjectMeta
   package var roleRef: RoleReference
@@ -90,21 +95,8 @@ package struct RoleBinding: KubernetesResource {
   }
 }
 
-package struct ClusterRoleBinding: KubernetesResource {
-  package static let resource = ResourceKind(
-    group: "rbac.authorization.k8s.io", version: "v1", kind: "ClusterRoleBinding",
-    plural: "clusterrolebindings", isNamespaced: false)
-
-  package var metadata: ObjectMeta
-  package var roleRef: RoleReference
-  package var subjects: [Subject]?
-
-  package init(metadata: ObjectMeta, roleRef: RoleReference, subjects: [Subject]) {
-    self.metadata = metadata
-    self.roleRef = roleRef
-    self.subjects = subjects
-  }
-}
+package typealias RoleBinding = Binding<Role>
+package typealias ClusterRoleBinding = Binding<ClusterRole>
 
 /// Asks the API server for the user of a token.
 package struct TokenReview: KubernetesResource {

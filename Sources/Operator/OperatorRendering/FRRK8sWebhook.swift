@@ -13,10 +13,8 @@ package enum FRRK8sWebhook {
       metadata["annotations"] = [OpenShiftAnnotation.injectsAuthority: "true"]
     }
     return RenderedObject(
-      resource: resource,
-      value: [
-        "apiVersion": .string(resource.apiVersion),
-        "kind": .string(resource.kind),
+      resource,
+      [
         "metadata": metadata,
         "webhooks": [
           [

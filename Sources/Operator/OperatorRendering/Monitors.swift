@@ -123,10 +123,8 @@ package enum Monitors {
     spec: JSONValue
   ) -> RenderedObject {
     RenderedObject(
-      resource: resource,
-      value: [
-        "apiVersion": .string(resource.apiVersion),
-        "kind": .string(resource.kind),
+      resource,
+      [
         "metadata": [
           "name": .string(name),
           "namespace": .string(input.namespace),

@@ -80,9 +80,8 @@ package enum NodeFailure {
     _ kind: ResourceKind, _ name: String, _ spec: JSONValue
   ) -> RenderedObject {
     RenderedObject(
-      resource: kind,
-      value: [
-        "apiVersion": .string(kind.apiVersion), "kind": .string(kind.kind),
+      kind,
+      [
         "metadata": ["name": .string(name)], "spec": spec,
       ])
   }

@@ -3,12 +3,9 @@ import KubernetesAPI
 /// The PrometheusRule `metallb`: alerts with the names of upstream's chart.
 enum PrometheusRules {
   static func render(_ input: RenderingInput) -> RenderedObject {
-    let resource = Monitors.prometheusRule
-    return RenderedObject(
-      resource: resource,
-      value: [
-        "apiVersion": .string(resource.apiVersion),
-        "kind": .string(resource.kind),
+    RenderedObject(
+      Monitors.prometheusRule,
+      [
         "metadata": [
           "name": "metallb",
           "namespace": .string(input.namespace),

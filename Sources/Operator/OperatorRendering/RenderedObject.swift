@@ -10,6 +10,17 @@ package struct RenderedObject: Sendable, Hashable {
     self.value = value
   }
 
+  /// An object of a kind without a Swift type.
+  ///
+  /// - Parameter members: those after `apiVersion` and `kind`.
+  init(_ resource: ResourceKind, _ members: KeyValuePairs<String, JSONValue>) {
+    var value: JSONValue = [
+      "apiVersion": .string(resource.apiVersion), "kind": .string(resource.kind),
+    ]
+    for (name, member) in members { value[name] = member }
+    self.init(resource: resource, value: value)
+  }
+
   package init(_ object: some KubernetesResource) throws {
     resource = type(of: object).resource
     value = try object.jsonValue()

@@ -13,10 +13,8 @@ package enum SecurityContextConstraints {
     let capabilities =
       input.runsFRRInSpeaker ? FRRContainers.capabilities : SpeakerDaemonSet.capabilities(input)
     return RenderedObject(
-      resource: resource,
-      value: [
-        "apiVersion": .string(resource.apiVersion),
-        "kind": .string(resource.kind),
+      resource,
+      [
         "metadata": [
           "name": .string(ObjectName.speakerSecurityContextConstraints),
           "annotations": [

@@ -41,10 +41,8 @@ enum WebhookRegistrations {
     _ names: WebhookServerNames, _ namespace: String
   ) -> RenderedObject {
     RenderedObject(
-      resource: configurationResource,
-      value: [
-        "apiVersion": .string(configurationResource.apiVersion),
-        "kind": .string(configurationResource.kind),
+      configurationResource,
+      [
         "metadata": ["name": .string(names.configuration)],
         "webhooks": .array(names.webhooks.map { webhook($0, of: names, namespace) }),
       ])

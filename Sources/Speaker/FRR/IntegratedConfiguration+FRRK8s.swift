@@ -124,15 +124,15 @@ extension ConfiguredPeer {
 }
 
 extension ConfiguredBFDProfile {
-  fileprivate var frrK8sProfile: FRRConfiguration.BFDProfile {
-    var profile = FRRConfiguration.BFDProfile(name: name)
-    profile.receiveInterval = receiveInterval
-    profile.transmitInterval = transmitInterval
-    profile.detectMultiplier = detectMultiplier
-    profile.echoInterval = echoInterval
-    profile.echoMode = echoMode
-    profile.passiveMode = passiveMode
-    profile.minimumTtl = minimumTTL
+  fileprivate var frrK8sProfile: BFDProfileEntry {
+    var profile = BFDProfileEntry(name: name)
+    profile.spec.receiveInterval = receiveInterval
+    profile.spec.transmitInterval = transmitInterval
+    profile.spec.detectMultiplier = detectMultiplier
+    profile.spec.echoInterval = echoInterval
+    profile.spec.echoMode = echoMode
+    profile.spec.passiveMode = passiveMode
+    profile.spec.minimumTtl = minimumTTL
     return profile
   }
 }

@@ -8,17 +8,18 @@ struct AddressQuestion {
   /// - Parameters:
   ///   - source: the sender of a solicitation. Nil sends duplicate address detection (RFC 4862 §5.4.2), which
   /// upstream's speakers leave unanswered.
+  ///   - sender: the sender's address in an ARP request. Nil sends a probe.
   ///   - host: the receiver; nil for all hosts on the link.
   init(
     _ address: IPAddress, from interface: ResponderInterface, reveals source: IPv6Address?,
-    to host: MACAddress? = nil
+    sender: IPv4Address? = nil, to host: MACAddress? = nil
   ) {
     var frame: [UInt8] = []
     switch address {
     case .v4(let address):
       ARPPacket(
         operation: .request, senderHardwareAddress: interface.hardwareAddress,
-        senderProtocolAddress: .unspecified, targetHardwareAddress: .zero,
+        senderProtocolAddress: sender ?? .unspecified, targetHardwareAddress: .zero,
         targetProtocolAddress: address
       ).encodeFrame(to: host ?? .broadcast, into: &frame)
     case .v6(let address):

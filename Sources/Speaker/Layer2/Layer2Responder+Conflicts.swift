@@ -288,27 +288,9 @@ extension Layer2Responder {
       case .probing: true
       case .announced, .doubted, .taken, .handingOver, .watched, .assisting, nil: false
       }
-    let source = isDetection ? nil : interface.linkLocalAddress
-    var frame: [UInt8] = []
-    switch target.address {
-    case .v4(let address):
-      ARPPacket(
-        operation: .request, senderHardwareAddress: interface.hardwareAddress,
-        senderProtocolAddress: (stage == nil ? interface.ipv4Address : nil) ?? .unspecified,
-        targetHardwareAddress: .zero,
-        targetProtocolAddress: address
-      ).encodeFrame(to: .broadcast, into: &frame)
-    case .v6(let address):
-      let group = address.solicitedNodeGroup
-      EthernetHeader(
-        destination: group.multicastHardwareAddress, source: interface.hardwareAddress,
-        etherType: EthernetHeader.ipv6
-      ).encode(into: &frame)
-      NeighborSolicitation(
-        source: source ?? .unspecified, destination: group, target: address,
-        sourceLinkLayerAddress: source == nil ? nil : interface.hardwareAddress
-      ).encode(into: &frame)
-    }
-    return frame
+    return AddressQuestion(
+      target.address, from: interface, reveals: isDetection ? nil : interface.linkLocalAddress,
+      sender: stage == nil ? interface.ipv4Address : nil
+    ).frame
   }
 }

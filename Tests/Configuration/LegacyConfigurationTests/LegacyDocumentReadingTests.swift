@@ -178,7 +178,7 @@ struct LegacyDocumentReadingTests {
     #expect(peer.password == "123")
     #expect(peer.nodeSelectors.count == 2)
     #expect(peer.nodeSelectors.last?.isEmpty == true)
-    #expect(document.bfdProfiles.first?.echoMode == true)
+    #expect(document.bfdProfiles.first?.spec.echoMode == true)
     #expect(try LegacyDocument(parsing: document.yamlText()) == document)
   }
 

@@ -27,14 +27,14 @@ struct LegacyDocumentTextTests {
           aggregationLength: 32, aggregationLengthV6: 128, localPref: 120,
           communities: ["64512:77"])
       ]))
-    var profile = LegacyBFDProfile(name: "fast")
-    profile.receiveInterval = 150
-    profile.transmitInterval = 150
-    profile.detectMultiplier = 3
-    profile.echoInterval = 50
-    profile.echoMode = false
-    profile.passiveMode = false
-    profile.minimumTTL = 254
+    var profile = BFDProfileEntry(name: "fast")
+    profile.spec.receiveInterval = 150
+    profile.spec.transmitInterval = 150
+    profile.spec.detectMultiplier = 3
+    profile.spec.echoInterval = 50
+    profile.spec.echoMode = false
+    profile.spec.passiveMode = false
+    profile.spec.minimumTtl = 254
     let document = LegacyDocument(peers: [peer], pools: [pool], bfdProfiles: [profile])
     #expect(
       try document.yamlText() == """

@@ -77,7 +77,7 @@ import Testing
     #expect(neighbor.toAdvertise?.withCommunity?.map(\.community) == ["large:1:2:3"])
     // Only peers of our AS hear it.
     #expect(neighbor.toAdvertise?.withLocalPref == nil)
-    #expect(written.bgp?.bfdProfiles?.map(\.receiveInterval) == [50])
+    #expect(written.bgp?.bfdProfiles?.map(\.spec.receiveInterval) == [50])
 
     peers[0].passwordSecret = "a-password"
     let referring = spec(.secrets(namespace: "frr-k8s-system"))

@@ -25,7 +25,7 @@ extension ConfiguredBFDProfile {
 
   /// An entry of the ConfigMap.
   init(
-    _ profile: LegacyBFDProfile, source: ConfigurationObject
+    _ profile: BFDProfileEntry, source: ConfigurationObject
   ) throws(ConfigurationFault) {
     do {
       try self.init(profile.bfdProfile(namespace: ""))
