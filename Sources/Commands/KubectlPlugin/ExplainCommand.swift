@@ -161,7 +161,7 @@ extension Finding {
       return object
     }
     json = objects.count == 1 ? objects[0] : .array(objects)
-    isPassing = result == .broken && explanations.contains(where: \.service.isSettling)
+    isPassing = result == .broken && explanations.contains(where: \.service.isConverging)
   }
 
   init(_ explanation: ObjectExplanation) {

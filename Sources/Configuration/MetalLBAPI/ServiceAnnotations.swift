@@ -20,9 +20,9 @@ package enum ServiceAnnotation: String, Sendable, Hashable, CaseIterable {
   /// Whether the annotation has a deprecated twin, and whether speakers need it. They keep no others in memory.
   private var traits: (hasTwin: Bool, isForSpeakers: Bool) {
     switch self {
-    case .addressPool, .loadBalancerIPs, .allocatedFromPool: (true, false)
-    case .allowSharedIP: (true, true)
-    case .addressCount: (false, true)
+    case .addressPool, .loadBalancerIPs, .allocatedFromPool: (hasTwin: true, isForSpeakers: false)
+    case .allowSharedIP: (hasTwin: true, isForSpeakers: true)
+    case .addressCount: (hasTwin: false, isForSpeakers: true)
     }
   }
 
@@ -41,7 +41,7 @@ package enum ServiceAnnotation: String, Sendable, Hashable, CaseIterable {
   }
 }
 
-/// The annotations of a Service as values, which nothing else reads. An empty annotation counts as absent.
+/// The annotations of a Service as values. No other type reads the annotations themselves. An empty annotation counts as absent.
 package struct ServiceAnnotations: Sendable, Hashable {
   package var pool: String?
   /// Addresses as they are written.

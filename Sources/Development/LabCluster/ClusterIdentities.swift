@@ -4,7 +4,7 @@ package import NetworkAddresses
 internal import NetworkLab
 internal import Timekeeping
 
-/// The certificates of a cluster and the kubeconfigs of those who use them, as files in one folder.
+/// The certificates of a cluster and the kubeconfigs of its clients, as files in one folder.
 ///
 /// | File | |
 /// |---|---|

@@ -2,7 +2,7 @@
 package enum ClusterObstacle: Error, Sendable, Hashable, CustomStringConvertible {
   /// The kernel offers no control groups of these kinds, or another program has taken them all.
   case controlGroupsMissing([String])
-  /// Control groups belong to somebody else, as in a container.
+  /// Control groups belong to another program, as in a container.
   case controlGroupsLocked(String)
   /// No folder for the files of containers will do; each with its reason.
   case noDisk([String])

@@ -40,7 +40,7 @@ package struct ClusterTopology: Sendable, Hashable {
   package let nodes: [Node]
   package let pods: CIDRBlock
   package let services: CIDRBlock
-  /// Addresses on the local network that belong to nobody.
+  /// Free addresses on the local network.
   package let loadBalancers: AddressRange
   package let furtherLoadBalancers: AddressRange
   /// The IPv6 side of clusters that have both families.

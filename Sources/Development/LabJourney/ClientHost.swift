@@ -13,7 +13,7 @@ struct ClientHost: Sendable {
 
   /// The time for one attempt to connect: enough for a local network, and short enough to notice when an address answers
   /// again.
-  static let patience = "0.1"
+  static let connectTimeout = "0.1"
 
   /// Runs `body` beside a capture of the ARP packets that the client sees.
   func watchingARP<Value: Sendable>(
@@ -41,7 +41,8 @@ struct ClientHost: Sendable {
   func attempt(_ address: String, port: Int = 80) async throws -> Fetch {
     let host = address.contains(":") ? "[\(address)]" : address
     let result = try await namespace.attempt([
-      "curl", "--silent", "--noproxy", "*", "--connect-timeout", Self.patience, "--max-time", "1",
+      "curl", "--silent", "--noproxy", "*", "--connect-timeout", Self.connectTimeout, "--max-time",
+      "1",
       "--write-out", "%{stderr}%{time_connect}", "http://\(host):\(port)/",
     ])
     try Task.checkCancellation()
@@ -56,7 +57,7 @@ struct ClientHost: Sendable {
 
   /// Fetches until it succeeds. Returns the answer, when it came, and how many attempts failed.
   func fetchUntilSuccess(
-    _ address: String, port: Int = 80, limit: Duration = .patience
+    _ address: String, port: Int = 80, limit: Duration = .stepTimeout
   ) async throws -> (answer: EchoAnswer, at: ContinuousClock.Instant, failures: Int) {
     let end = ContinuousClock.now.advanced(by: limit)
     var failures = 0
@@ -76,7 +77,7 @@ struct ClientHost: Sendable {
     return Self.hardwareAddress(inNeighbor: output)
   }
 
-  /// Makes the client's kernel forget who has an address, as it does by itself after a while.
+  /// Makes the client's kernel forget the owner of an address, as it does by itself after a while.
   func forget(_ address: String) async throws {
     try await namespace.ip(["neighbor flush to \(address) dev eth0"])
   }
@@ -89,7 +90,7 @@ struct ClientHost: Sendable {
     return MACAddress(words[index + 1])
   }
 
-  /// Asks the network who has an address, up to three times, and returns everybody who says so.
+  /// Asks the network for the owner of an address, up to three times, and returns every host that answers.
   func resolve(_ address: String) async throws -> Set<MACAddress> {
     let result = try await namespace.attempt([
       "arping", "-c", "3", "-w", "2", "-I", "eth0", address,

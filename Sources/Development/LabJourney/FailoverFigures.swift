@@ -46,9 +46,9 @@ package struct FailoverFigures: Sendable, Hashable {
 
   /// Fetches without an answer.
   package struct Losses: Sendable, Hashable {
-    /// Nobody took the connection: what a client loses while nobody announces the address.
+    /// No node took the connection, as the address had no owner.
     package var unanswered = 0
-    /// The connection was open when the address moved. Its state stays behind on the old node, whoever announces when.
+    /// The connection was open when the address moved. Its state stays behind on the old node, however fast the failover is.
     package var broken = 0
 
     package init() {}

@@ -67,13 +67,13 @@ extension Journey {
   func restore(_ node: String) async throws {
     let last = try await speakerRun(on: node)
     try await session.cluster.restart(node)
-    let end = ContinuousClock.now + .patience
+    let end = ContinuousClock.now + .stepTimeout
     while true {
       let run = try await speakerRun(on: node)
       if run.isReady, run.id != last.id { break }
       guard ContinuousClock.now < end else {
         throw JourneyError.timedOut(
-          what: "the speaker of \(node) runs again", after: .patience, last: "")
+          what: "the speaker of \(node) runs again", after: .stepTimeout, last: "")
       }
       try await Task.sleep(for: .milliseconds(200))
     }
@@ -137,7 +137,7 @@ extension Journey {
   private func awaitNothing(
     of metalLB: MetalLB, _ before: ObjectCensus
   ) async throws -> [ObjectCensus.Entry] {
-    let end = ContinuousClock.now + .patience
+    let end = ContinuousClock.now + .stepTimeout
     while true {
       let now = try await ObjectCensus.take(
         client, label: Inventory.label, owner: metalLB.metadata.uid)

@@ -88,7 +88,7 @@ extension Journey {
         let answered = load.lastAnswer - begin
         var (attempts, losses) = load.takeCounts()
         switch cause {
-        // Until then the Service leads to the dead echo Pod too, whoever has the address.
+        // Until then the Service leads to the dead echo Pod too, whichever node has the address.
         case .crash: try await awaitEchoes { !$0.contains(owner) }
         // What would be lost when the old owner stops. Its kubelet does not start it again.
         case .termination:
@@ -142,7 +142,7 @@ extension Journey {
         }
       }
       group.addTask {
-        try await Task.sleep(for: .patience)
+        try await Task.sleep(for: .stepTimeout)
         return nil
       }
       defer { group.cancelAll() }
@@ -150,14 +150,14 @@ extension Journey {
     }
     guard let frame else {
       throw JourneyError.timedOut(
-        what: "\(address) is announced by its next node", after: .patience, last: "silence")
+        what: "\(address) is announced by its next node", after: .stepTimeout, last: "silence")
     }
     return frame.time
   }
 
   /// Waits for the nodes to which the Service leads.
   private func awaitEchoes(_ fit: (Set<String>) -> Bool) async throws {
-    let end = ContinuousClock.now + .patience
+    let end = ContinuousClock.now + .stepTimeout
     while ContinuousClock.now < end {
       let slices = try await client.list(EndpointSlice.self, namespace: JourneyObjects.namespace)
       let ready = slices.items.flatMap { $0.endpoints ?? [] }.filter {
@@ -171,7 +171,7 @@ extension Journey {
       try await Task.sleep(for: .milliseconds(100))
     }
     throw JourneyError.timedOut(
-      what: "the Service leads to other nodes", after: .patience, last: "its endpoints stay")
+      what: "the Service leads to other nodes", after: .stepTimeout, last: "its endpoints stay")
   }
 
   // MARK: Speakers

@@ -8,7 +8,7 @@ internal import NetworkLab
 /// Has things go wrong on the network that no speaker may end by, and for which no Service may lose its address.
 extension Journey {
   /// Whether everything went on is judged this long after a fault has ended.
-  private static let settling = Duration.seconds(5)
+  private static let recoveryTime = Duration.seconds(5)
   /// Gossip's, on all nodes.
   private static let gossipPort = 7946
 
@@ -31,11 +31,11 @@ extension Journey {
         try await refuseGossip(of: owner) { try await Task.sleep(for: .seconds(3)) }
       case .otherFamily:
         let node = session.topology.nodes.first { $0.name != owner }?.name ?? owner
-        try await gossipAtIPv6(node) { try await Task.sleep(for: Self.settling) }
+        try await gossipAtIPv6(node) { try await Task.sleep(for: Self.recoveryTime) }
         speakers[node] = nil
       case .lateInterface: try await appearLate()
       }
-      try await Task.sleep(for: Self.settling)
+      try await Task.sleep(for: Self.recoveryTime)
       try await load.answers()
       let (attempts, losses) = load.takeCounts()
       group.cancelAll()
@@ -114,7 +114,7 @@ extension Journey {
       }
       try await group.waitForAll()
     }
-    try await Task.sleep(for: Self.settling)
+    try await Task.sleep(for: Self.recoveryTime)
     let kept = try await address()
     guard let given, kept == given else {
       throw JourneyError.failed(

@@ -23,7 +23,7 @@ extension Journey {
   /// Returns once the proxy of a node says that it uses the mode, and its kernel has the rules of that mode alone.
   private func awaitProxy(of node: String, _ mode: ProxyMode) async throws {
     guard let namespace = session.network.nodes[node] else { return }
-    let end = ContinuousClock.now + .patience
+    let end = ContinuousClock.now + .stepTimeout
     while true {
       let answer = try await namespace.attempt([
         "curl", "--silent", "--noproxy", "*", "--max-time", "2", "http://127.0.0.1:10249/proxyMode",
@@ -36,7 +36,7 @@ extension Journey {
       }
       guard ContinuousClock.now < end else {
         throw JourneyError.timedOut(
-          what: "kube-proxy of \(node) uses \(mode.rawValue)", after: .patience,
+          what: "kube-proxy of \(node) uses \(mode.rawValue)", after: .stepTimeout,
           last: "it says \"\(answer)\"")
       }
       try await Task.sleep(for: .milliseconds(200))

@@ -63,7 +63,7 @@ extension Journey {
 
   /// Returns once nodes and router watch each other, which begins seconds after their BGP sessions.
   private func awaitBFD() async throws {
-    let end = ContinuousClock.now + .patience
+    let end = ContinuousClock.now + .stepTimeout
     while true {
       let sessions = try await client.list(
         BGPSessionState.self, namespace: objects.operatorNamespace
@@ -72,7 +72,7 @@ extension Journey {
       if watched == session.topology.nodes.count { return }
       guard ContinuousClock.now < end else {
         throw JourneyError.timedOut(
-          what: "all nodes have BFD sessions", after: .patience, last: "\(watched) have one")
+          what: "all nodes have BFD sessions", after: .stepTimeout, last: "\(watched) have one")
       }
       try await Task.sleep(for: .milliseconds(100))
     }
@@ -82,11 +82,11 @@ extension Journey {
   private func shareConnections(_ address: IPAddress) async throws {
     try await timeline.step("fetch it over ECMP") {
       var answers: [String: Int] = [:]
-      let end = ContinuousClock.now + .patience
+      let end = ContinuousClock.now + .stepTimeout
       while answers.count < session.topology.nodes.count {
         guard ContinuousClock.now < end else {
           throw JourneyError.timedOut(
-            what: "every node answers the client", after: .patience,
+            what: "every node answers the client", after: .stepTimeout,
             last: "only \(answers.keys.sorted().joined(separator: ", ")) did")
         }
         if let answer = try await host.fetch("\(address)") { answers[answer.node, default: 0] += 1 }
@@ -153,14 +153,14 @@ extension Journey {
   ) async throws -> ContinuousClock.Instant {
     let wanted = Set(
       session.topology.nodes.filter { nodes.contains($0.name) }.map(\.address.address))
-    let end = ContinuousClock.now + .patience
+    let end = ContinuousClock.now + .stepTimeout
     while true {
       let present = try await router.nextHops(of: address)
       if present == wanted { return .now }
       guard ContinuousClock.now < end else {
         throw JourneyError.timedOut(
           what: "the router sends packets for \(address) to \(nodes.joined(separator: ", "))",
-          after: .patience,
+          after: .stepTimeout,
           last: present.isEmpty ? "it has no route" : "it sends them to \(present.sorted())")
       }
       try await Task.sleep(for: .milliseconds(20))

@@ -14,7 +14,7 @@ extension Journey {
   private static let fetchInterval = Duration.milliseconds(100)
   /// The time that a disturbance lasts, and the time after it in which losses are its own.
   private static let absence = Duration.seconds(10)
-  private static let settling = Duration.seconds(15)
+  private static let recoveryTime = Duration.seconds(15)
   /// The time after that, in which nothing may be lost.
   private static let calm = Duration.seconds(35)
 
@@ -55,7 +55,7 @@ extension Journey {
         let cause = causes[round % causes.count]
         let node = crashing.isEmpty ? nil : crashing[round / causes.count % crashing.count]
         try await disturb(cause, node)
-        try await Task.sleep(for: Self.settling)
+        try await Task.sleep(for: Self.recoveryTime)
         let disturbed = try await counts()
         figures.disturbed[cause, default: .init()] += disturbed
         try await Task.sleep(for: Self.calm)

@@ -222,7 +222,7 @@ package struct Journey: Sendable {
     return (address, assigned)
   }
 
-  /// Fetches, and looks at who says that it has the address.
+  /// Fetches, and checks which hosts claim the address.
   ///
   /// - Parameter assigned: when the Service got its address; nil measures from now on.
   func reach(

@@ -56,7 +56,7 @@ package func withLabSession<Value: Sendable>(
     let cluster = try await KubernetesCluster(options.cluster, on: network)
     let path = options.kubeconfig ?? "\(lab.directory)/kubeconfig"
     try LabFiles.write(cluster.kubeconfig, to: path, mode: 0o600)
-    // For those who run this with sudo, and kubectl without.
+    // For users who run this with sudo, and kubectl without.
     if let user = getenv("SUDO_UID") { try await Tool.run(["chown", String(cString: user), path]) }
     let session = LabSession(
       lab: lab, network: network, cluster: cluster, router: router,
@@ -89,7 +89,7 @@ package func withLabSession<Value: Sendable>(
 extension LabSession {
   /// Returns once the API server says that it is ready.
   fileprivate func waitUntilServing() async throws {
-    let limit = Duration.patience
+    let limit = Duration.stepTimeout
     let begin = ContinuousClock.now
     while (try? await client.timeout(.seconds(2)).text("/readyz")) == nil {
       let passed = ContinuousClock.now - begin

@@ -24,7 +24,7 @@ extension APIClient {
   /// was seen so. `isRight` gets `nil` while there is no such object.
   func wait<R: KubernetesResource>(
     for type: R.Type = R.self, _ name: String, namespace: String? = nil,
-    until what: String, limit: Duration = .patience,
+    until what: String, limit: Duration = .stepTimeout,
     _ isRight: @escaping @Sendable (R?) -> Bool
   ) async throws -> (object: R?, at: ContinuousClock.Instant) {
     let informer = Informer(
@@ -61,7 +61,7 @@ extension APIClient {
 
 extension Duration {
   /// How long a step may take on a machine that is busy with other things. None waits longer than it must.
-  static let patience = Duration.seconds(300)
+  static let stepTimeout = Duration.seconds(300)
 
   /// Seconds as a number.
   package var inSeconds: Double {

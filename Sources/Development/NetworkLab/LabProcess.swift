@@ -122,7 +122,7 @@ package final class LabProcess: Sendable {
   package func send(_ signal: Signal) {
     processID.withLock { id in
       guard let id else { return }
-      // It leads its session and so its process group, whose id nobody else can have meanwhile.
+      // It leads its session and so its process group, whose id no other process can have meanwhile.
       Glibc.kill(signal == .kill ? -id : id, signal.rawValue)
     }
   }

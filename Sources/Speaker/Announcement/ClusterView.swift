@@ -132,7 +132,7 @@ package struct ClusterView: Sendable, Hashable {
       interfaces: memory.interfaces.merging(told.mapValues(\.interfaces)) { _, told in told })
     tenures = told.mapValues(\.tenure).filter { $0.value != .settled }
     for name in absentees {
-      // Nobody can answer for a node that tells no hardware addresses, as one does that leaves for good.
+      // A node without hardware addresses cannot be assisted. A speaker that leaves for good reports none.
       guard extensions.contains(.gracefulRestart), let links = told[name]?.links,
         !links.interfaces.isEmpty, nodes[name]?.isShuttingDown == false
       else {

@@ -3,8 +3,9 @@ import NetworkAddresses
 
 /// Why a node may not announce a Service, in the order in which ``Layer2Rules`` checks the reasons. Some count for BGP, too.
 ///
-/// For a new reason, add a case with its ``row``. With a ``ReasonRow/Sign`` that is all: both protocols, `explain` and `status`
-/// look for signs. A reason that depends on the Service or on other nodes also needs a check in the rules.
+/// For a new reason, add a case with its ``row``. If a condition or label of the Node is the reason, give the row a ``ReasonRow/Sign``
+/// with a capability bit of its own (``ReasonRow/Sign/needs``). Both protocols, `explain` and `status` then follow it. A reason that
+/// depends on the Service or on other nodes also needs a check in the rules.
 package enum NodeRefusal: Sendable, Hashable, CaseIterable {
   /// It has no speaker, or none that is alive.
   case noSpeaker

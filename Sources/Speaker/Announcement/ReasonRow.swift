@@ -30,8 +30,8 @@ package struct ReasonRow: Sendable, Hashable {
   package struct Sign: Sendable, Hashable {
     var isLabel = false
     package var name: String
-    /// The sign counts once all speakers have these capabilities, so that they elect the same node. None if upstream's speakers
-    /// know it. Otherwise, take the next free bit from `1 << 16` on.
+    /// The sign counts only while gossip shows that all speakers have these capabilities, so that they elect the same node. Leave
+    /// it empty for a sign that upstream knows. A new sign takes the next free bit from 16 on: `.init(rawValue: 1 << 16)`.
     package var needs: SpeakerMetadata.Capabilities = []
   }
 

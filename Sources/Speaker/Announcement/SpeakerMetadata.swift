@@ -37,6 +37,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
     case starting = 2
   }
 
+  /// Bits from 16 on belong to the rows of ``NodeRefusal``.
   package struct Capabilities: OptionSet, Sendable, Hashable {
     package let rawValue: UInt32
 

@@ -83,7 +83,7 @@ struct AdvertiserLanes: ServiceLifecycle.Service {
     // Other speakers take over while this node still answers.
     let timeout = view.current?.hasOtherMembers == true ? Self.handover : .zero
     for lane in lanes { lane.advertiser.leave(within: timeout, because: cause) }
-    // Nobody waits for a speaker without hardware addresses.
+    // Other speakers do not wait for one without hardware addresses.
     if cause != .departure(.comesBack) { gossip.tell { $0.links = LinkAddresses() } }
     await gossip.leave()
     await withDiscardingTaskGroup { group in

@@ -81,7 +81,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     parameters = try gossip.map { try MemberlistTuning.parameters($0) } ?? .lan
     metrics = gossip.map { _ in MembershipMetrics(factory: factory) }
     var capabilities = SpeakerMetadata.Capabilities.known
-    // Whoever tunes the timing has reasons to wait.
+    // Tuned timing asks for slower decisions, which questions to kernels would override.
     if gossip?.watchesNodes != true || gossip?.isTuned == true {
       capabilities.subtract([.nodeQuestions, .gracefulRestart])
     }

@@ -217,7 +217,7 @@ import Testing
     let owner = explanation.checks.first { $0.name == "owner" }
     #expect(owner?.state == .ok)
     #expect(owner?.message == "worker-3 since 0s, taking over from worker-1")
-    #expect(explanation.isSettling)
+    #expect(explanation.isConverging)
   }
 
   @Test func `Says where the addresses were before, and how long nobody may have had them`() {
@@ -352,14 +352,14 @@ import Testing
   }
 
   @Test(arguments: [(2, true), (20, false)])
-  func `A session that has only begun is worth another look`(seconds: Int, isSettling: Bool) {
+  func `A session that has only begun is worth another look`(seconds: Int, isConverging: Bool) {
     let explanation = ShopCluster {
       $0.useRouter()
       $0.sessions = ["worker-1", "worker-2", "worker-3"].map {
         ShopCluster.session("Active", on: $0, seconds: seconds)
       }
     }.explain()
-    #expect(explanation.isSettling == isSettling)
+    #expect(explanation.isConverging == isConverging)
     #expect(explanation.result == .broken)
   }
 

@@ -60,7 +60,8 @@ extension ClusterKnowledge {
     if sorted.areContested {
       let age = sorted.last?.metadata.creationTimestamp.map { now.duration(since: $0) }
       // This machine's clock may be behind.
-      owners.isTakeover = age.map { max($0, .zero - $0) < ServiceExamination.settling } ?? false
+      owners.isTakeover =
+        age.map { max($0, .zero - $0) < ServiceExamination.convergenceTime } ?? false
       owners.areContested = !owners.isTakeover
       if owners.isTakeover { sorted.reverse() }
     }

@@ -208,7 +208,8 @@ struct ProblemSearch {
     return waiting(survey)
       + survey.rows.filter {
         // The announcement of a new Service may not have begun yet.
-        $0.state == .notAnnounced && !isYounger($0.service, than: ServiceExamination.settling)
+        $0.state == .notAnnounced
+          && !isYounger($0.service, than: ServiceExamination.convergenceTime)
       }.map { row in
         let list = row.addresses.map(\.description).inWords()
         return Problem(
@@ -299,7 +300,7 @@ struct ProblemSearch {
     for (service, statuses) in statuses.sorted(by: { $0.key ?? .first < $1.key ?? .first }) {
       let lasting = statuses.filter { status in
         status.metadata.creationTimestamp.map {
-          cluster.now.duration(since: $0) > ServiceExamination.settling
+          cluster.now.duration(since: $0) > ServiceExamination.convergenceTime
         } ?? true
       }
       let nodes = Set(lasting.inForce.compactMap(\.node)).sorted()

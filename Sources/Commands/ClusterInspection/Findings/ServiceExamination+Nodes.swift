@@ -6,7 +6,7 @@ import MetalLBAPI
 /// Which nodes may announce the addresses on layer 2, and which one does.
 extension ServiceExamination {
   /// The time for which the status of nodes may contradict the rules during a takeover.
-  static let settling = Duration.seconds(5)
+  static let convergenceTime = Duration.seconds(5)
 
   mutating func nodesCheck() -> (Check, Layer2Standing?) {
     guard cluster.nodes != nil, cluster.speakers != nil, cluster.knowsPools else {
@@ -168,7 +168,7 @@ extension ServiceExamination {
           cluster.gap(
             "what says who announces it", ServiceL2Status.resource, Node.resource, Pod.resource))
       }
-      isSettling = true
+      isConverging = true
       return noOwner(expected)
     }
     let since = owner.since.map { " since \(cluster.now.duration(since: $0).ageText)" } ?? ""
@@ -181,12 +181,12 @@ extension ServiceExamination {
     case .status: break
     }
     guard !owners.isTakeover else {
-      isSettling = true
+      isConverging = true
       let before = owners.nodes.dropFirst().map(\.name).inWords()
       return Check(.owner, .ok, "\(owner.name)\(since), taking over from \(before)")
     }
     guard !owners.areContested else {
-      isSettling = true
+      isConverging = true
       let names = owners.nodes.map(\.name)
       return Check(
         .owner, .failed, .twoOwners, "\(names.inWords()) announce it at the same time",
@@ -205,7 +205,7 @@ extension ServiceExamination {
       return Check(.owner, .ok, "\(owner.name)\(since)\(successors)")
     }
     if let refusal = standing?.refusals[owner.name] {
-      isSettling = true
+      isConverging = true
       return Check(
         .owner, .warning, .otherOwner,
         "\(owner.name)\(since), and \(expected) should: \(text(of: refusal, owner.name))")

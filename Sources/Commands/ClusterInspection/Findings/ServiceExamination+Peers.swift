@@ -43,7 +43,7 @@ extension ServiceExamination {
     if lines.contains(where: { $0.reason == .sessionDown }),
       sessions.contains(where: \.isBeginning)
     {
-      isSettling = true
+      isConverging = true
     }
     // One working router is enough, and a router in an unknown state may have the route.
     if lines.contains(where: { [.ok, .unknown].contains($0.state) }) {

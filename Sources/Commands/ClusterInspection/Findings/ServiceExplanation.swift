@@ -23,7 +23,7 @@ package struct ServiceExplanation: Sendable {
   /// The BGP sessions of the nodes that announce it.
   package var peers: [SessionReport.Session] = []
   /// Whether speakers may be about to repair the fault, so that another look is worthwhile.
-  package var isSettling = false
+  package var isConverging = false
   package var result = InspectionResult.unclear
 
   /// - Parameter address: the controller's decision; nil where it has not been made again yet.
@@ -41,7 +41,7 @@ package struct ServiceExplanation: Sendable {
     checks = examination.run()
     nodes = examination.nodeVerdicts
     peers = examination.sessions
-    isSettling = examination.isSettling
+    isConverging = examination.isConverging
     result = Self.result(of: checks, wire, service: service)
   }
 
@@ -78,7 +78,7 @@ struct ServiceExamination {
   let commands: PastedCommands
   var nodeVerdicts: [(name: String, verdict: String)] = []
   var sessions: [SessionReport.Session] = []
-  var isSettling = false
+  var isConverging = false
 
   var addressList: String { address.addresses.map(\.description).inWords() }
   var namespace: String { service.name.namespace }

@@ -64,7 +64,7 @@ package struct Inspector: Sendable {
 
   /// - Throws: ``InspectionError`` when there is no such Service.
   package func explain(_ name: NamespacedName) async throws -> Explanation {
-    let deadline = time.now.advanced(by: ServiceExamination.settling)
+    let deadline = time.now.advanced(by: ServiceExamination.convergenceTime)
     while true {
       let reader = SourceReader(client: client, time: time)
       let scene = try await scene(of: name, reader)
@@ -83,11 +83,11 @@ package struct Inspector: Sendable {
         explanation = ServiceExplanation(
           later.service, in: later.cluster, later.address, wire: wire, commands: commands)
         if explanation.blamesNetwork, later.isChanging || later.path != scene.path {
-          explanation.isSettling = true
+          explanation.isConverging = true
         }
       }
       // Another node may be taking over.
-      guard settles, explanation.isSettling, time.now < deadline else {
+      guard settles, explanation.isConverging, time.now < deadline else {
         return Explanation(service: explanation, unreadable: reader.unreadable)
       }
       try await time.sleep(for: .seconds(1))

@@ -55,7 +55,7 @@ struct DeadNodeVote: Sendable {
   /// Whether no speaker misses a node.
   var isQuiet: Bool { claims.isEmpty }
 
-  /// - Parameter reports: the nodes that each speaker takes for dead, by the speaker's node. Speakers that miss nobody count, too.
+  /// - Parameter reports: the nodes that each speaker takes for dead, by the speaker's node. Speakers with an empty list count, too.
   mutating func update(_ reports: [String: Set<String>], now: Instant) {
     speakers = reports.count
     // A node rests from the moment at which the last speaker stops missing it.

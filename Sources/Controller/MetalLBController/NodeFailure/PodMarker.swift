@@ -19,7 +19,7 @@ import Timekeeping
 /// Every replica does this, as the leader may be on the dead node. Replicas decide alike and write the same. The condition of
 /// the Node stays as it is: the node controller waits for that change, and its taints would evict Pods.
 ///
-/// Nobody has to take a mark back. The kubelet of a node that lives compares the status of its Pods every 10 s and corrects it.
+/// A mark needs no undoing. The kubelet of a node that lives compares the status of its Pods every 10 s and corrects it.
 final class PodMarker: ServiceLifecycle.Service {
   /// The number of Pods that are written at the same time.
   private static let writers = 16

@@ -49,7 +49,7 @@ package final class FaultProxy: Sendable {
   private init(port: Int) {
     self.port = port
     var tls = TLSConfiguration.makeClientConfiguration()
-    // The client trusts who opened the route, who knows the server.
+    // The test that opened the route vouches for the server.
     tls.certificateVerification = .none
     var configuration = HTTPClient.Configuration(
       tlsConfiguration: tls, redirectConfiguration: .disallow)

@@ -52,7 +52,7 @@ struct RequestAttributes: Sendable, Hashable {
     }
   }
 
-  /// The claim `sub` of a JSON Web Token (RFC 7519). Nobody checks the signature here: the API server does.
+  /// The claim `sub` of a JSON Web Token (RFC 7519). Only the API server checks the signature.
   private static func subject(ofToken token: String) -> String? {
     let parts = token.split(separator: ".", omittingEmptySubsequences: false)
     guard parts.count == 3 else { return nil }

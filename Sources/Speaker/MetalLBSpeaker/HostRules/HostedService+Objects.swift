@@ -22,7 +22,7 @@ extension HostedService {
       }
     }
     let ranges = (spec.loadBalancerSourceRanges ?? []).map { CIDRBlock($0.trimmed) }
-    // A range that cannot be read admits nobody.
+    // A range that cannot be read admits no client.
     let sources = Set(ranges.map { $0 ?? Self.nobody })
     let endpoints = situation.endpoints
     self.init(
