@@ -221,6 +221,7 @@ import Testing
             stride(from: first + worker, to: first + count, by: 2).compactMap { seed in
               do {
                 _ = try RandomLife.run(seed: seed)
+                if seed % 4 < 2 { try RestartLife.run(seed: seed) }
                 return nil
               } catch {
                 return "\(error)"

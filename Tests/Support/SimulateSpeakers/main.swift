@@ -25,6 +25,7 @@ let outcome = await withTaskGroup(of: Outcome.self) { group in
           let result = try RandomLife.run(seed: seed)
           outcome.convergences.append(result.convergence)
           outcome.moves += result.moves
+          try RestartLife.run(seed: seed)
         } catch {
           outcome.violations.append("\(error)")
         }

@@ -35,7 +35,7 @@ extension SpeakerSimulation {
           speakers[other].hardwareAddress, has: Self.nodeAddress(other))
       }
     }
-    schedule(.joinIsOver, at: index, after: Self.joinPatience)
+    schedule(.joinIsOver, at: index, after: Self.joinTimeout)
     plan(.readiness(index), after: .seconds(1))
     tell(index) { core, now, generator in core.start(now: now, using: &generator) }
     tell(index) { core, now, generator in core.setPeers(peers, now: now, using: &generator) }
@@ -67,6 +67,7 @@ extension SpeakerSimulation {
   package mutating func cutPower(_ index: Int) { drop(index, power: .off) }
 
   private mutating func drop(_ index: Int, power: SimulatedSpeaker.Power) {
+    revision += 1
     speakers[index].core = nil
     speakers[index].process += 1
     speakers[index].power = power

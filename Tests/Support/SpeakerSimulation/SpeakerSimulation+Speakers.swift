@@ -73,6 +73,7 @@ extension SpeakerSimulation {
   /// Brings the parts of a speaker in line after an event: members to ownership, ownership to responder, responder to
   /// link.
   mutating func settle(_ index: Int) {
+    revision += 1
     guard speakers[index].core != nil else { return }
     if speakers[index].hasMemberNews {
       speakers[index].hasMemberNews = false
@@ -188,6 +189,9 @@ extension SpeakerSimulation {
         interfaces: LocalInterfaces(
           network.missingInterfaces.contains(index) ? [:] : ["eth0": .answers([.ipv4])]), now: now)
       perform(change?.commands ?? [], at: index)
+      if change?.checksAnswers == true {
+        schedule(.look([key]), at: index, after: Layer2Ownership.answerTime)
+      }
     }
   }
 

@@ -21,6 +21,8 @@ package struct SpeakerSimulation {
   package internal(set) var strangers = 0
   /// How many addresses were given up for that.
   package private(set) var lostAddresses = 0
+  /// Grows whenever the answers of a node may have changed.
+  var revision = 0
   var speakers: [SimulatedSpeaker] = []
   var client = SimulatedClient()
   let parameters: MemberlistParameters
@@ -65,7 +67,7 @@ package struct SpeakerSimulation {
   }
 
   /// How long a newcomer waits for answers before it takes itself for the only one.
-  static let joinPatience = Duration.seconds(2)
+  static let joinTimeout = Duration.seconds(2)
   private static let clientInterval = Duration.milliseconds(500)
 
   /// - Parameters:
@@ -133,17 +135,23 @@ package struct SpeakerSimulation {
     speakers.indices.filter { network.isOnLink($0) && speakers[$0].answers(address) }
   }
 
-  /// Whether the link answers for an address, and the node that it names forwards the traffic.
-  package func isAnswered(_ address: IPAddress) -> Bool {
-    speakers.indices.contains { index in
-      guard network.isOnLink(index), speakers[index].power == .running else { return false }
-      if speakers[index].answers(address) { return true }
-      guard speakers[index].responder.assists(address),
-        let owner = speakers[index].ownership.assistedAddresses[address]
-      else { return false }
-      return speakers.contains { $0.name == owner && $0.power != .off }
+  /// The names of the nodes that answers on the link name for an address, and that forward its traffic.
+  func nodesInAnswers(for address: IPAddress) -> Set<String> {
+    var names: Set<String> = []
+    for index in speakers.indices where network.isOnLink(index) && isRunning(index) {
+      if speakers[index].answers(address) {
+        names.insert(speakers[index].name)
+      } else if speakers[index].responder.assists(address),
+        let owner = speakers[index].ownership.assistedAddresses[address],
+        speakers.contains(where: { $0.name == owner && $0.power != .off })
+      {
+        names.insert(owner)
+      }
     }
+    return names
   }
+
+  package func isAnswered(_ address: IPAddress) -> Bool { !nodesInAnswers(for: address).isEmpty }
 
   package func isRunning(_ node: Int) -> Bool { speakers[node].power == .running }
 
