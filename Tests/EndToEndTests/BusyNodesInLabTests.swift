@@ -30,7 +30,7 @@ extension SharedLabTests {
           set -e
           kubectl create deployment busy --image lab/echo:1 --replicas 0 >&2
           kubectl patch deployment busy -p '\(Self.loops)' >&2
-          date -u +%FT%TZ -d '+1 second'
+          printf $(date -u +%FT%TZ -d '+1 second')
           sleep 1
           kubectl scale deployment busy --replicas 3 >&2
           kubectl rollout status deployment busy --timeout=2m >&2

@@ -209,7 +209,7 @@ extension Shell {
 
   /// Keeps streams to an address open beside `body`, and opens 20 connections a second. Returns the last counts of `load.py`.
   ///
-  /// - Parameter isSlow: a line every 2 s instead of ten a second. More than 200 fast streams overload the test server.
+  /// - Parameter isSlow: a line every 2 s instead of four a second. More than 200 fast streams overload the test server.
   func underLoad(
     _ address: String, streams: Int = 200, isSlow: Bool = false, _ body: () async throws -> Void
   ) async throws -> JSONValue {

@@ -6,7 +6,7 @@ internal import NIOCore
 internal import ServiceLifecycle
 
 /// Answers every request with one line that says which Pod on which node answered, and whom: what a
-/// lab's Service serves. A request for `/stream` gets a line every 100 ms until the client closes, one for
+/// lab's Service serves. A request for `/stream` gets a line every 250 ms until the client closes, one for
 /// `/stream?slow` every 2 s, and one for `/large` a million bytes.
 package struct EchoServer: ServiceLifecycle.Service {
   private let host: String
@@ -31,7 +31,7 @@ package struct EchoServer: ServiceLifecycle.Service {
       logger: logger
     ) { request, client in
       guard request.uri.path != "/stream" else {
-        return Self.stream(every: .milliseconds(request.uri.query == "slow" ? 2000 : 100))
+        return Self.stream(every: .milliseconds(request.uri.query == "slow" ? 2000 : 250))
       }
       guard request.uri.path != "/large" else {
         return .text(.ok, String(repeating: "x", count: 1_000_000), type: "text/plain")
