@@ -31,7 +31,7 @@ unpack() {
   for link in bin sbin lib lib64; do ln -s "usr/$link" "$root/$link"; done
   ln -s ../run "$root/var/run"
   : > "$apt/status"
-  apt-get indextargets --format "deb \$(SITE) bookworm main" 'Created-By: Packages' 'Label: Debian' | head -1 > "$apt/list"
+  apt-get indextargets --format "deb \$(SITE) bookworm main" 'Created-By: Packages' 'Label: Debian' | sed -n 1p > "$apt/list"
   local options=(-qq -o Dir::State="$apt" -o Dir::State::status="$apt/status" -o Dir::Cache="$apt" -o Dir::Etc::sourcelist="$apt/list"
     -o Dir::Etc::sourceparts=- -o APT::Install-Recommends=0 -o APT::Sandbox::User=root)
   echo "unpacking $*"
