@@ -43,12 +43,13 @@ import Testing
 
   @Test func `Who says nothing, or does not read, is let go`() async throws {
     let page = String(repeating: "x", count: 32 << 20)
+    let idleTime = Duration.milliseconds(300)
     try await withService({ onListening in
       var endpoint = MetricsEndpoint(
         address: .loopback(port: 0), security: .plain, authorizer: nil,
         logger: Logger(label: "test"), onListening: onListening
       ) { page }
-      endpoint.limits = ConnectionLimits(total: 16, perClient: 8, idleTime: .milliseconds(300))
+      endpoint.limits = ConnectionLimits(total: 16, perClient: 8, idleTime: idleTime)
       return endpoint
     }) { server in
       let port = try port(of: server)
@@ -56,11 +57,14 @@ import Testing
       try await silent[0].closeFuture.get()
       let deaf = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
         .channelOption(.autoRead, value: false).connect(host: "127.0.0.1", port: port).get()
-      try await deaf.writeAndFlush(ByteBuffer(string: "GET /metrics HTTP/1.1\r\nhost: x\r\n\r\n"))
-      // The end is seen once the answer is read as far as it came.
-      try await Task.sleep(for: .seconds(1))
-      try await deaf.setOption(.autoRead, value: true).get()
-      try await deaf.closeFuture.get()
+      // On a busy machine the server may close before the request, or before its answer.
+      deaf.writeAndFlush(
+        ByteBuffer(string: "GET /metrics HTTP/1.1\r\nhost: x\r\n\r\n"), promise: nil)
+      // The end of the connection waits behind the unread answer, but a closed socket answers further bytes with a reset.
+      while deaf.isActive {
+        try await Task.sleep(for: idleTime * 2)
+        deaf.writeAndFlush(ByteBuffer(string: "\r\n"), promise: nil)
+      }
     }
   }
 }
