@@ -29,6 +29,7 @@ let logging = Target.Dependency.product(name: "Logging", package: "swift-log")
 let metrics = Target.Dependency.product(name: "Metrics", package: "swift-metrics")
 let metricsTestKit = Target.Dependency.product(name: "MetricsTestKit", package: "swift-metrics")
 let nioCore = Target.Dependency.product(name: "NIOCore", package: "swift-nio")
+let nioEmbedded = Target.Dependency.product(name: "NIOEmbedded", package: "swift-nio")
 let nioHTTP1 = Target.Dependency.product(name: "NIOHTTP1", package: "swift-nio")
 let nioPosix = Target.Dependency.product(name: "NIOPosix", package: "swift-nio")
 let nioSSL = Target.Dependency.product(name: "NIOSSL", package: "swift-nio-ssl")
@@ -155,7 +156,8 @@ let wings: [[Target]] = [
         "KubernetesClient",
         [
           "ErrorText", "Timekeeping", "KubernetesAPI", "Cryptography", "KubernetesTesting",
-          "LabCluster", "ManualTime", asyncHTTPClient, nioCore, nioHTTP1, nioPosix, nioSSL, logging,
+          "LabCluster", "ManualTime", asyncHTTPClient, nioCore, nioEmbedded, nioHTTP1, nioPosix,
+          nioSSL, logging,
         ]),
       tests(
         "ControllerRuntime",
@@ -259,7 +261,7 @@ let wings: [[Target]] = [
           "ClusterConfiguration", "Cryptography",
         ]),
       pure("BGPMessages", ["NetworkAddresses"]),
-      pure("BGP", ["NetworkAddresses", "BGPMessages"]),
+      pure("BGP", ["NetworkAddresses", "BGPMessages", orderedCollections]),
       shell(
         "Layer2Transport",
         ["Timekeeping", "NetworkAddresses", "Layer2", "LinuxNetwork", logging, metrics]),

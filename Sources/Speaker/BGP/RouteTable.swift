@@ -1,4 +1,5 @@
 import NetworkAddresses
+import OrderedCollections
 
 /// All routes that sources want announced, for all peers.
 ///
@@ -16,7 +17,6 @@ struct RouteTable: Sendable {
   }
 
   private struct Entry: Sendable {
-    let prefix: CIDRBlock
     /// Nearly all prefixes have one claim.
     var first: Claim?
     var others: [Claim] = []
@@ -41,10 +41,13 @@ struct RouteTable: Sendable {
 
   /// Nil where a slot is free.
   private var entries: [Entry?] = []
-  private var slots: [CIDRBlock: Slot] = [:]
-  private var freeSlots: [Slot] = []
+  /// The prefix of each slot. A free slot keeps its last one. A `Dictionary` of slots would need several times the memory.
+  private var prefixes: OrderedSet<CIDRBlock> = []
+  /// May include slots that their last prefix has taken again.
+  private var freeSlots: [Int] = []
   private var unclaimed = 0
-  private var sources: [RouteSource: [SourceRoute]] = [:]
+  /// In no order. A `Dictionary` would need twice the memory for its empty buckets.
+  private var sources: OrderedDictionary<RouteSource, [SourceRoute]> = [:]
   private var attributes = InternedValues<AnnouncementAttributes>()
   private(set) var selections = InternedValues<NameSelection>()
   /// Whether all routes ask routers to prefer other nodes.
@@ -53,7 +56,7 @@ struct RouteTable: Sendable {
   /// The number of slots, free ones included.
   var slotCount: Int { entries.count }
 
-  func prefix(of slot: Slot) -> CIDRBlock? { entries[Int(slot)]?.prefix }
+  func prefix(of slot: Slot) -> CIDRBlock? { entries[Int(slot)] == nil ? nil : prefixes[Int(slot)] }
   func attributes(_ id: AttributesID) -> AnnouncementAttributes? { attributes[id] }
   func slots(of source: RouteSource) -> [Slot] { sources[source]?.map(\.slot) ?? [] }
 
@@ -81,7 +84,13 @@ struct RouteTable: Sendable {
           selection: selections.intern(announcement.peers)))
     }
     guard old != new else { return [] }
-    sources[source] = new.isEmpty ? nil : new
+    if new.isEmpty, let index = sources.index(forKey: source) {
+      // Only the last one is removed in constant time.
+      sources.swapAt(index, sources.count - 1)
+      sources.removeLast()
+    } else {
+      sources[source] = new
+    }
     var changed: [Slot] = []
     // Most changes concern a few of many routes.
     for index in 0..<max(old.count, new.count) {
@@ -102,18 +111,26 @@ struct RouteTable: Sendable {
   }
 
   private mutating func slot(for prefix: CIDRBlock) -> Slot {
-    if let slot = slots[prefix] { return slot }
-    let slot: Slot
-    if let free = freeSlots.popLast() {
-      slot = free
-      entries[Int(slot)] = Entry(prefix: prefix)
-    } else {
-      slot = Slot(entries.count)
-      entries.append(Entry(prefix: prefix))
+    var (isNew, index) = prefixes.append(prefix)
+    if isNew, let free = takeFreeSlot() {
+      prefixes.swapAt(free, index)
+      prefixes.removeLast()
+      index = free
+    } else if isNew {
+      entries.append(nil)
     }
-    slots[prefix] = slot
-    unclaimed += 1
-    return slot
+    if entries[index] == nil {
+      entries[index] = Entry()
+      unclaimed += 1
+    }
+    return Slot(index)
+  }
+
+  private mutating func takeFreeSlot() -> Int? {
+    while let slot = freeSlots.popLast() {
+      if entries[slot] == nil { return slot }
+    }
+    return nil
   }
 
   private mutating func add(_ route: SourceRoute) {
@@ -170,11 +187,10 @@ struct RouteTable: Sendable {
         for claim in entry.others { used.insert(claim.attributes) }
         live += 1
       } else if !peers.contains(where: { $0.knows(Slot(slot)) }) {
-        slots[entry.prefix] = nil
         entries[slot] = nil
-        freeSlots.append(Slot(slot))
       }
     }
+    freeSlots = entries.indices.filter { entries[$0] == nil }
     unclaimed = entries.count - freeSlots.count - live
     attributes.keep(used)
     lastAttributeCount = attributes.count

@@ -44,6 +44,18 @@ struct RouteTableTests {
     #expect(Set(batch.withdrawn[.ipv4] ?? []) == Set((49_000..<50_000).map { route($0).prefix }))
   }
 
+  @Test func `A prefix that returns to its free slot does not share it with a new one`() {
+    var table = RouteTable()
+    _ = table.setRoutes((0..<10).map { route($0) }, of: source)
+    _ = table.setRoutes([], of: source)
+    table.tidy([])
+    #expect(table.prefix(of: 9) == nil)
+    let routes = [9, 20, 3, 21, 8, 0].map { route($0) } + (30..<36).map { route($0) }
+    _ = table.setRoutes(routes, of: source)
+    #expect(table.slots(of: source).map(table.prefix) == routes.map(\.prefix))
+    #expect(table.slotCount == routes.count)
+  }
+
   @Test func `Attributes that nobody has any more make room`() {
     var table = RouteTable()
     for round in 0..<20_000 {
