@@ -39,9 +39,15 @@ package final class BGPDaemon: ServiceLifecycle.Service {
     var routes: [(source: RouteSource, announcements: [RouteAnnouncement])] = []
     var hasAllRoutes = false
     var pathChanges: [(peer: String, change: PathChange)] = []
-    var isOnItsWay = false
+    /// The delay with which the event loop was asked to take them; nil if it was not.
+    var delay: TimeAmount?
     var loop: BGPLoop?
+    /// Until ``completeInitialRoutes()``.
+    var isStarting = true
   }
+
+  /// The time for which routes are collected at a start. Thousands come one by one then, and each would be an UPDATE of its own.
+  private static let initialBatchTime = TimeAmount.milliseconds(20)
 
   /// The events of peers, for one consumer. A slow consumer loses the oldest; ``peers`` always has the present state.
   package let reports: AsyncStream<PeerReport>
@@ -79,13 +85,13 @@ package final class BGPDaemon: ServiceLifecycle.Service {
 
   /// Replaces all routes of a source; an empty list withdraws them.
   package func setRoutes(_ announcements: [RouteAnnouncement], of source: RouteSource) {
-    wish { $0.routes.append((source, announcements)) }
+    wish(delayAtStart: Self.initialBatchTime) { $0.routes.append((source, announcements)) }
   }
 
   /// Notes that the routes of every source are known. Each router then gets End-of-RIB, also without routes, and drops
   /// the stale routes of the previous process.
   package func completeInitialRoutes() {
-    wish { $0.hasAllRoutes = true }
+    wish { ($0.hasAllRoutes, $0.isStarting) = (true, false) }
   }
 
   /// Handles a change of a BFD session. Down ends the BGP session; up only starts the next attempt to connect at once. A
@@ -95,23 +101,28 @@ package final class BGPDaemon: ServiceLifecycle.Service {
   }
 
   /// Records a change. The event loop takes all recorded changes together.
-  private func wish(_ change: (inout Wishes) -> Void) {
-    let loop: BGPLoop? = wishes.withLock { wishes in
+  private func wish(delayAtStart: TimeAmount = .zero, _ change: (inout Wishes) -> Void) {
+    let call: (BGPLoop, TimeAmount)? = wishes.withLock { wishes in
       change(&wishes)
-      guard let loop = wishes.loop, !wishes.isOnItsWay else { return nil }
-      wishes.isOnItsWay = true
-      return loop
+      let delay = wishes.isStarting ? delayAtStart : .zero
+      guard let loop = wishes.loop, wishes.delay.map({ delay < $0 }) ?? true else { return nil }
+      wishes.delay = delay
+      return (loop, delay)
     }
-    guard let loop else { return }
-    loop.eventLoop.execute { loop.assumeIsolated { self.grant($0) } }
+    guard let (loop, delay) = call else { return }
+    loop.eventLoop.scheduleTask(in: delay) { loop.assumeIsolated { self.grant($0) } }
+  }
+
+  /// The loop, once it has taken all changes so far; nil while it does not run.
+  private func updatedLoop() async -> BGPLoop? {
+    guard let loop = wishes.withLock(\.loop) else { return nil }
+    await grant(loop)
+    return loop
   }
 
   private func grant(_ loop: isolated BGPLoop) {
     let new = wishes.withLock { wishes in
-      defer {
-        wishes = Wishes()
-        wishes.loop = loop
-      }
+      defer { wishes = Wishes(loop: wishes.loop, isStarting: wishes.isStarting) }
       return wishes
     }
     if let mobility = new.mobility { loop.setAddressMobility(mobility) }
@@ -125,12 +136,12 @@ package final class BGPDaemon: ServiceLifecycle.Service {
 
   /// The peers that have at least one route of each source.
   package func peers(announcing sources: [RouteSource]) async -> [RouteSource: Set<String>] {
-    await wishes.withLock { $0.loop }?.peers(announcing: sources) ?? [:]
+    await updatedLoop()?.peers(announcing: sources) ?? [:]
   }
 
   /// The routes that each peer has from us, by its name.
   package func announcedRoutes() async -> [String: [AnnouncedRoute]] {
-    await wishes.withLock { $0.loop }?.announcedRoutes ?? [:]
+    await updatedLoop()?.announcedRoutes ?? [:]
   }
 
   /// Ends all sessions in one of three ways, and begins no new ones. Returns when that is done, or the time is up.
@@ -138,7 +149,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
   /// BFD must not end before this returns: some routers drop the routes that they keep for us when BFD ends before the
   /// connection.
   package func end(_ ending: BGPShutdown, within duration: Duration) async {
-    await wishes.withLock { $0.loop }?.end(ending, within: duration)
+    await updatedLoop()?.end(ending, within: duration)
   }
 
   // MARK: Life

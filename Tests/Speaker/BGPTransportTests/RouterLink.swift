@@ -58,6 +58,7 @@ struct RouterLink: Sendable {
   /// Runs a speaker on the node until `body` is over. Its process ends without a word then, unless it ended its sessions.
   func speak<Result: Sendable>(
     _ peers: [PeerSettings], routes: [RouteAnnouncement] = [], station: MonitoringStation? = nil,
+    hasAllRoutes: Bool = true,
     _ body: @Sendable @escaping (BGPDaemon) async throws -> Result
   ) async throws -> Result {
     var configuration = BGPDaemon.Configuration()
@@ -69,7 +70,7 @@ struct RouterLink: Sendable {
       configuration, metrics: NOOPMetricsHandler.instance, logger: logger)
     speaker.setPeers(peers)
     speaker.setRoutes(routes, of: Self.service)
-    speaker.completeInitialRoutes()
+    if hasAllRoutes { speaker.completeInitialRoutes() }
     return try await withThrowingTaskGroup(of: Void.self) { tasks in
       tasks.addTask { try await speaker.run() }
       let result: Result

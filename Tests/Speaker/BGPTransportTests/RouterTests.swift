@@ -45,6 +45,27 @@ struct RouterTests {
     }
   }
 
+  @Test func `Routes that come one by one at a start share UPDATEs`() async throws {
+    let router = Router(program: .bird)
+    try await RouterLink.with { link in
+      try await router.run(in: link.router) {
+        try await link.speak([RouterLink.settings(router)], hasAllRoutes: false) { speaker in
+          try await speaker.awaitPeer("a session") { $0.state == .established }
+          let start = ContinuousClock.now
+          for index in 1...200 {
+            speaker.setRoutes(
+              [try RouterLink.route("203.0.113.\(index)/32")],
+              of: RouteSource(namespace: "shop", name: "web-\(index)"))
+            try await Task.sleep(for: .milliseconds(1))
+          }
+          let batches = Int((.now - start) / .milliseconds(20)) + 2
+          try await speaker.awaitPeer("all routes") { $0.announcedPrefixes == 200 }
+          #expect(try #require(speaker.peers.first).counters.sent.updates <= batches)
+        }
+      }
+    }
+  }
+
   @Test(arguments: Router.all)
   func `Each router prints what was announced, and follows changes without a new session`(
     router: Router

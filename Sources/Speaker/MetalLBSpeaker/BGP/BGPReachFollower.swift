@@ -27,6 +27,8 @@ final class BGPReachFollower: NodeStatusSource {
     var services: Set<NamespacedName> = []
     /// The time of each change that may not have reached all routers yet.
     var changes: [NamespacedName: ContinuousClock.Instant] = [:]
+    /// Whether a router has caught up since the last check, which each one does after every batch of UPDATEs.
+    var hasRouterCaughtUp = false
     /// The time at which to check all Services, after a change of a session.
     var allDue: ContinuousClock.Instant?
   }
@@ -51,9 +53,7 @@ final class BGPReachFollower: NodeStatusSource {
     news.withLock { news in
       switch event {
       case .established, .lost, .failed, .noNextHop: news.allDue = now
-      case .synchronized:
-        news.changes = news.changes.filter { now - $0.value < Self.slowness }
-        news.services.formUnion(news.changes.keys)
+      case .synchronized: news.hasRouterCaughtUp = true
       case .cannotAccept: return
       }
     }
@@ -79,8 +79,12 @@ final class BGPReachFollower: NodeStatusSource {
     let start = time.now
     let services = news.withLock { news -> Set<NamespacedName>? in
       let isAll = news.allDue.map { $0 <= start } ?? false
+      if news.hasRouterCaughtUp {
+        news.changes = news.changes.filter { start - $0.value < Self.slowness }
+        if !isAll { news.services.formUnion(news.changes.keys) }
+      }
       defer {
-        news.services = []
+        (news.services, news.hasRouterCaughtUp) = ([], false)
         if isAll { news.allDue = nil }
       }
       return isAll ? nil : news.services
@@ -101,6 +105,13 @@ final class BGPReachFollower: NodeStatusSource {
       return (reach.update(found, of: services, now: now), reach.isWaiting(now: now))
     }
     for service in changed { statusQueue.add(service) }
+    // Routes that have just reached every peer need no check with each later change.
+    let arrived = changed.filter { present[RouteSource($0)]?.count == peers.count }
+    news.withLock { news in
+      for service in arrived where news.changes[service, default: now] < start {
+        news.changes[service] = nil
+      }
+    }
     // A slow router may get a route only after this check.
     guard isWaiting || services != nil else { return .done }
     let due = news.withLock { news in
