@@ -12,8 +12,14 @@ struct LabelSet: Hashable, Sendable {
   private var labels: [Label]
 
   init(_ dimensions: [(String, String)]) {
-    let pairs = dimensions.map { (sanitized($0.0, allowingColons: false), $0.1) }
-    labels = Dictionary(pairs) { $1 }.map { Label(name: $0.key, value: $0.value) }.sorted()
+    labels = []
+    labels.reserveCapacity(dimensions.count)
+    for (name, value) in dimensions {
+      let name = sanitized(name, allowingColons: false)
+      labels.removeAll { $0.name == name }
+      labels.append(Label(name: name, value: value))
+    }
+    labels.sort()
   }
 
   /// These labels and one more at the end, where histograms have `le`.

@@ -117,7 +117,7 @@ final class AnnouncerLoop {
       try poller.add(monitor.descriptor, token: Self.monitorToken)
       isFollowingInterfaces = true
     }
-    let isFirst = announcer.state.withLock { $0.interfaces.isEmpty }
+    let isFirst = announcer.interfaces.isEmpty
     let changes = try monitor.resynchronize()
     // Changes may have been lost before a failure, so all interfaces are applied again.
     let gone = Set(announcer.interfaces.map(\.index)).subtracting(monitor.interfaces.map(\.index))
@@ -161,14 +161,14 @@ final class AnnouncerLoop {
   private func update(_ status: InterfaceStatus) throws(LinuxError) -> Bool {
     // Sockets come first: hosts send requests after gratuitous frames.
     try openSockets(for: status)
-    let old = announcer.state.withLock { state in
+    announcer.state.withLock { state in
       if let interface = status.responderInterface {
         state.responder.update(interface, now: ContinuousClock.now)
       } else {
         state.responder.removeInterface(status.index)
       }
-      return state.interfaces.updateValue(status, forKey: status.index)
     }
+    let old = publish(status, at: status.index)
     closeSockets(notNeededFor: status)
     guard old != status else { return false }
     log(status)
@@ -176,14 +176,23 @@ final class AnnouncerLoop {
   }
 
   private func remove(_ index: Int32) -> Bool {
-    let old = announcer.state.withLock { state in
-      state.responder.removeInterface(index)
-      return state.interfaces.removeValue(forKey: index)
-    }
+    announcer.state.withLock { $0.responder.removeInterface(index) }
+    let old = publish(nil, at: index)
     for family in AddressFamily.allCases { close(SocketKey(interface: index, family: family)) }
     guard let old else { return false }
     logger.info("Interface is gone", metadata: [LogKey.interface: "\(old.name)"])
     return true
+  }
+
+  /// Replaces or removes the status of an interface for other threads, and returns the previous one.
+  private func publish(_ status: InterfaceStatus?, at index: Int32) -> InterfaceStatus? {
+    announcer.knownInterfaces.withLock { known in
+      let old = known.firstIndex { $0.index == index }.map { known.remove(at: $0) }
+      if let status {
+        known.insert(status, at: known.firstIndex { status.name < $0.name } ?? known.count)
+      }
+      return old
+    }
   }
 
   private func log(_ status: InterfaceStatus) {

@@ -29,13 +29,14 @@ package final class Layer2Announcer: Sendable {
 
   struct State {
     var responder: Layer2Responder
-    /// By index.
-    var interfaces: [Int32: InterfaceStatus] = [:]
     var kernelAddresses = KernelAddresses()
     var recorder = FlightRecorder()
   }
 
+  /// The thread holds this lock while it sends.
   let state: Mutex<State>
+  /// Sorted by name. They have a lock of their own, as each decision about a Service reads them.
+  let knownInterfaces = Mutex<[InterfaceStatus]>([])
   let signal: ThreadSignal
   let configuration: Configuration
   let logger: Logger
@@ -150,7 +151,12 @@ package final class Layer2Announcer: Sendable {
 
   /// The frames around the last move of addresses to this node: 64 at most for each, as far as there are any.
   package func recordedFrames(about addresses: [IPAddress]) -> [LinkFrame] {
-    state.withLock { $0.recordedFrames(about: addresses) }
+    let frames = state.withLock { state in addresses.flatMap { state.recorder.frames(about: $0) } }
+    let interfaces = interfaces
+    return frames.sorted { $0.time < $1.time }.map { frame in
+      let name = interfaces.first { $0.index == frame.interface }?.name
+      return LinkFrame(time: frame.time, interface: name ?? "", bytes: frame.bytes)
+    }
   }
 
   private func change(_ body: (inout Layer2Responder) -> Void) {
@@ -160,9 +166,7 @@ package final class Layer2Announcer: Sendable {
 
   /// The interfaces that are not excluded, by name, with the reason why one cannot be used. Empty before ``run()`` has
   /// read them.
-  package var interfaces: [InterfaceStatus] {
-    state.withLock { $0.sortedInterfaces }
-  }
+  package var interfaces: [InterfaceStatus] { knownInterfaces.withLock { $0 } }
 
   /// The addresses of the kernel at the last resynchronization of interfaces.
   package var kernelAddresses: KernelAddresses { state.withLock { $0.kernelAddresses } }
@@ -186,11 +190,5 @@ package final class Layer2Announcer: Sendable {
   /// Ends ``run()``. No frame is sent: the next owner of an address announces it.
   package func stop() {
     signal.stop()
-  }
-}
-
-extension Layer2Announcer.State {
-  var sortedInterfaces: [InterfaceStatus] {
-    interfaces.values.sorted { $0.name < $1.name }
   }
 }

@@ -5,10 +5,11 @@ import Synchronization
 
 /// Counts frames by address, under upstream's names. Used by one thread.
 struct Layer2Metrics {
+  /// Each counter is created with its first frame. Most addresses of a large cluster get no requests.
   private struct Counters {
-    let requestsReceived: Counter
-    let responsesSent: Counter
-    let gratuitousSent: Counter
+    var requestsReceived: Counter?
+    var responsesSent: Counter?
+    var gratuitousSent: Counter?
     let tally: SentFrames.Tally
   }
 
@@ -31,17 +32,21 @@ struct Layer2Metrics {
 
   /// Counts a request for an announced address, where it is announced, and its answer if that was sent.
   mutating func countRequest(_ address: IPAddress, isAnswered: Bool) {
-    let counters = self[address]
-    counters.requestsReceived.increment()
-    guard isAnswered else { return }
-    counters.responsesSent.increment()
-    counters.tally.answers.add(1, ordering: .relaxed)
+    let factory = factory
+    change(address) { counters in
+      counters.requestsReceived.add(1, to: "metallb_layer2_requests_received", address, factory)
+      guard isAnswered else { return }
+      counters.responsesSent.add(1, to: "metallb_layer2_responses_sent", address, factory)
+      counters.tally.answers.add(1, ordering: .relaxed)
+    }
   }
 
   mutating func countGratuitous(_ address: IPAddress, frames: Int) {
-    let counters = self[address]
-    counters.gratuitousSent.increment(by: frames)
-    counters.tally.gratuitous.add(frames, ordering: .relaxed)
+    let factory = factory
+    change(address) { counters in
+      counters.gratuitousSent.add(frames, to: "metallb_layer2_gratuitous_sent", address, factory)
+      counters.tally.gratuitous.add(frames, ordering: .relaxed)
+    }
   }
 
   /// Counts a frame that got no answer. The reasons are few.
@@ -57,20 +62,20 @@ struct Layer2Metrics {
     ignored[reason] = made
   }
 
-  private subscript(address: IPAddress) -> Counters {
-    mutating get {
-      if let known = counters[address] { return known }
-      let dimensions = [("ip", address.description)]
-      let made = Counters(
-        requestsReceived: Counter(
-          label: "metallb_layer2_requests_received", dimensions: dimensions, factory: factory),
-        responsesSent: Counter(
-          label: "metallb_layer2_responses_sent", dimensions: dimensions, factory: factory),
-        gratuitousSent: Counter(
-          label: "metallb_layer2_gratuitous_sent", dimensions: dimensions, factory: factory),
-        tally: sent.tally(address))
-      counters[address] = made
-      return made
+  private mutating func change(_ address: IPAddress, _ body: (inout Counters) -> Void) {
+    let sent = sent
+    body(&counters[address, default: Counters(tally: sent.tally(address))])
+  }
+}
+
+extension Counter? {
+  /// Creates the counter on first use.
+  fileprivate mutating func add(
+    _ amount: Int, to name: String, _ address: IPAddress, _ factory: any MetricsFactory
+  ) {
+    if self == nil {
+      self = Counter(label: name, dimensions: [("ip", address.description)], factory: factory)
     }
+    self?.increment(by: amount)
   }
 }
