@@ -35,6 +35,7 @@ struct BacklogFigures: Sendable {
   private static func write(address: String?, _ cluster: BenchmarkCluster) async throws {
     try await cluster.forEach(cluster.services) { service in
       var service = service
+      (service.spec, service.metadata.creationTimestamp) = (.init(type: service.spec?.type), nil)
       service.metadata.annotations["metallb.io/ip-allocated-from-pool"] = address.map { _ in "all" }
       service.status = Service.Status(loadBalancer: .init(ingress: address.map { [.init(ip: $0)] }))
       _ = try await cluster.client.updateStatus(service)
@@ -50,7 +51,7 @@ struct LatencyFigures: Sendable {
     delays = try await cluster.runningController(implementation) { _ in
       var delays: [Duration] = []
       let watch = try await cluster.client.watch(
-        Service.resource, namespace: BenchmarkCluster.waiting)
+        Service.resource, namespace: BenchmarkCluster.waiting, options: .init(timeoutSeconds: 120))
       var events = watch.makeAsyncIterator()
       // The first one waits for the controller to start.
       for index in 0...count {
@@ -58,7 +59,10 @@ struct LatencyFigures: Sendable {
         let start = ContinuousClock.now
         _ = try await cluster.client.create(
           BenchmarkCluster.service(name))
-        while let event = try await events.next() {
+        while true {
+          guard let event = try await events.next() else {
+            throw ProgramFailure(description: "\(implementation): \(name) gets no address")
+          }
           guard case .modified(let object) = event,
             object[path: ["metadata", "name"]]?.stringValue == name,
             object[path: ["status", "loadBalancer", "ingress"]] != nil

@@ -3,29 +3,42 @@ import KubernetesClient
 
 /// Counts the objects of a kind that are written from now on, by a watch. Polling would keep the server from its work.
 struct ChangedObjects {
-  private var events: WatchLines.Iterator
-  private var names: Set<String?> = []
+  private let watch: (_ version: String?) async throws -> EncodedWatchEvents.Iterator
+  private var events: EncodedWatchEvents.Iterator
+  /// That of the last event.
+  private var version: String?
+  private var names: Set<String> = []
 
   init(_ kind: ResourceKind, in namespace: String, client: APIClient) async throws {
     var list = APIRequest(.get, kind.path(namespace: namespace))
     list.addQuery("limit", "1")
-    let version = try await client.send(list)[path: ["metadata", "resourceVersion"]]?.stringValue
-    events = try await client.watch(
-      kind, namespace: namespace, options: .init(resourceVersion: version, timeoutSeconds: 900)
-    ).lines.makeAsyncIterator()
+    version = try await client.send(list)[path: ["metadata", "resourceVersion"]]?.stringValue
+    watch = { version in
+      try await client.watch(kind, namespace: namespace, options: .init(resourceVersion: version))
+        .encoded.makeAsyncIterator()
+    }
+    events = try await watch(version)
   }
 
-  /// Returns the moment at which `count` objects have been created or changed.
+  /// Returns the moment at which `count` objects have been created or changed. Throws if that takes more than 15 minutes.
   @discardableResult
   mutating func reach(_ count: Int) async throws -> ContinuousClock.Instant {
+    let deadline = ContinuousClock.now + .seconds(900)
     while names.count < count {
-      guard let event = try await events.next() else {
+      // A quiet watch has a bookmark every minute.
+      guard .now < deadline else {
         throw ProgramFailure(description: "\(names.count) of \(count) objects were written")
       }
-      switch event {
+      switch try await events.next() {
       case .added(let object), .modified(let object):
-        names.insert(object["metadata"]?["name"]?.stringValue)
-      case .deleted, .bookmark, .error: break
+        let identity = object.identity
+        names.insert(identity.key.name)
+        version = identity.version
+      case .deleted, .bookmark: break
+      case .error(let status):
+        throw ProgramFailure(description: "the watch failed: \(status.message ?? "")")
+      // The server ends the watch of a reader that falls behind.
+      case nil: events = try await watch(version)
       }
     }
     return .now

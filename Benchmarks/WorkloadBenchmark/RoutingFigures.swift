@@ -16,20 +16,31 @@ struct RoutingFigures: Sendable {
     case native, frr
   }
 
+  /// The times from the request that takes the endpoint of a Service away, or gives it one.
+  struct Change: Sendable {
+    /// Until the API server has answered.
+    var answered: Duration
+    /// Until the last router has heard of it.
+    var told: Duration
+  }
+
   private static let routers = (21...24).map { IPv4Address(rawValue: 0xc000_0200 + $0) }
   private static let changes = 200
+  private static let singleChanges = 20
 
   /// From the start of the speaker to the last route at the last router; nil if that takes too long.
   var told: Duration?
   var process: ProcessFigures
-  /// From the request that takes the endpoint of a Service away, or gives it one, until the last router has heard of it.
-  var delays: [Duration]
+  /// Changes in quick succession, right after the start.
+  var series: [Change]
+  /// Some changes after those, each after a pause.
+  var singles: [Change]
 
   init(
     _ count: Int, _ backend: Backend, _ implementation: Implementation, _ cluster: BenchmarkCluster
   ) async throws {
     let services = try await cluster.services.prefix(Self.changes / 2)
-    (told, process, delays) = try await Self.withRouters { network in
+    (told, process, series, singles) = try await Self.withRouters { network in
       try await Self.withBackend(backend, cluster) { variables in
         let start = ContinuousClock.now
         return try await cluster.runningSpeaker(implementation, variables: variables) { process in
@@ -40,8 +51,12 @@ struct RoutingFigures: Sendable {
             return (sinks, try sinks.reach(count))
           }
           let figures = try ProcessFigures(process: process)
-          guard let end else { return (Duration?.none, figures, [Duration]()) }
-          return (end - start, figures, try await Self.change(services, cluster, sinks))
+          guard let end else { return (Duration?.none, figures, [Change](), [Change]()) }
+          return try await (
+            end - start, figures, Self.change(services, after: .milliseconds(20), cluster, sinks),
+            Self.change(
+              services.prefix(Self.singleChanges / 2), after: .milliseconds(300), cluster, sinks)
+          )
         }
       }
     }
@@ -104,10 +119,11 @@ struct RoutingFigures: Sendable {
   }
 
   private static func change(
-    _ services: ArraySlice<Service>, _ cluster: BenchmarkCluster, _ sinks: RouteSinks
-  ) async throws -> [Duration] {
+    _ services: ArraySlice<Service>, after pause: Duration, _ cluster: BenchmarkCluster,
+    _ sinks: RouteSinks
+  ) async throws -> [Change] {
     let namespace = BenchmarkCluster.waiting
-    var delays: [Duration] = []
+    var changes: [Change] = []
     for service in services {
       guard let text = service.status?.loadBalancer?.ingress?.first?.ip,
         case .v4(let address)? = IPAddress(text)
@@ -116,16 +132,16 @@ struct RoutingFigures: Sendable {
         EndpointSlice.self, service.metadata.name, namespace: namespace)
       let endpoints = slice.endpoints
       for isThere in [false, true] {
+        try await Task.sleep(for: pause)
         slice.endpoints = isThere ? endpoints : []
         let start = ContinuousClock.now
         async let end = NetworkThread.run(name: "routers") {
           try sinks.follow(address, until: isThere)
         }
         slice = try await cluster.client.update(slice)
-        delays.append(try await end - start)
-        try await Task.sleep(for: .milliseconds(20))
+        changes.append(Change(answered: .now - start, told: try await end - start))
       }
     }
-    return delays
+    return changes
   }
 }

@@ -76,10 +76,20 @@ func measureRouting(
     of: backend == .native ? implementations : [.ours]
   ) { try await RoutingFigures(count, backend, $0, cluster) }
   table.row("until all have all routes (\(RouteSinks.timeout) at most)", "s") { $0.told?.seconds }
-  table.row("right afterwards an endpoint changes: until all know, p50", "ms") {
-    $0.delays.milliseconds(percentile: 50)
+  table.row("right afterwards an endpoint changes every 20 ms: until all know, p50", "ms") {
+    $0.series.map(\.told).milliseconds(percentile: 50)
   }
-  table.row("p99", "ms") { $0.delays.milliseconds(percentile: 99) }
+  table.row("p99", "ms") { $0.series.map(\.told).milliseconds(percentile: 99) }
+  table.row("until the API server has answered those changes, p50", "ms") {
+    $0.series.map(\.answered).milliseconds(percentile: 50)
+  }
+  table.row("p99", "ms") { $0.series.map(\.answered).milliseconds(percentile: 99) }
+  table.row("then one every 300 ms: until all know, p50", "ms") {
+    $0.singles.map(\.told).milliseconds(percentile: 50)
+  }
+  table.row("until the API server has answered, p50", "ms") {
+    $0.singles.map(\.answered).milliseconds(percentile: 50)
+  }
   table.memory("after the start", \.process)
 }
 

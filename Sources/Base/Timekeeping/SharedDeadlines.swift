@@ -29,11 +29,7 @@ final class SharedDeadlines: Sendable {
     return id
   }
 
-  /// - Returns: whether the deadline had not come.
-  @discardableResult
-  func remove(_ id: UInt64) -> Bool {
-    state.withLock { $0.entries.removeValue(forKey: id) != nil }
-  }
+  func remove(_ id: UInt64) { state.withLock { $0.entries[id] = nil } }
 
   private func sleep(until deadline: ContinuousClock.Instant) {
     Task.detached {

@@ -43,38 +43,34 @@ package struct TimeSource: Sendable {
   }
 
   /// Runs `body` and cancels it once `duration` has passed; then it returns `nil`.
-  ///
-  /// - Parameter executor: the one that `body` prefers.
   package func limit<Value: Sendable>(
-    _ duration: Duration, on executor: (any TaskExecutor)? = nil,
-    _ body: @escaping @Sendable () async throws -> Value
+    _ duration: Duration, _ body: @escaping @Sendable () async throws -> Value
   ) async throws -> Value? {
-    if let deadlines { return try await limit(duration, by: deadlines, on: executor, body) }
-    return try await withThrowingTaskGroup(of: Value?.self) { group in
-      group.addTask(executorPreference: executor) { try await body() }
-      group.addTask {
-        try await sleep(for: duration)
-        return nil
+    try await withAlarm(after: duration) { try await $0.limit(body) }
+  }
+
+  /// Runs `body` in the calling task, beside an alarm that interrupts its steps. Returns `nil` if `body` throws after the alarm.
+  package func withAlarm<Value>(
+    after duration: Duration, _ body: (Alarm) async throws -> Value
+  ) async throws -> Value? {
+    let alarm = Alarm(deadline: now.advanced(by: duration))
+    do {
+      guard let deadlines else {
+        async let _ = ring(alarm)
+        return try await body(alarm)
       }
-      defer { group.cancelAll() }
-      return try await group.next() ?? nil
+      let id = deadlines.add(alarm.deadline) { alarm.ring() }
+      defer { deadlines.remove(id) }
+      return try await body(alarm)
+    } catch {
+      guard alarm.hasRung, !Task.isCancelled else { throw error }
+      return nil
     }
   }
 
-  private func limit<Value: Sendable>(
-    _ duration: Duration, by deadlines: SharedDeadlines, on executor: (any TaskExecutor)?,
-    _ body: @escaping @Sendable () async throws -> Value
-  ) async throws -> Value? {
-    let task = Task(executorPreference: executor) { try await body() }
-    let deadline = deadlines.add(now.advanced(by: duration)) { task.cancel() }
-    let result = await withTaskCancellationHandler {
-      await task.result
-    } onCancel: {
-      task.cancel()
-    }
-    let hasExpired = !deadlines.remove(deadline)
-    if case .failure = result, hasExpired, !Task.isCancelled { return nil }
-    return try result.get()
+  private func ring(_ alarm: Alarm) async throws {
+    try await sleep(until: alarm.deadline)
+    alarm.ring()
   }
 
   /// The system's wall clock, counted from 1970-01-01T00:00:00Z.

@@ -170,7 +170,7 @@ struct PluginCompletion {
     let isOwn = kind == Service.resource
     let list = try? await client.list(
       kind, namespace: namespace ?? (isOwn ? client.namespace : nil),
-      options: ListOptions(isMetadataOnly: true))
+      options: ListOptions(representation: .metadata))
     return (list?.items ?? []).compactMap { $0[path: ["metadata", "name"]]?.stringValue }.sorted()
       .map { Candidate(word: $0) }
   }

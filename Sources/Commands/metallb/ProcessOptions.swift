@@ -121,9 +121,7 @@ struct ProcessOptions: ParsableArguments {
 ///   release a Lease.
 func runUntilSignalled(_ services: [any Service], grace: Duration, logger: Logger) async throws {
   raiseDescriptorLimit()
-  var configuration = ServiceGroupConfiguration(services: services, logger: logger)
-  configuration.maximumGracefulShutdownDuration = grace
-  let group = ServiceGroup(configuration: configuration)
+  let group = ServiceGroup(parts: services, grace: grace, logger: logger)
   let signals = await UnixSignalsSequence(trapping: .sigterm, .sigint)
   do {
     try await withThrowingTaskGroup(of: Void.self) { tasks in

@@ -34,9 +34,12 @@ package enum ServiceAnnotation: String, Sendable, Hashable, CaseIterable {
     traits.hasTwin ? "\(Self.deprecatedPrefix)/\(rawValue)" : nil
   }
 
+  /// Whether a key may be one of ours, in either group: a quick check that most keys fail.
+  package static func mayBeOurs(_ key: String) -> Bool { key.utf8.starts(with: "metallb.".utf8) }
+
   /// Whether a key is that of an annotation which speakers need.
   package static func isForSpeakers(_ key: String) -> Bool {
-    key.hasPrefix("metallb.")
+    mayBeOurs(key)
       && allCases.contains { $0.traits.isForSpeakers && [$0.key, $0.deprecatedKey].contains(key) }
   }
 }
@@ -54,7 +57,7 @@ package struct ServiceAnnotations: Sendable, Hashable {
   package var allocatedFromPool: String?
 
   package init(_ metadata: ObjectMeta) {
-    guard !metadata.annotations.isEmpty else { return }
+    guard metadata.annotations.keys.contains(where: ServiceAnnotation.mayBeOurs) else { return }
     for annotation in ServiceAnnotation.allCases {
       // The text in force.
       guard
@@ -85,9 +88,16 @@ package struct ServiceAnnotations: Sendable, Hashable {
 }
 
 extension ObjectMeta {
+  /// Removes the annotations of other programs, which may have 256 KB.
+  package mutating func dropForeignAnnotations() {
+    annotations = annotations.filter { ServiceAnnotation.mayBeOurs($0.key) }
+  }
+
   /// Keys of the deprecated group that are in use, sorted.
   package var deprecatedAnnotationKeys: [String] {
-    ServiceAnnotation.allCases.compactMap(\.deprecatedKey).filter { annotations[$0] != nil }
-      .sorted()
+    annotations.keys.filter { key in
+      ServiceAnnotation.mayBeOurs(key)
+        && ServiceAnnotation.allCases.contains { $0.deprecatedKey == key }
+    }.sorted()
   }
 }

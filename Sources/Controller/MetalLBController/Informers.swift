@@ -109,9 +109,10 @@ extension ServiceL2Status {
 }
 
 extension KubernetesAPI.Service {
-  /// Drops unused fields. Metadata and status stay complete, because they are written back; a status write does not
-  /// change the spec.
+  /// Drops unused fields. Metadata and status are written back, so they stay, but for long annotations. A status write does
+  /// not change the spec.
   mutating func dropUnread() {
+    metadata.dropLongAnnotations()
     guard let full = spec else { return }
     var spec = Spec(type: full.type)
     if full.type == "LoadBalancer" {

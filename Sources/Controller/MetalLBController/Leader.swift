@@ -29,7 +29,7 @@ struct Leader: ServiceLifecycle.Service {
       return
     }
     readiness("reading the cluster")
-    try await ServiceGroup(services: services(), logger: logger).run()
+    try await ServiceGroup(parts: services(), logger: logger).run()
   }
 
   /// A replica that waits for the Lease is ready, too.
@@ -71,7 +71,8 @@ struct Leader: ServiceLifecycle.Service {
       follower: ConfigurationFollower(
         informers.configuration, nodes: { informers.nodeLabels },
         occupied: {
-          OccupiedAddresses(informers.knownNodes, services: informers.services.store.values)
+          OccupiedAddresses(
+            informers.knownNodes, services: informers.services.store.snapshot.values)
         }, bgpType: options.bgpType, time: time), recorder: recorder, metrics: metrics, time: time,
       logger: logger,
       apply: {
@@ -88,8 +89,10 @@ struct Leader: ServiceLifecycle.Service {
       configuration: { configuration.current?.configuration },
       counters: { serviceReconciler.counters(ofPools: $0) })
 
-    recorder.makeWay { serviceReconciler.isBusy }
-    informers.services.recognize { serviceReconciler.written($0, version: $1) }
+    recorder.makeWay { _ in serviceReconciler.isBusy }
+    informers.services.expectEchoes(
+      of: { serviceReconciler.written($0) },
+      areMany: { serviceReconciler.isBusy })
     informers.services.onChange {
       serviceReconciler.noteChange($0)
       floatingIPs.note($0.key)

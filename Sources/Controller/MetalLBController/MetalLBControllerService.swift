@@ -96,7 +96,7 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
     let leader = Leader(
       elector: elector, client: guarded, recorder: recorder, options: options, metrics: metrics,
       time: time, logger: logger, readiness: readiness, makeEndpoint: makeEndpoint)
-    try await ServiceGroup(services: [elector, recorder, leader], logger: logger).run()
+    try await ServiceGroup(parts: [elector, recorder, leader], logger: logger).run()
   }
 
   /// A Pod runs one such process at a time, so a restarted one can take its own lease at once.

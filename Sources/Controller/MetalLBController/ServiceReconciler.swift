@@ -106,7 +106,7 @@ final class ServiceReconciler: Sendable {
       let pools = assessment.configuration.pools
       state.routedPools = Set(pools.filter { !$0.bgpAdvertisements.isEmpty }.map(\.name))
       let losses = state.convergence.configure(assessment)
-      state.convergence.adopt(services.values.map { state.present($0) })
+      state.convergence.adopt(services.snapshot.values.map { state.present($0) })
       return losses
     }
     if !losses.isEmpty {
@@ -114,7 +114,7 @@ final class ServiceReconciler: Sendable {
         "services lose addresses to a change of pools", metadata: ["count": "\(losses.count)"])
     }
     // The Services are read after the first configuration is in force, as earlier changes did not queue them.
-    let order = services.values.map {
+    let order = services.snapshot.values.map {
       (created: $0.metadata.creationTimestamp?.microseconds ?? .max, name: $0.namespacedName)
     }.sorted { $0 < $1 }
     for (_, name) in order { queue.add(.service(name)) }
@@ -130,11 +130,8 @@ final class ServiceReconciler: Sendable {
     if isNews { queue.add(.service(change.key), priority: Self.changePriority) }
   }
 
-  /// Our own write of the Service, if it has this version.
-  func written(_ name: NamespacedName, version: String) -> Service? {
-    let service = state.withLock { $0.writes.written(name) }
-    return service?.metadata.resourceVersion == version ? service : nil
-  }
+  /// Our last write of the Service, until the informer has delivered it.
+  func written(_ name: NamespacedName) -> Service? { state.withLock { $0.writes.written(name) } }
 
   /// Whether Services wait for a free writer.
   var isBusy: Bool { queue.count > Self.writers }
@@ -262,8 +259,15 @@ final class ServiceReconciler: Sendable {
     var hasNews = false
     defer { if hasNews { queue.add(.service(name), priority: Self.changePriority) } }
     do {
-      var stored = try await client.updateStatus(update)
-      stored.dropUnread()
+      var write = update.statusWrite
+      if write.metadata.hasDroppedAnnotations {
+        // If this is another version than that of the write, the write conflicts.
+        let complete = try await client.get(Service.self, name.name, namespace: name.namespace)
+        write.metadata.restoreAnnotations(from: complete.metadata)
+      }
+      let answer = try await client.updateStatus(write)
+      var stored = Service(metadata: answer.metadata, spec: update.spec, status: answer.status)
+      stored.metadata.dropLongAnnotations()
       hasNews = state.withLock { $0.writes.finish(name, written: stored) }
       return true
     } catch {
@@ -282,28 +286,37 @@ final class ServiceReconciler: Sendable {
         event.reason.isWarning ? .warning : .normal, reason: event.reason.rawValue, event.message,
         on: service)
     }
-    let metadata: Logger.Metadata = ["service": "\(service.namespacedName)"]
+    var name: Logger.MetadataValue { .string(service.namespacedName.description) }
     switch decision.outcome {
     case .ignored: break
     case .released where decision.update == nil: break
     case .released:
-      logger.info("address released", metadata: metadata)
+      logger.info("address released", metadata: ["service": name])
     case .assigned where decision.update == nil: break
     case .assigned(let assignment):
       logger.info(
         "address assigned",
-        metadata: metadata.merging([
-          "ip": .list(assignment.addresses), "pool": .string(assignment.pool),
-        ]) { $1 })
+        metadata: [
+          "service": name, "ip": .list(assignment.addresses), "pool": .string(assignment.pool),
+        ])
     case .kept(let addresses):
       logger.warning(
         "no valid pool has the service's address; it stays while a pool is at fault",
-        metadata: metadata.merging(["ip": .list(addresses)]) { $1 })
+        metadata: ["service": name, "ip": .list(addresses)])
     case .failed(let failure):
       guard !decision.events.isEmpty else { break }
-      logger.warning(
-        "no address", metadata: metadata.merging(["reason": "\(failure)"]) { $1 })
+      logger.warning("no address", metadata: ["service": name, "reason": "\(failure)"])
     }
+  }
+}
+
+extension Service {
+  /// The parts that a status write needs: the server keeps its own spec and time of creation.
+  fileprivate var statusWrite: Service {
+    // The server sets the default of `ipMode` only for `LoadBalancer`, and refuses an address without one.
+    var write = Service(metadata: metadata, spec: Spec(type: spec?.type), status: status)
+    write.metadata.creationTimestamp = nil
+    return write
   }
 }
 

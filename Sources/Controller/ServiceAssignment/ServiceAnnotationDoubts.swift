@@ -9,7 +9,8 @@ extension ObjectMeta {
       let parts = key.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
       return parts.count == 2 && groups.contains(String(parts[0])) ? String(parts[1]) : nil
     }
-    let unknown = annotations.keys.sorted().compactMap { key -> String? in
+    let unknown = annotations.keys.filter(ServiceAnnotation.mayBeOurs).sorted().compactMap {
+      key -> String? in
       guard let name = name(key) else { return nil }
       let known = ServiceAnnotation(rawValue: name)
       guard known?.key != key, known == nil || known?.deprecatedKey == nil else { return nil }
@@ -17,7 +18,8 @@ extension ObjectMeta {
         (known ?? ServiceAnnotation(meant: name)).map { "write \($0.key) instead" } ?? "remove it"
       return "annotation \(key) means nothing: \(remedy)"
     }
-    let misplaced = labels.keys.sorted().compactMap { key -> String? in
+    let misplaced = labels.keys.filter(ServiceAnnotation.mayBeOurs).sorted().compactMap {
+      key -> String? in
       guard let name = name(key) else { return nil }
       let annotation = ServiceAnnotation(rawValue: name) ?? ServiceAnnotation(meant: name)
       return annotation.map { "label \(key) means nothing: write the annotation \($0.key) instead" }

@@ -90,6 +90,7 @@ package struct ServiceConvergence: Sendable {
     for (age, index) in order {
       let service = holders[index]
       records[age.key, default: Record(age: age)].age = age
+      guard service.status?.loadBalancer?.ingress != nil else { continue }
       let intent = intent(of: service)
       guard case .held(let addresses) = view(of: service, intent).addresses,
         case .success(let families) = intent.families

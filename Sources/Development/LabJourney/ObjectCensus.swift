@@ -39,7 +39,7 @@ struct ObjectCensus: Sendable, Hashable {
     for kind in try await kinds(client) {
       let list: JSONList
       do {
-        list = try await client.list(kind, options: ListOptions(isMetadataOnly: true))
+        list = try await client.list(kind, options: ListOptions(representation: .metadata))
       } catch let error as KubernetesError where error.isNotFound {
         continue  // a kind that went away meanwhile
       }

@@ -34,7 +34,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
     var dropped = 0
     var wake: AsyncStream<Void>.Continuation?
     /// Whether there is more urgent work for the same server.
-    var isBusy: (@Sendable () -> Bool)?
+    var isBusy: (@Sendable (_ waiting: Int) -> Bool)?
     /// The server forbids events; nothing is sent before this moment.
     var mutedUntil: ContinuousClock.Instant?
     /// The end of the time after a graceful shutdown in which queued events are still sent.
@@ -102,7 +102,9 @@ package final class EventRecorder: ServiceLifecycle.Service {
   }
 
   /// Delays events while there is more urgent work for the same server, each by a few seconds at most.
-  package func makeWay(while isBusy: @escaping @Sendable () -> Bool) {
+  ///
+  /// - Parameter isBusy: gets the number of waiting events.
+  package func makeWay(while isBusy: @escaping @Sendable (_ waiting: Int) -> Bool) {
     state.withLock { $0.isBusy = isBusy }
   }
 
@@ -112,6 +114,10 @@ package final class EventRecorder: ServiceLifecycle.Service {
 
   /// Sends until graceful shutdown or cancellation. A graceful shutdown still sends queued events, for up to two seconds.
   package func run() async throws {
+    await withTaskExecutorPreference(RequestThread.shared) { await sendUntilShutdown() }
+  }
+
+  private func sendUntilShutdown() async {
     let (wakes, wake) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
     state.withLock { $0.wake = wake }
     wake.yield()
@@ -144,8 +150,8 @@ package final class EventRecorder: ServiceLifecycle.Service {
     let end = time.now.advanced(by: Self.courtesy)
     while time.now < end {
       // A shutdown does not wait for other work.
-      let isBusy = state.withLock { state in state.end == nil ? state.isBusy : nil }
-      guard let isBusy, isBusy() else { return }
+      let (isBusy, waiting) = state.withLock { ($0.end == nil ? $0.isBusy : nil, $0.queue.count) }
+      guard let isBusy, isBusy(waiting) else { return }
       do { try await time.sleep(for: Self.pollInterval) } catch { return }
     }
   }

@@ -12,8 +12,12 @@ package import Timekeeping
 /// old and new state of the store are compared.
 package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   package typealias Handler = @Sendable (Change<R>) -> Void
-  /// Returns the known object with a name and version, if the caller has it.
-  package typealias Recognizer = @Sendable (NamespacedName, _ version: String) -> R?
+
+  /// See ``expectEchoes(of:areMany:)``.
+  struct OwnWrites: Sendable {
+    var last: @Sendable (NamespacedName) -> R?
+    var areMany: @Sendable () -> Bool
+  }
 
   package let store: Store<R>
   package let kind: ResourceKind
@@ -29,7 +33,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
 
   private struct State {
     var handlers: [Handler] = []
-    var recognize: Recognizer?
+    var ownWrites: OwnWrites?
     /// Why the kind cannot be read at the moment.
     var unavailable: KubernetesError?
   }
@@ -69,10 +73,15 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     for (key, object) in store.snapshot { handler(Change(key: key, old: nil, new: object)) }
   }
 
-  /// Skips decoding of watch events for object versions that the recognizer knows, such as our own writes. Set it
-  /// before ``run()``.
-  package func recognize(by recognizer: @escaping Recognizer) {
-    state.withLock { $0.recognize = recognizer }
+  /// Skips decoding of watch events for versions that we wrote ourselves, or have overwritten since. Call it before ``run()``.
+  ///
+  /// - Parameters:
+  ///   - last: the answer to the last write of an object, until the informer has delivered it.
+  ///   - areMany: whether a backlog is being written. Meanwhile, events are read in batches, and up to 0.1 s late.
+  package func expectEchoes(
+    of last: @escaping @Sendable (NamespacedName) -> R?, areMany: @escaping @Sendable () -> Bool
+  ) {
+    state.withLock { $0.ownWrites = OwnWrites(last: last, areMany: areMany) }
   }
 
   /// Queues a key for every change; `nil` queues none.
@@ -96,7 +105,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   /// Lists and watches until graceful shutdown or cancellation. Errors of the API never end it.
   package func run() async throws {
     let reflector = Reflector(
-      client: client, selection: selection, recognize: state.withLock { $0.recognize },
+      client: client, selection: selection, ownWrites: state.withLock { $0.ownWrites },
       transform: transform, store: store, time: time, logger: logger
     ) { self.note($0) }
     do {

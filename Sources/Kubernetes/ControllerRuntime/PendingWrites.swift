@@ -5,6 +5,9 @@ package import KubernetesAPI
 ///
 /// Each write is noted before it is sent, as the informer may deliver its result, or even a later deletion, before the
 /// answer. The owner of this value calls ``observe(_:_:)`` from the informer's handler.
+///
+/// The owner reads the informer's store while it holds the lock of this value. Otherwise the informer can deliver a write between
+/// the two reads, and both miss it.
 package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResource>: Sendable {
   private enum State: Sendable {
     /// The request is running. `seen` is the newest version that the informer has delivered since, 0 for none.
@@ -103,5 +106,5 @@ package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResourc
 
 extension ObjectMeta {
   /// Resource versions of one kind are decimal numbers that grow. Anything else counts as the newest.
-  fileprivate var version: UInt64 { resourceVersion.flatMap { UInt64($0) } ?? .max - 1 }
+  var version: UInt64 { resourceVersion.flatMap { UInt64($0) } ?? .max - 1 }
 }

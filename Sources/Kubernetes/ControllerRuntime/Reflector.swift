@@ -25,9 +25,12 @@ actor Reflector<R: KubernetesResource> {
     case unavailable(KubernetesError)
   }
 
+  /// The pause between reads of a watch that mostly echoes our own writes.
+  private static var batchInterval: Duration { .milliseconds(100) }
+
   private let client: APIClient
   private let selection: Selection
-  private let recognize: Informer<R>.Recognizer?
+  private let ownWrites: Informer<R>.OwnWrites?
   private let transform: (@Sendable (inout R) -> Void)?
   private let store: Store<R>
   private let time: TimeSource
@@ -35,16 +38,16 @@ actor Reflector<R: KubernetesResource> {
   private let report: @Sendable (Report) -> Void
   private var machine = WatchStateMachine<R>()
   private var generator = SystemRandomNumberGenerator()
-  private var isMetadataOnly: Bool { R.self == PartialObject.self }
+  private let representation = R.self == PartialObject.self ? .metadata : Representation(of: R.self)
 
   init(
-    client: APIClient, selection: Selection, recognize: Informer<R>.Recognizer?,
+    client: APIClient, selection: Selection, ownWrites: Informer<R>.OwnWrites?,
     transform: (@Sendable (inout R) -> Void)?,
     store: Store<R>, time: TimeSource, logger: Logger, report: @escaping @Sendable (Report) -> Void
   ) {
     self.client = client
     self.selection = selection
-    self.recognize = recognize
+    self.ownWrites = ownWrites
     self.transform = transform
     self.store = store
     self.time = time
@@ -54,16 +57,16 @@ actor Reflector<R: KubernetesResource> {
 
   /// Lists and watches until the task is cancelled, and throws `CancellationError` then.
   func run() async throws {
-    var operation = await perform(step(.start))
+    var operation = perform(step(.start))
     while true {
       try Task.checkCancellation()
       switch operation {
-      case .list: operation = await perform(step(try await list()))
+      case .list: operation = perform(step(try await list()))
       case .watch(let options, let silence):
         operation = try await watch(options, silence: silence)
       case .wait(let delay):
         try await time.sleep(for: delay)
-        operation = await perform(step(.waited))
+        operation = perform(step(.waited))
       case .renewCredentials, .replace, .upsert, .remove, .report, nil:
         assertionFailure("a step without a next operation")
         return
@@ -84,7 +87,7 @@ actor Reflector<R: KubernetesResource> {
 
   /// Performs the immediate actions and returns the next operation; `nil` when the present watch continues.
   @discardableResult
-  private func perform(_ actions: [Action]) async -> Action? {
+  private func perform(_ actions: [Action]) -> Action? {
     var operation: Action?
     for action in actions {
       switch action {
@@ -97,7 +100,7 @@ actor Reflector<R: KubernetesResource> {
       case .remove(let key):
         if let change = store.remove(key) { report(.changed(change)) }
       case .report(let error, let retry): describe(error, retry: retry)
-      case .renewCredentials: await client.renewCredentials()
+      case .renewCredentials: client.renewCredentials()
       case .list, .watch, .wait: operation = action
       }
     }
@@ -108,7 +111,7 @@ actor Reflector<R: KubernetesResource> {
     do {
       let options = ListOptions(
         labelSelector: selection.labelSelector, fieldSelector: selection.fieldSelector,
-        isMetadataOnly: isMetadataOnly)
+        representation: representation)
       let list = try await client.list(
         selection.kind, namespace: selection.namespace, options: options, as: { decode($0) })
       var snapshot = WatchSnapshot<R>(version: list.metadata.resourceVersion ?? "")
@@ -144,37 +147,73 @@ actor Reflector<R: KubernetesResource> {
     }
     if let operation { return operation }
     try Task.checkCancellation()
-    return await perform(step(.watchSilent))
+    return perform(step(.watchSilent))
   }
 
   private func read(_ options: WatchOptions) async throws -> Action? {
     var options = options
     options.labelSelector = selection.labelSelector
     options.fieldSelector = selection.fieldSelector
-    options.isMetadataOnly = isMetadataOnly
+    options.representation = representation
     do {
-      let events = try await client.watch(
+      let stream = try await client.watch(
         selection.kind, namespace: selection.namespace, options: options)
-      await perform(step(.watchOpened))
-      for try await line in events.lines {
-        if let operation = await perform(step(.received(read(line)))) { return operation }
+      perform(step(.watchOpened))
+      // Long lists are decoded beside each other. Objects that our writes will replace stay on the thread of requests, as malloc
+      // reuses freed memory only within a thread's arena.
+      let executor: any TaskExecutor =
+        ownWrites == nil ? globalConcurrentExecutor : RequestThread.shared
+      let (operation, rest) = try await withTaskExecutorPreference(executor) {
+        var events = stream.encoded.makeAsyncIterator()
+        return (try await readList(&events), events)
       }
-      try Task.checkCancellation()
-      return await perform(step(.watchEnded))
+      if let operation { return operation }
+      return try await readChanges(rest)
     } catch let error as KubernetesError {
       try Task.checkCancellation()
-      return await perform(step(.failed(error)))
+      return perform(step(.failed(error)))
     }
   }
 
-  private func read(_ line: WatchLine) -> WatchDelivery<R> {
-    switch line {
+  /// Reads the existing objects at the start of a watch, if it has any.
+  private func readList(_ events: inout EncodedWatchEvents.Iterator) async throws -> Action? {
+    while machine.isStreamingList {
+      guard let event = try await events.next(isolation: self) else { return try end() }
+      if let operation = perform(step(.received(read(event)))) { return operation }
+    }
+    return nil
+  }
+
+  private func readChanges(_ events: EncodedWatchEvents.Iterator) async throws -> Action? {
+    var (events, idleSince) = (events, time.now)
+    while let event = try await events.next(isolation: self) {
+      let hasWaited = time.now - idleSince > .milliseconds(1)
+      if let operation = perform(step(.received(read(event)))) { return operation }
+      if hasWaited, ownWrites?.areMany() == true { try await time.sleep(for: Self.batchInterval) }
+      idleSince = time.now
+    }
+    return try end()
+  }
+
+  private func end() throws -> Action? {
+    try Task.checkCancellation()
+    return perform(step(.watchEnded))
+  }
+
+  private func read(_ event: EncodedWatchEvent) -> WatchDelivery<R> {
+    switch event {
     case .added(let object), .modified(let object):
-      guard let recognize else { return decode(object) }
-      let (key, version) = Self.identity(object)
-      return recognize(key, version).map { .upsert($0, version: version) } ?? decode(object)
+      guard let ownWrites, !machine.isStreamingList else { return decode(object) }
+      let (key, version) = object.identity
+      guard let written = ownWrites.last(key) else { return decode(object) }
+      if written.metadata.resourceVersion == version { return .upsert(written, version: version) }
+      guard ObjectMeta(resourceVersion: version).version < written.metadata.version else {
+        return decode(object)
+      }
+      // The event of our own write follows.
+      return .bookmark(version: version, isEndOfInitialEvents: false)
     case .deleted(let object):
-      let (key, version) = Self.identity(object)
+      let (key, version) = object.identity
       return .remove(key, version: version)
     case .bookmark(let version, let isEnd):
       return .bookmark(version: version, isEndOfInitialEvents: isEnd)
@@ -182,27 +221,19 @@ actor Reflector<R: KubernetesResource> {
     }
   }
 
-  private nonisolated func decode(_ value: JSONText) -> WatchDelivery<R> {
+  private nonisolated func decode(_ value: EncodedObject) -> WatchDelivery<R> {
     do {
       var object = try value.decode(R.self)
       transform?(&object)
       return .upsert(object, version: object.metadata.resourceVersion ?? "")
     } catch {
-      let (key, version) = Self.identity(value)
+      let (key, version) = value.identity
       let reason = error.plainText
       logger.warning(
         "an object does not have the shape of its kind and is left at its last readable version",
         metadata: ["object": "\(key)", "reason": "\(reason)"])
       return .unreadable(key, version: version)
     }
-  }
-
-  private static func identity(_ object: JSONText) -> (NamespacedName, version: String) {
-    let metadata = object["metadata"]
-    let key = NamespacedName(
-      namespace: metadata?["namespace"]?.stringValue ?? "",
-      name: metadata?["name"]?.stringValue ?? "")
-    return (key, metadata?["resourceVersion"]?.stringValue ?? "")
   }
 
   private func describe(_ error: KubernetesError, retry: Duration?) {

@@ -34,10 +34,15 @@ struct StoreContents<R: KubernetesResource> {
   mutating func replace(
     _ replacement: [NamespacedName: R], keeping kept: Set<NamespacedName> = []
   ) -> [Change<R>] {
+    if objects.isEmpty {
+      objects = replacement
+      return replacement.map { key, object in
+        index(object, key)
+        return Change(key: key, old: nil, new: object)
+      }
+    }
     let gone = objects.keys.filter { replacement[$0] == nil && !kept.contains($0) }
     var changes = gone.compactMap { remove($0) }
-    changes.reserveCapacity(max(0, replacement.count - objects.count))
-    objects.reserveCapacity(replacement.count)
     for object in replacement.values {
       if let change = upsert(object) { changes.append(change) }
     }

@@ -116,6 +116,9 @@ struct WatchStateMachine<R: KubernetesResource> {
     self.backoff = backoff
   }
 
+  /// Whether the present watch has not brought all existing objects yet.
+  var isStreamingList: Bool { if case .streaming = state { true } else { false } }
+
   mutating func step(
     _ event: Event, now: Instant, using generator: inout some RandomNumberGenerator
   ) -> [Action] {

@@ -138,15 +138,21 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
 
   /// Changes the core, queues delayed keys that are due, and passes ready keys to waiting workers.
   private func change(_ body: (inout WorkQueueCore<Key>) -> Void) {
-    let now = time.now
-    var handovers: [(CheckedContinuation<Key?, Never>, Key)] = []
-    state.withLock { state in
+    let isAwaited = state.withLock { state in
       body(&state.core)
-      let due = state.core.advance(to: now)
+      let due = state.core.delayedCount == 0 ? nil : state.core.advance(to: time.now)
       if due != state.nextDue {
         state.nextDue = due
         state.alarm?.yield()
       }
+      return state.core.queuedCount > 0 && !state.waiters.isEmpty
+    }
+    if isAwaited { handOver() }
+  }
+
+  private func handOver() {
+    var handovers: [(CheckedContinuation<Key?, Never>, Key)] = []
+    state.withLock { state in
       while !state.waiters.isEmpty, let key = state.core.next() {
         handovers.append((state.waiters.removeFirst().continuation, key))
       }

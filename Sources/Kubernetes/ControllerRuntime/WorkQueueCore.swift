@@ -35,6 +35,9 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
     case processingAgain(priority: Int)
   }
 
+  /// The number of keys for which an empty queue keeps room.
+  private static var keptCapacity: Int { 256 }
+
   let baseDelay: Duration
   let maximumDelay: Duration
   private var phases: [Key: Phase] = [:]
@@ -140,6 +143,11 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
     case .processing: phases[key] = nil
     case .processingAgain(let priority): enqueue(key, priority: priority)
     case .queued, nil: assertionFailure("done(_:) for a key that is not processed")
+    }
+    // Thousands of keys come once at a start, and their room is megabytes.
+    if phases.isEmpty, phases.capacity > Self.keptCapacity { (phases, ready) = ([:], []) }
+    if dueTimes.isEmpty, dueTimes.capacity > Self.keptCapacity {
+      (delayed, dueTimes, delayedKeys) = (Heap(), [:], [:])
     }
   }
 }

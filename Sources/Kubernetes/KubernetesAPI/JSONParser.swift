@@ -234,6 +234,16 @@ struct JSONParser: ~Escapable {
   /// Skips printable ASCII up to a quote or a backslash.
   private mutating func skipPlainCharacters() {
     var end = offset
+    // Eight bytes at a time. The top bit is set in the first byte that is not plain; a borrow only changes later bytes.
+    let ones: UInt64 = 0x0101_0101_0101_0101
+    while end + 8 <= bytes.count {
+      let word = bytes.bytes.unsafeLoadUnaligned(fromByteOffset: end, as: UInt64.self).littleEndian
+      let (quotes, backslashes) = (word ^ (0x22 * ones), word ^ (0x5C * ones))
+      let isControl = word &- 0x20 * ones
+      let marks = (word | isControl | (quotes &- ones) | (backslashes &- ones)) & (0x80 * ones)
+      guard marks == 0 else { return offset = end + marks.trailingZeroBitCount / 8 }
+      end += 8
+    }
     while end < bytes.count {
       let byte = bytes[end]
       guard byte >= 0x20, byte < 0x80, byte != 0x22, byte != 0x5C else { break }

@@ -137,13 +137,17 @@ extension JSONTextDecoder: SingleValueDecodingContainer {
 
   func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
     // Every object has such collections, and the standard library decodes them several times slower.
-    if type == [String: String].self, let value = try stringsByName() as? Value { return value }
-    if type == [String].self,
-      let value = try elements.map({ try decoder(of: $0).decode(String.self) }) as? Value
-    {
-      return value
+    if type == [String: String].self { return try cast(stringsByName()) }
+    if type == [String].self {
+      return try cast(elements.map { try decoder(of: $0).decode(String.self) })
     }
     return try Value(from: self)
+  }
+
+  /// Not inlined, as its callers would look up the metadata of `Value?` for every value.
+  @inline(never)
+  private func cast<Value: Decodable>(_ strings: some Any) throws -> Value {
+    try strings as? Value ?? Value(from: self)
   }
 
   private func stringsByName() throws -> [String: String] {
@@ -181,7 +185,8 @@ private struct JSONMembers {
   }
 
   subscript(name: String) -> JSONTextDecoder? {
-    (table.map { $0[name] } ?? object.text[name]).map(object.decoder)
+    guard let value = table == nil ? object.text[name] : table?[name] else { return nil }
+    return object.decoder(of: value)
   }
 }
 
@@ -207,12 +212,25 @@ private struct JSONKeyedDecoding<Key: CodingKey>: KeyedDecodingContainerProtocol
 
   func decodeNil(forKey key: Key) -> Bool { present(key) == nil }
 
+  func decode(_ type: String.Type, forKey key: Key) throws -> String {
+    try required(key).decode(type)
+  }
+  func decode(_ type: Int.Type, forKey key: Key) throws -> Int { try required(key).decode(type) }
   func decode<Value: Decodable>(_ type: Value.Type, forKey key: Key) throws -> Value {
     try required(key).decode(type)
   }
 
   // The default implementations look the key up three times.
   func decodeIfPresent(_ type: String.Type, forKey key: Key) throws -> String? {
+    try present(key)?.decode(type)
+  }
+  func decodeIfPresent(_ type: Bool.Type, forKey key: Key) throws -> Bool? {
+    try present(key)?.decode(type)
+  }
+  func decodeIfPresent(_ type: Int.Type, forKey key: Key) throws -> Int? {
+    try present(key)?.decode(type)
+  }
+  func decodeIfPresent(_ type: Int64.Type, forKey key: Key) throws -> Int64? {
     try present(key)?.decode(type)
   }
   func decodeIfPresent<Value: Decodable>(_ type: Value.Type, forKey key: Key) throws -> Value? {

@@ -23,6 +23,26 @@ package struct JSONText: Sendable {
       tokens = try JSONParser.tokens(of: bytes.span)
       self.bytes = bytes
     }
+
+    /// The index of the value of an object's last member with that name.
+    func member(_ key: UnsafeBufferPointer<UInt8>, of object: Int32) -> Int32? {
+      let (tokens, all) = (tokens, bytes)
+      let bytes = all.span
+      var (name, found) = (object + 1, Int32?.none)
+      while name < tokens[Int(object)].next {
+        let token = tokens[Int(name)]
+        let text = bytes.extracting(Int(token.start)..<Int(token.end))
+        if token.kind == .escapedString {
+          if JSONParser.unescaped(text).utf8.elementsEqual(key) { found = name + 1 }
+        } else if text.count == key.count {
+          var same = 0
+          while same < key.count, text[same] == key[same] { same += 1 }
+          if same == key.count { found = name + 1 }
+        }
+        name = tokens[Int(name) + 1].next
+      }
+      return found
+    }
   }
 
   private let storage: Storage
@@ -50,23 +70,8 @@ package struct JSONText: Sendable {
   /// The member of an object. Of duplicate members the last one counts, as in Go's decoder.
   package subscript(key: String) -> JSONText? {
     guard token.kind == .object else { return nil }
-    let tokens = storage.tokens
-    let length = key.utf8.count
-    var (name, found) = (index + 1, Int32?.none)
-    while name < tokens[Int(index)].next {
-      let token = tokens[Int(name)]
-      if token.end - token.start == length || token.kind == .escapedString, at(name).spells(key) {
-        found = name + 1
-      }
-      name = tokens[Int(name) + 1].next
-    }
-    return found.map(at)
-  }
-
-  private func spells(_ key: String) -> Bool {
-    guard token.kind == .string else { return stringValue == key }
     var key = key
-    return key.withUTF8 { key in withBytes { $0.elementsEqual(key) } }
+    return key.withUTF8 { storage.member($0, of: index) }.map(at)
   }
 
   /// The elements of an array; of an object, names and values in turn.

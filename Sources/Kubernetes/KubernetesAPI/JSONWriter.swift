@@ -31,6 +31,7 @@ extension JSONValue {
   /// The compact JSON text.
   package var jsonBytes: [UInt8] {
     var bytes: [UInt8] = []
+    bytes.reserveCapacity(480)
     write(to: &bytes)
     return bytes
   }

@@ -44,11 +44,17 @@ package struct ResourceKind: Sendable, Hashable, CustomStringConvertible {
 /// A kind of object with a Swift type. `apiVersion` and `kind` are not stored: they are the type's.
 /// Fields that the type does not declare are dropped when an object is decoded.
 package protocol KubernetesResource: Codable, Sendable, Hashable {
+  typealias ProtobufDecoder = @Sendable (ProtobufMessage) throws -> Self
+
   static var resource: ResourceKind { get }
+  /// Nil for kinds that are read only as JSON, which most are.
+  static var protobufDecoder: ProtobufDecoder? { get }
   var metadata: ObjectMeta { get set }
 }
 
 extension KubernetesResource {
+  package static var protobufDecoder: ProtobufDecoder? { nil }
+
   package var namespacedName: NamespacedName { metadata.namespacedName }
 
   /// The whole object as the API takes it, `apiVersion` and `kind` first.

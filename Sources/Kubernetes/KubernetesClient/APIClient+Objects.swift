@@ -27,14 +27,14 @@ extension APIClient {
     _ kind: ResourceKind, namespace: String? = nil, options: ListOptions = ListOptions()
   ) async throws -> JSONList {
     let (metadata, items) = try await list(
-      kind, namespace: namespace, options: options, as: \.value)
+      kind, namespace: namespace, options: options, as: { try $0.value() })
     return JSONList(metadata: metadata, items: items)
   }
 
   /// The same with each object converted as it arrives, so that the text of all is never in memory at once.
   package func list<Item>(
     _ kind: ResourceKind, namespace: String?, options: ListOptions,
-    as convert: (JSONText) throws -> Item
+    as convert: (EncodedObject) throws -> Item
   ) async throws -> (metadata: ListMeta, items: [Item]) {
     func read(_ options: ListOptions) async throws -> (ListMeta, [Item]) {
       var items: [Item] = []
@@ -57,7 +57,7 @@ extension APIClient {
   @discardableResult
   package func forEach(
     _ kind: ResourceKind, namespace: String? = nil, options: ListOptions = ListOptions(),
-    _ body: (JSONText) throws -> Void
+    _ body: (EncodedObject) throws -> Void
   ) async throws -> ListMeta {
     var page = try await page(.list(kind, namespace: namespace, options: options, token: nil))
     while let token = page.metadata.continue, !token.isEmpty {
@@ -70,14 +70,10 @@ extension APIClient {
     return page.metadata
   }
 
-  private func page(_ request: APIRequest) async throws -> (metadata: ListMeta, items: [JSONText]) {
-    let page = try await answer(to: request)
-    guard let items = page["items"]?.arrayValue ?? (page["items"].map { _ in [] }) else {
-      throw KubernetesError(
-        .malformedResponse, request: request.summary, detail: "the answer has no items")
-    }
-    let metadata = try page["metadata"]?.decode(ListMeta.self) ?? ListMeta()
-    return (metadata, items)
+  private func page(_ request: APIRequest) async throws -> (
+    metadata: ListMeta, items: [EncodedObject]
+  ) {
+    try await answer(to: request) { try $0.page() }
   }
 
   package func create(
@@ -112,17 +108,9 @@ extension APIClient {
     _ kind: ResourceKind, _ name: String, namespace: String? = nil, _ patch: Patch,
     subresource: String? = nil, options: WriteOptions = WriteOptions()
   ) async throws -> JSONValue {
-    let path = try kind.objectPath(namespace: namespace, name: name, subresource: subresource)
-    var request = APIRequest(.patch, path, json: patch.body, contentType: patch.contentType)
-    request.add(options)
-    if case .apply(_, let force) = patch {
-      request.addQuery("force", force)
-      guard options.fieldManager != nil else {
-        throw KubernetesError(
-          .invalidRequest, request: request.summary, detail: "apply needs a field manager")
-      }
-    }
-    return try await send(request, isIdempotent: patch.isIdempotent)
+    try await send(
+      .patch(kind, name, namespace: namespace, patch, subresource: subresource, options: options),
+      isIdempotent: patch.isIdempotent)
   }
 
   /// Server-side apply: the object holds exactly the fields that `fieldManager` wants to own. Without `force`, a field
@@ -164,9 +152,7 @@ extension APIRequest {
     _ kind: ResourceKind, namespace: String?, options: ListOptions, token: String?
   ) -> APIRequest {
     var request = APIRequest(.get, kind.path(namespace: namespace?.percentEncoded))
-    if options.isMetadataOnly {
-      request.accept = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"
-    }
+    request.accept = options.representation.accept(isList: true)
     request.addQuery("labelSelector", options.labelSelector)
     request.addQuery("fieldSelector", options.fieldSelector)
     if options.limit > 0 { request.addQuery("limit", String(options.limit)) }
@@ -176,6 +162,23 @@ extension APIRequest {
     } else {
       request.addQuery("resourceVersion", options.resourceVersion)
       request.addQuery("resourceVersionMatch", options.resourceVersionMatch)
+    }
+    return request
+  }
+
+  static func patch(
+    _ kind: ResourceKind, _ name: String, namespace: String?, _ patch: Patch, subresource: String?,
+    options: WriteOptions
+  ) throws(KubernetesError) -> APIRequest {
+    let path = try kind.objectPath(namespace: namespace, name: name, subresource: subresource)
+    var request = APIRequest(.patch, path, json: patch.body, contentType: patch.contentType)
+    request.add(options)
+    if case .apply(_, let force) = patch {
+      request.addQuery("force", force)
+      guard options.fieldManager != nil else {
+        throw KubernetesError(
+          .invalidRequest, request: request.summary, detail: "apply needs a field manager")
+      }
     }
     return request
   }
@@ -196,18 +199,21 @@ extension ResourceKind {
   func objectPath(
     namespace: String?, name: String, subresource: String? = nil
   ) throws(KubernetesError) -> String {
-    guard !name.isEmpty, !name.contains("/"), name != ".", name != ".." else {
+    guard !name.isEmpty, !name.utf8.contains(UInt8(ascii: "/")), name != ".", name != ".." else {
       throw KubernetesError(.invalidRequest, detail: "\(self): \"\(name)\" is no object name")
     }
-    _ = try collectionPath(namespace: namespace)
     return path(
-      namespace: namespace?.percentEncoded, name: name.percentEncoded, subresource: subresource)
+      namespace: try encoded(namespace), name: name.percentEncoded, subresource: subresource)
   }
 
   func collectionPath(namespace: String?) throws(KubernetesError) -> String {
+    path(namespace: try encoded(namespace))
+  }
+
+  private func encoded(_ namespace: String?) throws(KubernetesError) -> String? {
     if isNamespaced, (namespace ?? "").isEmpty {
       throw KubernetesError(.invalidRequest, detail: "\(self) is namespaced: name a namespace")
     }
-    return path(namespace: namespace?.percentEncoded)
+    return namespace?.percentEncoded
   }
 }

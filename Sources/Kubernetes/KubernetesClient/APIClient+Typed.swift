@@ -6,7 +6,7 @@ extension APIClient {
   package func get<R: KubernetesResource>(
     _ type: R.Type = R.self, _ name: String, namespace: String? = nil
   ) async throws -> R {
-    try decode(await get(R.resource, name, namespace: namespace))
+    try await object(APIRequest(.get, R.resource.objectPath(namespace: namespace, name: name)))
   }
 
   /// `nil` where `get` answers 404.
@@ -23,6 +23,8 @@ extension APIClient {
   package func list<R: KubernetesResource>(
     _ type: R.Type = R.self, namespace: String? = nil, options: ListOptions = ListOptions()
   ) async throws -> ResourceList<R> {
+    var options = options
+    if options.representation != .metadata { options.representation = Representation(of: R.self) }
     let list = try await list(R.resource, namespace: namespace, options: options) { item in
       try decoding { try item.decode(R.self) }
     }
@@ -63,26 +65,26 @@ extension APIClient {
     var request = APIRequest(
       method, path, contentType: "application/json", body: try encode(object))
     request.add(options)
-    let answer = try await answer(to: request)
-    return try decoding { try answer.decode() }
+    return try await self.object(request)
   }
 
   package func patch<R: KubernetesResource>(
     _ type: R.Type = R.self, _ name: String, namespace: String? = nil, _ patch: Patch,
     subresource: String? = nil, options: WriteOptions = WriteOptions()
   ) async throws -> R {
-    try decode(
-      await self.patch(
-        R.resource, name, namespace: namespace, patch, subresource: subresource, options: options))
+    try await object(
+      .patch(
+        R.resource, name, namespace: namespace, patch, subresource: subresource, options: options),
+      isIdempotent: patch.isIdempotent)
   }
 
   package func apply<R: KubernetesResource>(
     _ object: R, fieldManager: String, force: Bool = false, subresource: String? = nil
   ) async throws -> R {
-    try decode(
-      await apply(
-        JSONValue(parsing: encode(object)), R.resource, fieldManager: fieldManager, force: force,
-        subresource: subresource))
+    try await patch(
+      R.self, object.metadata.name, namespace: object.metadata.namespace,
+      .apply(JSONValue(parsing: encode(object)), force: force), subresource: subresource,
+      options: WriteOptions(fieldManager: fieldManager))
   }
 
   package func delete<R: KubernetesResource>(
@@ -120,8 +122,14 @@ extension APIClient {
     }
   }
 
-  private func decode<R: KubernetesResource>(_ value: JSONValue) throws -> R {
-    try decoding { try value.decode() }
+  /// Sends a request whose answer is an object.
+  private func object<R: KubernetesResource>(
+    _ request: APIRequest, isIdempotent: Bool? = nil
+  ) async throws -> R {
+    var request = request
+    request.accept = Representation(of: R.self).accept(isList: false)
+    let answer = try await answer(to: request, isIdempotent: isIdempotent) { $0 }
+    return try decoding { try answer.decode() }
   }
 
   /// Turns an error of decoding into that of a malformed answer.

@@ -14,7 +14,7 @@ package import Timekeeping
 /// cancelled. Idempotent requests that were answered 429 or 503 with `Retry-After` are sent again as
 /// long as that fits their timeout; a 401 renews the credentials and repeats once.
 ///
-/// Left out: HTTP/2, protobuf, proxies, exec and port-forward streams.
+/// Left out: HTTP/2, request bodies in Protobuf, proxies, exec and port-forward streams.
 package struct APIClient: Sendable {
   /// The largest number of attempts for one request.
   static let attemptLimit = 4
@@ -55,13 +55,21 @@ package struct APIClient: Sendable {
   /// Sends a request unchanged and parses the answer; a code other than 2xx is thrown.
   @discardableResult
   package func send(_ request: APIRequest, isIdempotent: Bool? = nil) async throws -> JSONValue {
-    try await answer(to: request, isIdempotent: isIdempotent).value
+    try await answer(to: request, isIdempotent: isIdempotent) { try $0.value() }
   }
 
-  /// The same without converting the answer.
-  func answer(to request: APIRequest, isIdempotent: Bool? = nil) async throws -> JSONText {
+  /// The same with the answer converted by `read`, whose errors become those of a malformed answer.
+  func answer<Value>(
+    to request: APIRequest, isIdempotent: Bool? = nil, _ read: (EncodedObject) throws -> Value
+  ) async throws -> Value {
     let response = try await exchange(request, isIdempotent: isIdempotent)
-    return try Self.parse(response.body, request, code: response.code)
+    do {
+      return try read(EncodedObject(parsing: Array(buffer: response.body)))
+    } catch {
+      throw KubernetesError(
+        .malformedResponse, request: request.summary, code: response.code,
+        detail: "the answer is malformed: \(error.plainText)", cause: error)
+    }
   }
 
   /// The text of an answer that need not be JSON: `/healthz`, `/metrics`.
@@ -79,9 +87,8 @@ package struct APIClient: Sendable {
     _ request: APIRequest, isIdempotent: Bool?
   ) async throws -> APIResponse {
     let isIdempotent = isIdempotent ?? request.method.isIdempotent
-    let deadline = transport.time.now.advanced(by: requestTimeout)
-    let response = try await transport.time.limit(requestTimeout, on: RequestThread.shared) {
-      try await attempt(request, isIdempotent: isIdempotent, deadline: deadline)
+    let response = try await transport.time.withAlarm(after: requestTimeout) {
+      try await attempt(request, isIdempotent: isIdempotent, until: $0)
     }
     guard let response else {
       throw KubernetesError(
@@ -91,23 +98,23 @@ package struct APIClient: Sendable {
   }
 
   private func attempt(
-    _ request: APIRequest, isIdempotent: Bool, deadline: ContinuousClock.Instant
+    _ request: APIRequest, isIdempotent: Bool, until alarm: Alarm
   ) async throws -> APIResponse {
     var hasRenewed = false
     var attempts = 0
     while true {
       attempts += 1
       try checkWrite(request)
-      let response = try await transport.send(request)
+      let response = try await transport.send(request, until: alarm)
       if 200..<300 ~= response.code { return response }
       if response.code == 401, !hasRenewed {
         hasRenewed = true
-        await transport.credentials.invalidate()
+        transport.credentials.invalidate()
         continue
       }
       guard isIdempotent, attempts < Self.attemptLimit,
         response.code == 429 || response.code == 503,
-        let wait = response.retryAfter, transport.time.now.advanced(by: wait) < deadline
+        let wait = response.retryAfter, transport.time.now.advanced(by: wait) < alarm.deadline
       else { throw Self.error(response, request) }
       // A cache fills within milliseconds, although the server asks for a second. Only the last attempt waits that long.
       let isBrief = attempts < Self.attemptLimit - 1 && Self.error(response, request).isCacheFilling
@@ -127,22 +134,10 @@ package struct APIClient: Sendable {
 
   /// The error of an answer that is no success. Its body is a `Status`, unless a proxy answered.
   static func error(_ response: APIResponse, _ request: APIRequest) -> KubernetesError {
-    let value = try? JSONValue(parsing: response.body.readableBytesView)
-    var status: APIStatus?
-    if value?["kind"]?.stringValue == "Status" { status = try? value?.decode(APIStatus.self) }
+    let body = try? EncodedObject(parsing: Array(buffer: response.body))
+    var status = try? body?.status()
+    if case .json(let text) = body, text["kind"]?.stringValue != "Status" { status = nil }
     return KubernetesError(
       status, code: response.code, retryAfter: response.retryAfter, request: request.summary)
-  }
-
-  static func parse(
-    _ body: ByteBuffer, _ request: APIRequest, code: Int
-  ) throws(KubernetesError) -> JSONText {
-    do {
-      return try JSONText(parsing: Array(buffer: body))
-    } catch {
-      throw KubernetesError(
-        .malformedResponse, request: request.summary, code: code,
-        detail: "the answer is no JSON: \(error)", cause: error)
-    }
   }
 }

@@ -23,6 +23,8 @@ package struct APIRequest: Sendable, Hashable {
     package var value: String
   }
 
+  static let protobufType = "application/vnd.kubernetes.protobuf"
+
   package var method: Method
   /// Starts with a slash; its components are percent-encoded.
   package var path: String
@@ -75,19 +77,24 @@ package struct APIRequest: Sendable, Hashable {
 extension String {
   /// Everything but RFC 3986's unreserved characters as `%XX`.
   package var percentEncoded: String {
+    guard !utf8.allSatisfy(\.isUnreserved) else { return self }
     let digits = Array("0123456789ABCDEF".utf8)
-    var result: [UInt8] = []
-    result.reserveCapacity(utf8.count)
-    for byte in utf8 {
-      switch byte {
-      case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-        UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "."),
-        UInt8(ascii: "_"), UInt8(ascii: "~"):
-        result.append(byte)
-      default:
-        result += [UInt8(ascii: "%"), digits[Int(byte >> 4)], digits[Int(byte & 15)]]
-      }
+    let bytes = utf8.flatMap { byte in
+      byte.isUnreserved
+        ? [byte] : [UInt8(ascii: "%"), digits[Int(byte >> 4)], digits[Int(byte & 15)]]
     }
-    return String(decoding: result, as: UTF8.self)
+    return String(decoding: bytes, as: UTF8.self)
+  }
+}
+
+extension UInt8 {
+  fileprivate var isUnreserved: Bool {
+    switch self {
+    case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
+      UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "."),
+      UInt8(ascii: "_"), UInt8(ascii: "~"):
+      true
+    default: false
+    }
   }
 }

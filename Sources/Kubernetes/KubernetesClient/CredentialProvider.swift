@@ -2,6 +2,7 @@ internal import ErrorText
 internal import KubernetesAPI
 internal import NIOCore
 internal import NIOSSL
+internal import Synchronization
 internal import Timekeeping
 
 /// The credentials of one request, and the trust roots for its answer.
@@ -22,7 +23,7 @@ actor CredentialProvider {
   private let configuration: ClientConfiguration
   private let time: TimeSource
   private let runPlugin: ExecPluginRunner
-  private var current: (credentials: RequestCredentials, isValid: Validity)?
+  private let current = Mutex<(credentials: RequestCredentials, validity: Validity)?>(nil)
   private var lastTLS: (configuration: TLSConfiguration?, generation: Int) = (nil, 0)
 
   private enum Validity {
@@ -40,9 +41,14 @@ actor CredentialProvider {
     self.runPlugin = runPlugin
   }
 
+  /// Nil when ``credentials()`` has to renew them.
+  nonisolated var valid: RequestCredentials? {
+    current.withLock { $0.flatMap { isValid($0.validity) ? $0.credentials : nil } }
+  }
+
   /// The credentials to use now. Throws `KubernetesError` of class `credentials`.
   func credentials() async throws -> RequestCredentials {
-    if let current, isValid(current.isValid) { return current.credentials }
+    if let valid { return valid }
     do {
       return try await renew()
     } catch let error as ConfigurationError {
@@ -54,9 +60,9 @@ actor CredentialProvider {
   }
 
   /// Discards credentials that the server refused with 401, so that the next request gets new ones.
-  func invalidate() { current = nil }
+  nonisolated func invalidate() { current.withLock { $0 = nil } }
 
-  private func isValid(_ validity: Validity) -> Bool {
+  private nonisolated func isValid(_ validity: Validity) -> Bool {
     switch validity {
     case .always: true
     case .until(let deadline): time.now < deadline
@@ -93,7 +99,7 @@ actor CredentialProvider {
       lastTLS = (tls, lastTLS.generation + 1)
     }
     credentials.tlsGeneration = lastTLS.generation
-    current = (credentials, validity)
+    current.withLock { [credentials, validity] in $0 = (credentials, validity) }
     return credentials
   }
 

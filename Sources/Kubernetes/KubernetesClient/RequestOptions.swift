@@ -1,5 +1,31 @@
 package import KubernetesAPI
 
+/// The form in which a list or watch delivers objects.
+package enum Representation: Sendable, Hashable {
+  case json
+  /// Protobuf, or JSON if the server prefers that. Only an `EncodedObject` can hold it.
+  case protobuf
+  /// JSON with no more of each object than `metadata`, `kind` and `apiVersion`.
+  case metadata
+
+  private static let protobufOrJSON = "\(APIRequest.protobufType),application/json"
+
+  /// The cheapest form with all contents that a type can read.
+  package init<R: KubernetesResource>(of type: R.Type) {
+    self = R.protobufDecoder == nil ? .json : .protobuf
+  }
+
+  /// The header `Accept` (Kubernetes API concepts, "Alternate representations of resources").
+  func accept(isList: Bool) -> String {
+    switch self {
+    case .json: "application/json"
+    case .protobuf: Self.protobufOrJSON
+    case .metadata:
+      "application/json;as=PartialObjectMetadata\(isList ? "List" : "");g=meta.k8s.io;v=v1"
+    }
+  }
+}
+
 /// The selection of a list or watch request.
 package struct ListOptions: Sendable, Hashable {
   /// `app=metallb,component in (speaker)`
@@ -12,20 +38,19 @@ package struct ListOptions: Sendable, Hashable {
   package var resourceVersion: String?
   /// `NotOlderThan` or `Exact`; only with a version.
   package var resourceVersionMatch: String?
-  /// Send no more of each object than `metadata`, `kind` and `apiVersion`.
-  package var isMetadataOnly: Bool
+  package var representation: Representation
 
   package init(
     labelSelector: String? = nil, fieldSelector: String? = nil, limit: Int = 500,
     resourceVersion: String? = nil, resourceVersionMatch: String? = nil,
-    isMetadataOnly: Bool = false
+    representation: Representation = .json
   ) {
     self.labelSelector = labelSelector
     self.fieldSelector = fieldSelector
     self.limit = limit
     self.resourceVersion = resourceVersion
     self.resourceVersionMatch = resourceVersionMatch
-    self.isMetadataOnly = isMetadataOnly
+    self.representation = representation
   }
 }
 

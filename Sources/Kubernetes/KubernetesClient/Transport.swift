@@ -65,7 +65,9 @@ final class Transport: Sendable {
     options.httpVersion = .http1Only
     // Spans of traces, which nothing collects, cost as much as writing a request.
     options.tracing.tracer = nil
-    options.http1_1ConnectionDebugInitializer = Self.detectDeadPeer
+    options.http1_1ConnectionDebugInitializer = { channel in
+      Self.detectDeadPeer(channel).flatMapThrowing { try RequestHeadHolder.add(to: channel) }
+    }
     if let name = configuration.tls.serverName,
       let address = ServerAddress(parsing: configuration.server)
     {
@@ -81,7 +83,6 @@ final class Transport: Sendable {
   }
 
   /// Turns on TCP keepalive, so that the kernel detects a dead connection within half a minute and its watch ends.
-  @Sendable
   private static func detectDeadPeer(_ channel: any Channel) -> EventLoopFuture<Void> {
     #if canImport(Darwin)
       let idleTime = TCP_KEEPALIVE
@@ -99,21 +100,21 @@ final class Transport: Sendable {
 
   /// Sends one request and collects the answer, whatever its code. Throws `KubernetesError`
   /// (credentials, connection, malformedResponse) or `CancellationError`.
-  func send(_ request: APIRequest) async throws -> APIResponse {
-    let (headers, pool) = try await prepare(request)
+  func send(_ request: APIRequest, until alarm: Alarm) async throws -> APIResponse {
+    let (headers, pool) = try await prepare(request, until: alarm)
     defer { withExtendedLifetime(pool) {} }
     do {
       // The interface with futures needs no further task, timer or stream for a request.
       let message = try HTTPClient.Request(
         url: server + request.target, method: HTTPMethod(rawValue: request.method.rawValue),
         headers: headers, body: request.body.map { .byteBuffer(ByteBuffer(bytes: $0)) })
-      try Task.checkCancellation()
+      guard !Task.isCancelled, !alarm.hasRung else { throw CancellationError() }
       let task = pool.http.execute(
         request: message,
         delegate: ResponseAccumulator(request: message, maxBodySize: Self.bodyLimit))
-      let response = try await withTaskCancellationHandler {
+      let response = try await alarm.wait {
         try await task.get()
-      } onCancel: {
+      } interrupt: {
         task.cancel()
       }
       return APIResponse(
@@ -129,21 +130,31 @@ final class Transport: Sendable {
   }
 
   /// Sends a GET request and returns head and body as they arrive. The caller holds the pool while it reads.
-  func start(_ request: APIRequest) async throws -> (HTTPClientResponse, ConnectionPool) {
-    let (headers, pool) = try await prepare(request)
+  func start(
+    _ request: APIRequest, until alarm: Alarm
+  ) async throws -> (HTTPClientResponse, ConnectionPool) {
+    let (headers, pool) = try await prepare(request, until: alarm)
     var message = HTTPClientRequest(url: server + request.target)
     message.headers = headers
     do {
-      return (try await pool.http.execute(message, deadline: .distantFuture), pool)
+      return try await alarm.limit { [message] in
+        (try await pool.http.execute(message, deadline: .distantFuture), pool)
+      }
     } catch {
       throw try Self.connectionError(error, request)
     }
   }
 
-  private func prepare(_ request: APIRequest) async throws -> (HTTPHeaders, ConnectionPool) {
+  private func prepare(
+    _ request: APIRequest, until alarm: Alarm
+  ) async throws -> (HTTPHeaders, ConnectionPool) {
     let current: RequestCredentials
     do {
-      current = try await credentials.credentials()
+      if let valid = credentials.valid {
+        current = valid
+      } else {
+        current = try await alarm.limit { [credentials] in try await credentials.credentials() }
+      }
     } catch var error as KubernetesError {
       error.request = request.summary
       throw error

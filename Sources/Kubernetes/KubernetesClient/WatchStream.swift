@@ -1,4 +1,5 @@
 internal import AsyncHTTPClient
+internal import ErrorText
 package import KubernetesAPI
 internal import NIOCore
 internal import NIOHTTP1
@@ -27,53 +28,52 @@ package struct WatchOptions: Sendable, Hashable {
   package var timeoutSeconds: Int?
   /// Starts with all existing objects and a bookmark after them (Kubernetes 1.27 and newer).
   package var sendsInitialEvents: Bool
-  /// Send no more of each object than `metadata`, `kind` and `apiVersion`.
-  package var isMetadataOnly: Bool
+  package var representation: Representation
 
   package init(
     labelSelector: String? = nil, fieldSelector: String? = nil, resourceVersion: String? = nil,
     timeoutSeconds: Int? = nil, sendsInitialEvents: Bool = false,
-    isMetadataOnly: Bool = false
+    representation: Representation = .json
   ) {
     self.labelSelector = labelSelector
     self.fieldSelector = fieldSelector
     self.resourceVersion = resourceVersion
     self.timeoutSeconds = timeoutSeconds
     self.sendsInitialEvents = sendsInitialEvents
-    self.isMetadataOnly = isMetadataOnly
+    self.representation = representation
   }
 }
 
 /// The events of one watch request, as they arrive. Ends when the server ends the watch; throws `KubernetesError` when
-/// the connection breaks or a line is not a watch event. There is no buffer: a slow reader slows down the server.
+/// the connection breaks or an event is malformed. There is no buffer: a slow reader slows down the server.
 package struct WatchStream: AsyncSequence {
   package typealias Element = WatchEvent
 
   /// The undecoded events, for callers that may not need all of them.
-  package let lines: WatchLines
+  package let encoded: EncodedWatchEvents
 
-  package func makeAsyncIterator() -> Iterator { Iterator(base: lines.makeAsyncIterator()) }
+  package func makeAsyncIterator() -> Iterator { Iterator(base: encoded.makeAsyncIterator()) }
 
   package struct Iterator: AsyncIteratorProtocol {
-    var base: WatchLines.Iterator
+    var base: EncodedWatchEvents.Iterator
 
-    package mutating func next() async throws -> WatchEvent? { try await base.next()?.event }
+    package mutating func next() async throws -> WatchEvent? { try await base.next()?.decoded() }
   }
 }
 
 /// One event of a watch whose object is not decoded yet: `{"type": "ADDED", "object": {…}}`.
-package enum WatchLine: Sendable {
-  case added(JSONText)
-  case modified(JSONText)
-  case deleted(JSONText)
+package enum EncodedWatchEvent: Sendable {
+  case added(EncodedObject)
+  case modified(EncodedObject)
+  case deleted(EncodedObject)
   case bookmark(resourceVersion: String, initialEventsEnd: Bool)
   case error(APIStatus)
 
-  fileprivate var event: WatchEvent {
+  fileprivate func decoded() throws -> WatchEvent {
     switch self {
-    case .added(let object): .added(object.value)
-    case .modified(let object): .modified(object.value)
-    case .deleted(let object): .deleted(object.value)
+    case .added(let object): .added(try object.value())
+    case .modified(let object): .modified(try object.value())
+    case .deleted(let object): .deleted(try object.value())
     case .bookmark(let version, let isEnd):
       .bookmark(resourceVersion: version, initialEventsEnd: isEnd)
     case .error(let status): .error(status)
@@ -81,19 +81,22 @@ package enum WatchLine: Sendable {
   }
 }
 
-/// The lines of one watch request, as they arrive; see ``WatchStream``.
-package struct WatchLines: AsyncSequence {
-  package typealias Element = WatchLine
+/// The undecoded events of one watch request, as they arrive; see ``WatchStream``.
+package struct EncodedWatchEvents: AsyncSequence {
+  package typealias Element = EncodedWatchEvent
 
   /// etcd refuses objects over 1.5 MB by default; JSON of an object is at most a few times that.
-  static let lineLimit = 16 * 1024 * 1024
+  static let eventLimit = 16 * 1024 * 1024
 
   let request: APIRequest
-  let body: HTTPClientResponse.Body
+  let response: HTTPClientResponse
   let pool: ConnectionPool
 
   package func makeAsyncIterator() -> Iterator {
-    Iterator(request: request, pool: pool, base: body.makeAsyncIterator())
+    let isProtobuf = response.headers["Content-Type"].first?.hasPrefix(APIRequest.protobufType)
+    return Iterator(
+      request: request, pool: pool, base: response.body.makeAsyncIterator(),
+      framer: WatchFramer(isProtobuf == true ? .lengthPrefixed : .lines, limit: Self.eventLimit))
   }
 
   package struct Iterator: AsyncIteratorProtocol {
@@ -101,21 +104,27 @@ package struct WatchLines: AsyncSequence {
     /// Held, as its end would close the connection.
     let pool: ConnectionPool
     var base: HTTPClientResponse.Body.AsyncIterator
-    var framer = LineFramer(limit: lineLimit)
+    var framer: WatchFramer
 
-    package mutating func next() async throws -> WatchLine? {
+    package mutating func next() async throws -> EncodedWatchEvent? {
+      try await next(isolation: #isolation)
+    }
+
+    package mutating func next(isolation actor: isolated (any Actor)?) async throws
+      -> EncodedWatchEvent?
+    {
       while true {
-        let line: ByteBuffer?
         do {
-          line = try framer.next()
+          if let event = try framer.next() {
+            return try EncodedWatchEvent(parsing: event, isProtobuf: framer.framing != .lines)
+          }
         } catch {
           throw KubernetesError(
             .malformedResponse, request: request.summary,
-            detail: "a line of the watch is longer than \(error.limit) bytes", cause: error)
+            detail: "an event of the watch is malformed: \(error.plainText)", cause: error)
         }
-        if let line { return try WatchLine(parsing: line, request: request) }
         do {
-          guard let chunk = try await base.next(isolation: #isolation) else { return nil }
+          guard let chunk = try await base.next(isolation: actor) else { return nil }
           framer.append(chunk)
         } catch {
           throw try Transport.connectionError(error, request)
@@ -132,15 +141,14 @@ extension APIClient {
     _ kind: ResourceKind, namespace: String? = nil, options: WatchOptions = WatchOptions()
   ) async throws -> WatchStream {
     let request = APIRequest.watch(kind, namespace: namespace, options: options)
-    let transport = transport
-    let response = try await transport.time.limit(requestTimeout) {
-      let (response, pool) = try await transport.start(request)
+    let response = try await transport.time.withAlarm(after: requestTimeout) { alarm in
+      let (response, pool) = try await transport.start(request, until: alarm)
       let code = Int(response.status.code)
       if 200..<300 ~= code { return (response, pool) }
       // A body that does not fit is no `Status`.
       let body: ByteBuffer
       do {
-        body = try await response.body.collect(upTo: 1024 * 1024)
+        body = try await alarm.limit { try await response.body.collect(upTo: 1024 * 1024) }
       } catch {
         throw try Transport.connectionError(error, request)
       }
@@ -151,11 +159,12 @@ extension APIClient {
       throw KubernetesError(
         .timeout, request: request.summary, detail: "no answer within \(requestTimeout)")
     }
-    return WatchStream(lines: WatchLines(request: request, body: response.body, pool: pool))
+    return WatchStream(
+      encoded: EncodedWatchEvents(request: request, response: response, pool: pool))
   }
 
   /// Makes the next request use fresh credentials, after a watch was refused with 401.
-  package func renewCredentials() async { await transport.credentials.invalidate() }
+  package func renewCredentials() { transport.credentials.invalidate() }
 }
 
 extension APIRequest {
@@ -163,9 +172,7 @@ extension APIRequest {
     _ kind: ResourceKind, namespace: String?, options: WatchOptions
   ) -> APIRequest {
     var request = APIRequest(.get, kind.path(namespace: namespace?.percentEncoded))
-    if options.isMetadataOnly {
-      request.accept = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1"
-    }
+    request.accept = options.representation.accept(isList: false)
     request.addQuery("watch", "true")
     request.addQuery("allowWatchBookmarks", "true")
     request.addQuery("labelSelector", options.labelSelector)
@@ -180,37 +187,22 @@ extension APIRequest {
   }
 }
 
-extension WatchLine {
-  fileprivate init(parsing line: ByteBuffer, request: APIRequest) throws(KubernetesError) {
-    func malformed(_ detail: String, _ cause: (any Error)? = nil) -> KubernetesError {
-      KubernetesError(.malformedResponse, request: request.summary, detail: detail, cause: cause)
-    }
-    let value: JSONText
-    do {
-      value = try JSONText(parsing: Array(buffer: line))
-    } catch {
-      throw malformed("a line of the watch is no JSON: \(error)", error)
-    }
-    guard let type = value["type"]?.stringValue, let object = value["object"] else {
-      throw malformed("a line of the watch has no type or object")
-    }
+extension EncodedWatchEvent {
+  fileprivate init(parsing bytes: [UInt8], isProtobuf: Bool) throws {
+    let (type, object) = try EncodedObject.event(parsing: bytes, isProtobuf: isProtobuf)
     switch type {
     case "ADDED": self = .added(object)
     case "MODIFIED": self = .modified(object)
     case "DELETED": self = .deleted(object)
     case "BOOKMARK":
-      guard let version = object["metadata"]?["resourceVersion"]?.stringValue else {
-        throw malformed("a bookmark has no resource version")
+      let metadata = try object.metadata()
+      guard let version = metadata.resourceVersion else {
+        throw EncodedObject.Fault.missing("resource version")
       }
-      let end = object["metadata"]?["annotations"]?["k8s.io/initial-events-end"]
-      self = .bookmark(resourceVersion: version, initialEventsEnd: end?.stringValue == "true")
-    case "ERROR":
-      do {
-        self = .error(try object.decode(APIStatus.self))
-      } catch {
-        throw malformed("an error of the watch is no Status", error)
-      }
-    default: throw malformed("a watch event has the unknown type \"\(type)\"")
+      let isEnd = metadata.annotations["k8s.io/initial-events-end"] == "true"
+      self = .bookmark(resourceVersion: version, initialEventsEnd: isEnd)
+    case "ERROR": self = .error(try object.status())
+    default: throw EncodedObject.Fault.unknownEventType(type)
     }
   }
 }

@@ -111,7 +111,7 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
       },
       reconcile: { _ in try await self.reconcile() })
     let informers: [any ServiceLifecycle.Service] = [secrets] + targets.map(\.informer)
-    try await ServiceGroup(services: informers + [controller], logger: logger).run()
+    try await ServiceGroup(parts: informers + [controller], logger: logger).run()
   }
 
   /// The interval of checks for missing rights or webhooks.

@@ -1,3 +1,4 @@
+import ControllerRuntime
 package import HTTPServing
 import HTTPTypes
 import HummingbirdCore
@@ -84,7 +85,7 @@ package struct WebhookEndpoint: ServiceLifecycle.Service {
       } respond: { request, _ in
         await respond(to: request)
       }
-      try await serve(ServiceGroup(services: [server], logger: logger))
+      try await serve(ServiceGroup(parts: [server], logger: logger))
     }
   }
 

@@ -1,3 +1,4 @@
+import ControllerRuntime
 package import HTTPServing
 package import KubernetesAPI
 package import KubernetesClient
@@ -77,7 +78,7 @@ package struct WebhookService: ServiceLifecycle.Service {
         secret: secret, names: [options.dnsName], targets: targets, client: client, time: time,
         logger: logger, readiness: { report($0) }, onSwitchedOff: { markOff() })
       let endpoint = endpoint(keeper.served.source) { try await keeper.served.waitForFirst() }
-      try await ServiceGroup(services: [keeper, endpoint], logger: logger).run()
+      try await ServiceGroup(parts: [keeper, endpoint], logger: logger).run()
     case .directory(let path):
       let source = CertificateSource.directory(path)
       try await endpoint(source) { try await waitForFiles(source) }.run()

@@ -86,7 +86,7 @@ package final class Operator: ServiceLifecycle.Service {
     obstacle.withLock { $0 = { parts.obstacle ?? "has not read everything yet" } }
     let services: [any ServiceLifecycle.Service] =
       parts.services + (elector.map { [$0] } ?? []) + [makeController(parts, elector)]
-    try await ServiceGroup(services: services, logger: logger).run()
+    try await ServiceGroup(parts: services, logger: logger).run()
   }
 
   /// - Parameter tls: the settings of the cluster, which replace those of the environment.

@@ -39,8 +39,8 @@ final class OwnedObjects: Sendable {
 
   /// The last known state of an object; `nil` also for objects without the inventory label.
   func object(_ key: ObjectKey) -> LiveObject? {
-    let shown = informer(of: key.resource)?.store[key.name]
-    return pending.withLock { $0.current(key, shown: shown) }
+    let store = informer(of: key.resource)?.store
+    return pending.withLock { $0.current(key, shown: store?[key.name]) }
   }
 
   func object<R: KubernetesResource>(_ name: String, namespace: String) throws -> R? {

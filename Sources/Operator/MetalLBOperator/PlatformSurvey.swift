@@ -91,7 +91,7 @@ final class PlatformSurvey: ServiceLifecycle.Service {
     for kind in [DaemonSet.resource, Deployment.resource] {
       try await reading(kind.plural) {
         try await client.forEach(kind, options: options) { object in
-          facts.add(workload: object.value, kind, ownNamespace: namespace)
+          facts.add(workload: try object.value(), kind, ownNamespace: namespace)
         }
       }
     }

@@ -1,3 +1,4 @@
+internal import ControllerRuntime
 package import Logging
 package import ServiceLifecycle
 internal import Timekeeping
@@ -31,7 +32,7 @@ package struct SettingsFollower<Settings: Sendable>: ServiceLifecycle.Service {
   private func serve(_ settings: Settings) async throws -> Settings? {
     let started = Gate()
     let group = ServiceGroup(
-      services: [Starter(started: started)] + (try makeServices(settings)), logger: logger)
+      parts: [Starter(started: started)] + (try makeServices(settings)), logger: logger)
     return try await withThrowingTaskGroup(of: Settings?.self) { tasks in
       tasks.addTask {
         try await group.run()

@@ -104,6 +104,7 @@ struct AdvertiserContext: Sendable {
   let metricsFactory: any MetricsFactory
   let time: TimeSource
   let logger: Logger
+  let changes: AnnouncementChanges
   /// The Services that this advertiser reconciles next.
   let queue: WorkQueue<NamespacedName>
   /// Is scheduled when ``Advertiser/warnings(about:labels:)`` or ``Advertiser/problems`` may have changed.

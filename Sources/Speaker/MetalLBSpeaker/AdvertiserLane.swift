@@ -16,6 +16,7 @@ final class AdvertiserLane: Sendable {
   private let informers: SpeakerInformers
   private let view: ViewFollower
   private let proxy: ProxyWatch
+  private let changes: AnnouncementChanges
   private let loadBalancerClass: String?
   private let metrics: SpeakerMetrics
   private let logger: Logger
@@ -31,7 +32,8 @@ final class AdvertiserLane: Sendable {
   /// - Parameter queue: the Services that the advertiser reconciles next.
   init(
     _ advertiser: any Advertiser, queue: WorkQueue<NamespacedName>, informers: SpeakerInformers,
-    view: ViewFollower, proxy: ProxyWatch, loadBalancerClass: String?, metrics: SpeakerMetrics,
+    view: ViewFollower, proxy: ProxyWatch, changes: AnnouncementChanges, loadBalancerClass: String?,
+    metrics: SpeakerMetrics,
     logger: Logger
   ) {
     self.advertiser = advertiser
@@ -39,6 +41,7 @@ final class AdvertiserLane: Sendable {
     self.informers = informers
     self.view = view
     self.proxy = proxy
+    self.changes = changes
     self.loadBalancerClass = loadBalancerClass
     self.metrics = metrics
     self.logger = logger
@@ -92,6 +95,7 @@ final class AdvertiserLane: Sendable {
     let handlers = state.withLock { state in
       let old = state.answers[key]
       state.answers[key] = situation.facts == nil ? nil : answer
+      if !isOld, (old == .announced) != (answer == .announced) { changes.note() }
       return state.answers[key] == old ? [] : state.handlers
     }
     for handler in handlers { handler(key) }

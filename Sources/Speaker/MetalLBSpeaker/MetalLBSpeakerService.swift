@@ -105,7 +105,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
   /// Runs until graceful shutdown. Then it withdraws everything, removes this node's status objects, and closes. Throws
   /// when packets cannot be sent from this node, or gossip cannot begin.
   package func run() async throws {
-    try await ServiceGroup(services: try services(), logger: logger).run()
+    try await ServiceGroup(parts: try services(), logger: logger).run()
   }
 
   /// The services of the process. Services on which others depend come first, so that they stop last.
@@ -131,13 +131,15 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       logger: logger)
     let proxy = ProxyWatch(
       node: options.nodeName, time: time, logger: logger, ask: askProxy)
+    let changes = AnnouncementChanges(time: time)
     let lanes = try makers.map { maker in
       let context = AdvertiserContext(
         options: options, client: client, informers: informers, gossip: gossip, view: view,
         pod: pod, recorder: recorder, metrics: metrics, metricsFactory: metricsFactory,
-        time: time, logger: logger, queue: WorkQueue(time: time), check: check)
+        time: time, logger: logger, changes: changes, queue: WorkQueue(time: time), check: check)
       return AdvertiserLane(
         try maker(context), queue: context.queue, informers: informers, view: view, proxy: proxy,
+        changes: changes,
         loadBalancerClass: options.handledClass, metrics: metrics, logger: logger)
     }
     let ending = SpeakerEnding(
@@ -153,7 +155,10 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       ? DeadNodeReport(
         options, states: informers.states, gossip: gossip, client: client, time: time,
         logger: logger) : nil
-    recorder.makeWay { lanes.contains(where: \.isBusy) }
+    recorder.makeWay { waiting in
+      lanes.contains(where: \.isBusy)
+        || waiting > AnnouncementChanges.backlog && changes.haveRightOfWay
+    }
     let advertisers = lanes.map(\.advertiser)
     let review = ServiceReview(
       options: options, informers: informers, view: view, lanes: lanes,

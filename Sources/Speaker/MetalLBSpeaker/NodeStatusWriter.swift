@@ -74,48 +74,51 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   private let firstPass: Gate
   private let logger: Logger
   private let writes = Writes()
+  private let workers: StatusWorkers<Object.Subject>
   /// Whether the server forbids such objects, or does not know them.
   private let isUnavailable = Mutex(false)
 
   /// - Parameter firstPass: opens once every Service has been reconciled. Announcements come before status objects, as clients
   ///   wait for them.
   init(
-    _ statuses: NodeStatuses<Object>, source: any NodeStatusSource<Object>, client: APIClient,
-    pod: OwnPod, after firstPass: Gate, logger: Logger
+    _ statuses: NodeStatuses<Object>, source: any NodeStatusSource<Object>, after firstPass: Gate,
+    _ context: AdvertiserContext
   ) {
     self.statuses = statuses
     self.source = source
-    self.client = client
-    self.pod = pod
     self.firstPass = firstPass
-    self.logger = logger
-    statuses.informer.recognize { [writes] name, version in
-      writes.pending.withLock { $0.written(name) }.flatMap {
-        $0.metadata.resourceVersion == version ? $0 : nil
-      }
-    }
+    client = context.client
+    pod = context.pod
+    logger = context.logger
+    workers = StatusWorkers(queue: source.statusQueue, changes: context.changes, time: context.time)
+    statuses.informer.expectEchoes(
+      of: { [writes] name in writes.pending.withLock { $0.written(name) } },
+      areMany: { [workers] in workers.hasBacklog })
     let (node, queue) = (statuses.node, source.statusQueue)
     statuses.informer.onChange { [writes] change in
-      writes.pending.withLock { _ = $0.observe(change.key, change.new) }
-      guard let subject = change.new?.subject ?? change.old?.subject else { return }
+      let written = writes.pending.withLock { pending in
+        defer { pending.observe(change.key, change.new) }
+        return pending.written(change.key)?.metadata.resourceVersion
+      }
+      // The echo of our own write needs no reconcile.
+      guard written == nil || written != change.new?.metadata.resourceVersion,
+        let subject = change.new?.subject ?? change.old?.subject
+      else { return }
       let isOwnLoss = change.new == nil && change.old?.speaks(for: node) == true
       queue.add(subject, after: isOwnLoss ? Self.recreationDelay : .zero)
     }
   }
 
-  /// The informer of the objects, and the controller that writes them.
+  /// The informer of the objects, and the controllers that write them.
   var services: [any ServiceLifecycle.Service] {
-    [
-      statuses.informer,
-      Controller(
-        name: "\(Object.resource.plural)", queue: source.statusQueue, workers: 4,
-        executor: RequestThread.shared, logger: logger,
+    [statuses.informer]
+      + workers.services(
+        name: Object.resource.plural, logger: logger,
         ready: { [self] in
           try await firstPass.wait()
           try await statuses.informer.waitForSync()
         },
-        reconcile: { [self] in try await reconcile($0) }),
-    ]
+        reconcile: { [self] in try await reconcile($0) })
   }
 
   /// Returns once all objects have been read, or turn out to be unreadable; throws `CancellationError`.
@@ -187,16 +190,17 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
 
   /// The latest known objects of this node about a subject, and those of other nodes.
   private func known(_ subject: Object.Subject) -> (own: [Object], others: [Object]) {
-    let stored = statuses.objects(about: subject)
-    let shown = stored.filter { $0.speaks(for: statuses.node) }
-    let own = writes.pending.withLock { pending in
-      shown.compactMap { pending.current($0.namespacedName, shown: $0) }
+    writes.pending.withLock { pending in
+      let stored = statuses.objects(about: subject)
+      let shown = stored.filter { $0.speaks(for: statuses.node) }
+      let own =
+        shown.compactMap { pending.current($0.namespacedName, shown: $0) }
         + pending.written.filter { written in
           written.subject == subject
             && !shown.contains { $0.namespacedName == written.namespacedName }
         }
+      return (own, stored.filter { !$0.speaks(for: statuses.node) })
     }
-    return (own, stored.filter { !$0.speaks(for: statuses.node) })
   }
 
   // MARK: Requests
@@ -206,9 +210,10 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
       generateName: Object.namePrefix(node: statuses.node), namespace: statuses.namespace,
       labels: Object.labels(about: subject, node: statuses.node),
       ownerReferences: owner.map { [$0] } ?? [])
-    let object = try await client.create(Object(metadata: metadata, status: nil))
-    let shown = statuses.informer.store[object.namespacedName]
-    writes.pending.withLock { $0.add(object.namespacedName, created: object, shown: shown) }
+    var object = try await client.create(Object(metadata: metadata, status: nil))
+    object.metadata.shareStorage(with: metadata)
+    let key = object.namespacedName
+    writes.pending.withLock { $0.add(key, created: object, shown: statuses.informer.store[key]) }
     return object
   }
 
@@ -217,7 +222,12 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     let key = object.namespacedName
     writes.pending.withLock { $0.begin(key) }
     do {
-      let written = try await client.updateStatus(object)
+      // The server takes nothing else from a status write of a custom resource.
+      let identity = ObjectMeta(
+        name: key.name, namespace: key.namespace, uid: object.metadata.uid,
+        resourceVersion: object.metadata.resourceVersion)
+      var written = try await client.updateStatus(Object(metadata: identity, status: object.status))
+      written.metadata.shareStorage(with: object.metadata)
       writes.pending.withLock { _ = $0.finish(key, written: written) }
       return written
     } catch {
@@ -243,5 +253,14 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
       }
       throw error
     }
+  }
+}
+
+extension ObjectMeta {
+  /// Takes the copies that `other` has of equal values. Those that we sent share their strings among thousands of objects.
+  fileprivate mutating func shareStorage(with other: ObjectMeta) {
+    if generateName == other.generateName { generateName = other.generateName }
+    if labels == other.labels { labels = other.labels }
+    if ownerReferences == other.ownerReferences { ownerReferences = other.ownerReferences }
   }
 }

@@ -29,6 +29,19 @@ import Timekeeping
     #expect(values.compactMap(\.self).sorted() == Array(stride(from: 0, to: 200, by: 2)))
   }
 
+  @Test func `One alarm limits all steps, also those that begin after it`() async throws {
+    let clock = ManualClock()
+    let result: Void? = try await TimeSource(clock: clock).withAlarm(after: .seconds(5)) { alarm in
+      #expect(try await alarm.limit { 7 } == 7)
+      await clock.waitForSleepers()
+      clock.advance(by: .seconds(5))
+      try? await alarm.limit { try await Gate().wait() }
+      #expect(alarm.hasRung)
+      try await alarm.limit { try await Gate().wait() }
+    }
+    #expect(result == nil)
+  }
+
   @Test func `The end of the caller ends the body, and is no time-out`() async throws {
     let task = Task {
       try await TimeSource.system.limit(.seconds(60)) { try await Task.sleep(for: .seconds(600)) }

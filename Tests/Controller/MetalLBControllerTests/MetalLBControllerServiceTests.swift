@@ -30,6 +30,30 @@ struct MetalLBControllerServiceTests {
     }
   }
 
+  @Test func `Long annotations of other programs stay out of memory and survive every write`()
+    async throws
+  {
+    let foreign = ["example.com/long": String(repeating: "x", count: 10_000), "short": "y"]
+    let wish = foreign.merging(["metallb.io/address-pool": "gold"]) { $1 }
+    try await withHarness { harness in
+      let pool = try await harness.createPool("gold", ["203.0.113.1"])
+      var kept = try await harness.createService("web") { $0.metadata.annotations = wish }
+      kept.dropUnread()
+      #expect(Set(kept.metadata.annotations.keys).isDisjoint(with: foreign.keys))
+      await #expect(throws: KubernetesError.self) { try await harness.client.updateStatus(kept) }
+
+      try await harness.running {
+        let served = try await harness.service("web", has: ["203.0.113.1"])
+        #expect(
+          served.metadata.annotations
+            == wish.merging(["metallb.io/ip-allocated-from-pool": "gold"]) { $1 })
+        try await harness.createPool("silver", ["198.51.100.1"])
+        try await harness.client.delete(pool)
+        #expect(try await harness.service("web", has: []).metadata.annotations == wish)
+      }
+    }
+  }
+
   @Test func `What Services have at the start is adopted before anything is given out`()
     async throws
   {

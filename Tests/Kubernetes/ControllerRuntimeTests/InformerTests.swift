@@ -35,39 +35,32 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       metadata: ObjectMeta(name: name, namespace: cluster.namespace, labels: labels), data: data)
   }
 
-  @Test func `a version that somebody has already is taken as it is`() async throws {
+  @Test(.faultsOnRequest, arguments: [false, true])
+  func `an own write is taken as it is, and an overwritten one is skipped`(areMany: Bool)
+    async throws
+  {
     try await withTestCluster { cluster in
       let client = cluster.client
+      // The informer lists, and cannot watch before both writes have their answers.
+      let refusal = try cluster.inject(.status(500), ["configmaps"], verbs: ["watch"])
       let informer = Informer<ConfigMap>(
-        client: client, namespace: cluster.namespace, logger: silent)
-      let known = Mutex<String?>(nil)
-      informer.recognize { [namespace = cluster.namespace] name, version in
-        guard name.name == "own" else { return nil }
-        // The first version is known, later ones are not.
-        let isFirst = known.withLock { known in
-          defer { known = known ?? version }
-          return known == nil
-        }
-        guard isFirst else { return nil }
-        return ConfigMap(
-          metadata: ObjectMeta(name: "own", namespace: namespace, resourceVersion: version),
-          data: ["k": "as somebody has it"])
-      }
+        client: client, namespace: cluster.namespace, labelSelector: "app=x", logger: silent)
+      let written = Mutex<ConfigMap?>(nil)
+      informer.expectEchoes(of: { _ in written.withLock { $0 } }, areMany: { areMany })
       try await running(informer) { changes in
         try await informer.waitForSync()
-        let first = try await client.create(map("own", cluster, data: ["k": "1"]))
+        var object = try await client.create(map("own", cluster, labels: ["app": "x"]))
+        object.data = ["k": "2"]
+        object = try await client.update(object)
+        object.data = ["k": "as the writer has it"]
+        written.withLock { [object] in $0 = object }
+        _ = refusal.end()
         var changes = changes.makeAsyncIterator()
-        while await changes.next()?.key.name != "own" {}
-        #expect(informer.store[first.namespacedName]?.data == ["k": "as somebody has it"])
-        #expect(known.withLock { $0 } == first.metadata.resourceVersion)
-        // Another version is read.
-        var second = first
-        second.data = ["k": "2"]
-        _ = try await client.update(second)
-        // The cluster puts ConfigMaps of its own into a new namespace.
-        var next = await changes.next()
-        while let change = next, change.key.name != "own" { next = await changes.next() }
-        #expect(next?.new?.data == ["k": "2"])
+        #expect(await changes.next()?.new == object)
+        // A later version is read.
+        object.data = ["k": "3"]
+        _ = try await client.update(object)
+        #expect(await changes.next()?.new?.data == ["k": "3"])
       }
     }
   }

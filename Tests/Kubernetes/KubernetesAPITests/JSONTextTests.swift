@@ -32,6 +32,23 @@ import Testing
     }
   }
 
+  @Test(arguments: 0..<20)
+  func `A byte that is not plain is found at any place of a string`(offset: Int) throws {
+    let (head, tail) = (String(repeating: "!", count: offset), String(repeating: "#]", count: 9))
+    for special in ["\"", "\\", "\n", "é", "\u{7F}", " "] {
+      let value = JSONValue.string(head + special + tail)
+      #expect(try JSONText(parsing: value.jsonBytes).value == value)
+    }
+    for (byte, reason) in [
+      (0x00, .controlCharacter), (0x1F, .controlCharacter), (0x80, .invalidUTF8),
+      (0xFF, .invalidUTF8), (0x22, .trailingBytes),
+    ] as [(UInt8, JSONParsingError.Reason)] {
+      let bytes = Array("\"\(head)".utf8) + [byte] + Array("\(tail)\"".utf8)
+      let error = #expect(throws: JSONParsingError.self) { try JSONText(parsing: bytes) }
+      #expect(error?.reason == reason)
+    }
+  }
+
   @Test func `Nesting is bounded`() {
     let text = #"{"a":"# + String(repeating: "[", count: 100_000)
     #expect(throws: JSONParsingError.self) {

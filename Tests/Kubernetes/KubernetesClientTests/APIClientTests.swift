@@ -102,7 +102,7 @@ import Testing
     try await withTestCluster { cluster in
       let client = cluster.client
       for index in 0..<7 {
-        var map = configMap("m\(index)", cluster)
+        var map = configMap("m\(index)", cluster, data: ["key": "value"])
         map.metadata.labels = ["half": index % 2 == 0 ? "even" : "odd"]
         _ = try await client.create(map)
       }
@@ -117,9 +117,14 @@ import Testing
       #expect(odd.items.map(\.metadata.name) == ["m1", "m3", "m5"])
       let one = try await client.list(
         ConfigMap.resource, namespace: cluster.namespace,
-        options: ListOptions(fieldSelector: "metadata.name=m4", isMetadataOnly: true))
+        options: ListOptions(fieldSelector: "metadata.name=m4", representation: .metadata))
       #expect(one.items.map { $0[path: ["metadata", "name"]] } == ["m4"])
       #expect(one.items.first?["kind"] == "PartialObjectMetadata")
+      let typed = try await client.list(
+        ConfigMap.self, namespace: cluster.namespace,
+        options: ListOptions(fieldSelector: "metadata.name=m4", representation: .metadata))
+      #expect(typed.items.map(\.metadata.name) == ["m4"])
+      #expect(typed.items.allSatisfy { $0.data == nil })
 
       try await client.deleteCollection(
         ConfigMap.self, namespace: cluster.namespace,

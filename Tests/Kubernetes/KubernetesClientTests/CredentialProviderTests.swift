@@ -43,7 +43,7 @@ import Timekeeping
         .authority, CertificateSubject(commonName: "other"), validity: 0..<4_000_000_000
       ).selfSigned(with: PrivateKey.p256())
       try folder.write("ca.crt", other.pem)
-      await client.renewCredentials()
+      client.renewCredentials()
       let error = await #expect(throws: KubernetesError.self) { try await client.json("/version") }
       #expect(error?.failure == .connection)
 
@@ -65,7 +65,7 @@ import Timekeeping
     clock.advance(by: .seconds(1))
     #expect(try await provider.credentials().token?.text == "two")
     try folder.write("token", "three\n")
-    await provider.invalidate()
+    provider.invalidate()
     #expect(try await provider.credentials().token?.text == "three")
   }
 
@@ -95,7 +95,7 @@ import Timekeeping
     #expect(try await provider.credentials().token?.text == "token2")
     clock.advance(by: .seconds(100_000))
     #expect(try await provider.credentials().token?.text == "token2")
-    await provider.invalidate()
+    provider.invalidate()
     #expect(try await provider.credentials().token?.text == "token3")
   }
 

@@ -126,14 +126,7 @@ import Testing
         #expect(configuration["webhooks"]?[0]?["failurePolicy"] == "Fail")
       }
       try await fixture.client.delete(webhook, ObjectName.frrK8sWebhookConfiguration)
-      // What the speakers of two nodes wrote, and what a user did.
-      for (name, node) in [("metallb-a", "a"), ("metallb-b", "b"), ("metallb-mine", "c")] {
-        let selector = LabelSelector(matchLabels: ["kubernetes.io/hostname": node])
-        _ = try await fixture.client.create(
-          FRRConfiguration(
-            metadata: ObjectMeta(name: name, namespace: fixture.namespace),
-            spec: .init(nodeSelector: selector)))
-      }
+      try await createConfigurations(fixture.namespace, fixture)
       try await fixture.withOperator(Self.upstream) {
         _ = try await fixture.client.patch(
           MetalLB.self, "metallb", namespace: fixture.namespace,
@@ -197,8 +190,9 @@ import Testing
         FRRConfiguration(
           metadata: ObjectMeta(name: "metallb-a", namespace: fixture.namespace),
           spec: .init(nodeSelector: selector)))
+      // An operator that finds no MetalLB object removes the FRRConfiguration.
+      try await fixture.createMetalLB { $0.bgpBackend = "frr-k8s" }
       try await fixture.withOperator {
-        try await fixture.createMetalLB { $0.bgpBackend = "frr-k8s" }
         try await fixture.eventuallyExists(Deployment.self, "controller")
         try await fixture.reportWorkloadsReady()
         try await fixture.reportFRRK8sReady()

@@ -64,18 +64,19 @@ struct Scene {
     try await createService()
   }
 
-  func createService() async throws {
+  /// - Parameter address: nil for that of the scene.
+  func createService(_ name: String = "web", at address: IPAddress? = nil) async throws {
     var spec = Service.Spec(type: "LoadBalancer")
     spec.ports = [Service.Port(port: 80)]
     spec.loadBalancerClass = loadBalancerClass
     let created = try await client.create(
-      Service(metadata: ObjectMeta(name: service.name, namespace: namespace), spec: spec))
-    try await setAddresses([address], of: created)
+      Service(metadata: ObjectMeta(name: name, namespace: namespace), spec: spec))
+    try await setAddresses([address ?? self.address], of: created)
     _ = try await client.create(
       EndpointSlice(
         metadata: ObjectMeta(
-          name: "web-1", namespace: namespace,
-          labels: [EndpointSlice.serviceNameLabel: service.name]),
+          name: "\(name)-1", namespace: namespace,
+          labels: [EndpointSlice.serviceNameLabel: name]),
         addressType: "IPv4", endpoints: [.init(addresses: ["10.1.0.1"], nodeName: nodes.first)]))
   }
 

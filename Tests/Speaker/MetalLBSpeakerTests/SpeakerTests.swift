@@ -416,6 +416,20 @@ import Testing
     }
   }
 
+  @Test func `Removes its status object about a Service that it does not announce`() async throws {
+    try await Scene.with(nodes: 1) { scene in
+      let labels = ServiceL2Status.labels(about: scene.service, node: scene.nodes[0])
+      _ = try await scene.client.create(
+        ServiceL2Status(
+          metadata: ObjectMeta(generateName: "l2-", namespace: scene.namespace, labels: labels)))
+      try await scene.withSpeaker(
+        on: scene.nodes[0], change: { $0.loadBalancerClass = "example.com/other" }
+      ) { _ in
+        _ = try await scene.statuses("removed") { $0.isEmpty }
+      }
+    }
+  }
+
   @Test func `Handles only Services of its class`() async throws {
     try await Scene.with(nodes: 1) { scene in
       try await scene.withSpeaker(

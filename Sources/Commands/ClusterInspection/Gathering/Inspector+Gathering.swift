@@ -31,7 +31,7 @@ extension Inspector {
       let place = kind.isInstallations ? namespace : nil
       do {
         let objects = try await client.list(kind.resource, namespace: place, options: .init()) {
-          var object = $0.value
+          var object = try $0.value()
           object[path: ["metadata", "managedFields"]] = JSONValue?.none
           return object
         }.items.filter(kind.isWanted)

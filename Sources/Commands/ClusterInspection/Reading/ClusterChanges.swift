@@ -68,8 +68,8 @@ package struct ClusterChanges: Sendable {
   private func follow(_ kind: ResourceKind, _ signal: @Sendable () -> Void) async throws {
     while true {
       do {
-        let options = WatchOptions(timeoutSeconds: 300, isMetadataOnly: true)
-        for try await event in try await client.watch(kind, options: options).lines {
+        let options = WatchOptions(timeoutSeconds: 300, representation: .metadata)
+        for try await event in try await client.watch(kind, options: options).encoded {
           _ = event
           signal()
         }

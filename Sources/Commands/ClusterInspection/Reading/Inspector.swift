@@ -140,7 +140,7 @@ package struct Inspector: Sendable {
   private func missing(_ name: NamespacedName) async throws -> String {
     let text = "there is no service \(name.name) in namespace \(name.namespace)"
     let options = ListOptions(
-      fieldSelector: "metadata.name=\(name.name)", isMetadataOnly: true)
+      fieldSelector: "metadata.name=\(name.name)", representation: .metadata)
     guard let others = try? await client.list(Service.resource, options: options).items,
       !others.isEmpty
     else { return text }
@@ -375,7 +375,8 @@ extension SourceReader {
     let wanted = Set(services)
     var found: [NamespacedName: UsableEndpoints] = [:]
     let result = try await read(EndpointSlice.resource, in: nil) {
-      try await client.forEach(EndpointSlice.resource) { item in
+      let options = ListOptions(representation: .protobuf)
+      try await client.forEach(EndpointSlice.resource, options: options) { item in
         let slice = try item.decode(EndpointSlice.self)
         let name = NamespacedName(
           namespace: slice.metadata.namespace ?? "",

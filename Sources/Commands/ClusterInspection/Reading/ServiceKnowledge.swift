@@ -1,5 +1,6 @@
 package import KubernetesAPI
 import KubernetesClient
+import MetalLBAPI
 
 /// The objects of one Service, in addition to ``ClusterKnowledge``, as far as the user may read them.
 package struct ServiceKnowledge: Sendable {
@@ -132,15 +133,12 @@ extension SourceReader {
     in namespace: String?, fieldSelector: String?
   ) async throws -> [Service] {
     var services: [Service] = []
-    let options = ListOptions(fieldSelector: fieldSelector)
+    let options = ListOptions(fieldSelector: fieldSelector, representation: .protobuf)
     try await client.forEach(Service.resource, namespace: namespace, options: options) { item in
-      guard item["spec"]?["type"]?.stringValue == "LoadBalancer" else { return }
       var service = try item.decode(Service.self)
+      guard service.spec?.type == "LoadBalancer" else { return }
       service.metadata.ownerReferences = []
-      // Annotations of other programs may be very long.
-      service.metadata.annotations = service.metadata.annotations.filter {
-        $0.key.hasPrefix("metallb.")
-      }
+      service.metadata.dropForeignAnnotations()
       services.append(service)
     }
     return services

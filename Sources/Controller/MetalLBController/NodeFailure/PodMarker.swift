@@ -78,7 +78,7 @@ final class PodMarker: ServiceLifecycle.Service {
       },
       reconcile: { [self] _ in try await reconcile() })
     try await ServiceGroup(
-      services: [recorder, states, endpointSlices, controller], logger: logger
+      parts: [recorder, states, endpointSlices, controller], logger: logger
     ).run()
   }
 

@@ -150,18 +150,18 @@ package final class FaultProxy: Sendable {
     defer { _ = route.watches.withLock { $0.removeValue(forKey: ObjectIdentifier(channel)) } }
     // Ends the watch at the server when the client leaves.
     let body = answer.body
+    let isProtobuf = head.headerFields[.contentType]?.contains("protobuf") == true
     try await request.body.consumeWithCancellationOnInboundClose { [output] _ in
-      var (output, left) = (output, limit)
+      var (output, left, received) = (output, limit, ByteBuffer())
       guard left > 0 else { throw ConnectionCut() }
       for try await var chunk in body {
-        // One event in a line.
-        while left < .max, let end = chunk.readableBytesView.firstIndex(of: UInt8(ascii: "\n")) {
-          let length = end - chunk.readerIndex + 1
-          if let event = chunk.readSlice(length: length) { try await output.write(event) }
+        received.writeBuffer(&chunk)
+        while let event = received.readWatchEvent(isProtobuf: isProtobuf) {
+          try await output.write(event)
           left -= 1
           guard left > 0 else { throw ConnectionCut() }
         }
-        if chunk.readableBytes > 0 { try await output.write(chunk) }
+        received.discardReadBytes()
       }
     }
     try await output.finish(nil)
@@ -209,6 +209,17 @@ package struct InjectedFault: Sendable {
 
 /// Ends a connection without a further word.
 private struct ConnectionCut: Error {}
+
+extension ByteBuffer {
+  /// Reads one whole event with its framing: a line of JSON, or a length in four bytes and a Protobuf message.
+  fileprivate mutating func readWatchEvent(isProtobuf: Bool) -> ByteBuffer? {
+    let length =
+      isProtobuf
+      ? getInteger(at: readerIndex, as: UInt32.self).map { 4 + Int($0) }
+      : readableBytesView.firstIndex(of: UInt8(ascii: "\n")).map { $0 - readerIndex + 1 }
+    return length.flatMap { readSlice(length: $0) }
+  }
+}
 
 extension ResponseWriter {
   @concurrent

@@ -64,13 +64,13 @@ struct BGPAdvertiser: Advertiser {
       node: options.nodeName, speaker: speaker, announcer: announcer, limit: limit, time: time)
     let serviceWriter = NodeStatusWriter<ServiceBGPStatus>(
       NodeStatuses(of: .ownNode, options: options, client: client, time: time, logger: logger),
-      source: reach, client: client, pod: context.pod, after: firstPass, logger: logger)
+      source: reach, after: firstPass, context)
     let reporter = BGPSessionReporter(
       node: options.nodeName, speaker: speaker, sessions: sessions, paths: paths, reach: reach,
       check: check, recorder: recorder, time: time)
     let sessionWriter = NodeStatusWriter<BGPSessionState>(
       NodeStatuses(of: .ownNode, options: options, client: client, time: time, logger: logger),
-      source: reporter, client: client, pod: context.pod, after: firstPass, logger: logger)
+      source: reporter, after: firstPass, context)
     let takeover = BGPTakeover(
       node: options.nodeName, ownNamespace: options.frrK8sNamespace, sessions: sessions,
       client: client, time: time, logger: logger, connections: connections)

@@ -63,8 +63,7 @@ struct Layer2Advertiser: Advertiser {
       queue: context.queue, informers: informers, statuses: statuses, gossip: gossip, moves: moves,
       news: news, time: time)
     let writer = NodeStatusWriter(
-      statuses, source: serviceAnnouncer, client: client, pod: context.pod, after: firstPass,
-      logger: logger)
+      statuses, source: serviceAnnouncer, after: firstPass, context)
     let links = AnnouncingLinks(
       announcer: announcer, serviceAnnouncer: serviceAnnouncer, gossip: gossip,
       check: context.check)

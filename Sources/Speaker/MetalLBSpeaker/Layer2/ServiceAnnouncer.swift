@@ -102,8 +102,10 @@ final class ServiceAnnouncer: Sendable {
     guard let change else { return .withheld(reason: "speakerStopped") }
     moves.note(change, of: situation, in: cluster)
     news.tell(change, of: key)
-    if change.before?.announcement != change.outcome.announcement || change.before == nil
+    // The first decision also settles the objects that are there already. Most Services have none.
+    if change.before?.announcement != change.outcome.announcement
       || change.addressesBefore != change.addresses || change.changesMemory
+      || change.before == nil && !statuses.objects(about: key).isEmpty
     {
       statusQueue.add(key)
     }

@@ -1,0 +1,126 @@
+/// An object or a list as an API server sent it, not decoded yet.
+///
+/// A server answers in Protobuf only if the request accepts that, and may still answer in JSON. Methods throw `DecodingError`,
+/// `JSONParsingError`, `ProtobufError` or ``Fault``.
+package enum EncodedObject: Sendable {
+  case json(JSONText)
+  case protobuf(ProtobufMessage)
+
+  package enum Fault: Error, Hashable, CustomStringConvertible {
+    case unexpectedProtobuf
+    /// The name of a member that is required.
+    case missing(String)
+    case unknownEventType(String)
+
+    package var description: String {
+      switch self {
+      case .unexpectedProtobuf: "it is Protobuf, although JSON was requested"
+      case .missing(let member): "it has no \(member)"
+      case .unknownEventType(let type): "its type \"\(type)\" is unknown"
+      }
+    }
+  }
+
+  /// The start of the envelope `runtime.Unknown` (Kubernetes API concepts, "Protobuf encoding"). No JSON text begins like that.
+  private static let magic = Array("k8s\0".utf8)
+
+  /// Reads the body of an answer in either encoding.
+  package init(parsing bytes: [UInt8]) throws {
+    self =
+      bytes.starts(with: Self.magic)
+      ? try Self(envelope: bytes[...]) : .json(try JSONText(parsing: bytes))
+  }
+
+  private init(envelope: ArraySlice<UInt8>) throws {
+    guard envelope.starts(with: Self.magic),
+      let contents = try ProtobufMessage(envelope.dropFirst(Self.magic.count))[2]
+    else { throw Fault.missing("object") }
+    self = .protobuf(try contents.message())
+  }
+
+  /// Reads a `metav1.WatchEvent`, which has no envelope in Protobuf.
+  package static func event(
+    parsing bytes: [UInt8], isProtobuf: Bool
+  ) throws -> (type: String, object: Self) {
+    if isProtobuf {
+      let event = ProtobufMessage(bytes[...])
+      if let type = try event[1]?.string(), let object = try event[2]?.message()[1]?.message() {
+        return (type, try Self(envelope: object.bytes))
+      }
+    } else {
+      let event = try JSONText(parsing: bytes)
+      if let type = event["type"]?.stringValue, let object = event["object"] {
+        return (type, .json(object))
+      }
+    }
+    throw Fault.missing("type or object")
+  }
+
+  /// The answer to a request that accepts only JSON, with all its contents.
+  package func value() throws -> JSONValue {
+    guard case .json(let text) = self else { throw Fault.unexpectedProtobuf }
+    return text.value
+  }
+
+  package func decode<R: KubernetesResource>(_ type: R.Type = R.self) throws -> R {
+    switch self {
+    case .json(let text): return try text.decode()
+    case .protobuf(let message):
+      guard let decoder = R.protobufDecoder else { throw Fault.unexpectedProtobuf }
+      return try decoder(message)
+    }
+  }
+
+  package func metadata() throws -> ObjectMeta {
+    switch self {
+    case .json(let text): try text["metadata"]?.decode() ?? ObjectMeta()
+    case .protobuf(let message): try message[1]?.decode() ?? ObjectMeta()
+    }
+  }
+
+  /// Key and resource version, also of an object that does not decode. Missing parts are empty.
+  package var identity: (key: NamespacedName, version: String) {
+    var namespace, name, version: String?
+    switch self {
+    case .json(let text):
+      let metadata = text["metadata"]
+      namespace = metadata?["namespace"]?.stringValue
+      name = metadata?["name"]?.stringValue
+      version = metadata?["resourceVersion"]?.stringValue
+    case .protobuf(let message):
+      var metadata = try? message[1]?.message()
+      while let field = try? metadata?.nextField() {
+        switch field.number {
+        case 1: name = try? field.string()
+        case 3: namespace = try? field.string()
+        case 6: version = try? field.string()
+        default: break
+        }
+      }
+    }
+    return (NamespacedName(namespace: namespace ?? "", name: name ?? ""), version ?? "")
+  }
+
+  /// Reads an error.
+  package func status() throws -> APIStatus {
+    switch self {
+    case .json(let text): try text.decode()
+    case .protobuf(let message): try message.decode()
+    }
+  }
+
+  /// Reads one page of a list.
+  package func page() throws -> (metadata: ListMeta, items: [EncodedObject]) {
+    switch self {
+    case .json(let text):
+      guard let items = text["items"] else { throw Fault.missing("items") }
+      return (try text["metadata"]?.decode() ?? ListMeta(), (items.arrayValue ?? []).map(Self.json))
+    case .protobuf(let message):
+      var (rest, items) = (message, [EncodedObject]())
+      while let field = try rest.nextField() {
+        if field.number == 2 { items.append(.protobuf(try field.message())) }
+      }
+      return (try message[1]?.decode() ?? ListMeta(), items)
+    }
+  }
+}

@@ -1,0 +1,148 @@
+/// Why bytes are not a Protobuf message of the expected type.
+package enum ProtobufError: Error, Hashable, Sendable, CustomStringConvertible {
+  case truncated
+  case varintTooLong
+  case unknownWireType(UInt64)
+  case wrongWireType(field: UInt64)
+  case outOfRange(field: UInt64)
+
+  package var description: String {
+    switch self {
+    case .truncated: "the Protobuf message ends within a field"
+    case .varintTooLong: "a Protobuf varint has more than 10 bytes"
+    case .unknownWireType(let type): "unknown Protobuf wire type \(type)"
+    case .wrongWireType(let field): "Protobuf field \(field) has the wrong wire type"
+    case .outOfRange(let field): "Protobuf field \(field) is out of range"
+    }
+  }
+}
+
+/// An unchecked message in the wire format of Protocol Buffers (protobuf.dev, "Encoding").
+///
+/// An API server writes built-in kinds in this format with a third of the work of JSON, and a reader skips unused fields such as
+/// `managedFields` by their length. We only read it, straight into the types that JSON has. Field numbers are those of
+/// `generated.proto` in k8s.io/api and k8s.io/apimachinery. Left out: groups and packed fields, which those files do not use.
+package struct ProtobufMessage: Sendable {
+  /// The bytes of the fields that were not read yet.
+  private(set) var bytes: ArraySlice<UInt8>
+
+  package init(_ bytes: ArraySlice<UInt8>) { self.bytes = bytes }
+
+  mutating func nextField() throws(ProtobufError) -> ProtobufField? {
+    guard !bytes.isEmpty else { return nil }
+    var offset = bytes.startIndex
+    let tag = try varint(at: &offset)
+    var field = ProtobufField(number: tag >> 3)
+    var length: UInt64 = 0
+    switch tag & 7 {
+    case 0: field.varint = try varint(at: &offset)
+    case 1: length = 8
+    case 2: length = try varint(at: &offset)
+    case 5: length = 4
+    case let type: throw .unknownWireType(type)
+    }
+    guard length <= bytes.endIndex - offset else { throw .truncated }
+    let end = offset + Int(length)
+    if tag & 7 == 2 { field.payload = bytes[offset..<end] }
+    bytes = bytes[end...]
+    return field
+  }
+
+  /// The last field with that number.
+  subscript(number: UInt64) -> ProtobufField? {
+    get throws(ProtobufError) {
+      var (rest, found) = (self, ProtobufField?.none)
+      while let field = try rest.nextField() {
+        if field.number == number { found = field }
+      }
+      return found
+    }
+  }
+
+  func decode<Value: ProtobufDecodable>() throws(ProtobufError) -> Value {
+    var (rest, value) = (self, Value.empty)
+    while let field = try rest.nextField() { try value.read(field) }
+    return value
+  }
+
+  private func varint(at offset: inout Int) throws(ProtobufError) -> UInt64 {
+    var value: UInt64 = 0
+    for index in 0..<10 {
+      guard offset < bytes.endIndex else { throw .truncated }
+      let byte = bytes[offset]
+      offset += 1
+      value |= UInt64(byte & 0x7F) &<< (7 * index)
+      if byte < 0x80 { return value }
+    }
+    throw .varintTooLong
+  }
+}
+
+/// One field of a message.
+struct ProtobufField {
+  let number: UInt64
+  fileprivate var varint: UInt64?
+  fileprivate var payload: ArraySlice<UInt8>?
+
+  fileprivate init(number: UInt64) { self.number = number }
+
+  func int64() throws(ProtobufError) -> Int64 {
+    guard let varint else { throw .wrongWireType(field: number) }
+    return Int64(bitPattern: varint)
+  }
+
+  func int32() throws(ProtobufError) -> Int { Int(Int32(truncatingIfNeeded: try int64())) }
+  func bool() throws(ProtobufError) -> Bool { try int64() != 0 }
+
+  func message() throws(ProtobufError) -> ProtobufMessage {
+    guard let payload else { throw .wrongWireType(field: number) }
+    return ProtobufMessage(payload)
+  }
+
+  /// Invalid UTF-8 is replaced, as the server does in JSON.
+  func string() throws(ProtobufError) -> String {
+    try message().bytes.withUnsafeBufferPointer { String(decoding: $0, as: UTF8.self) }
+  }
+
+  func decode<Value: ProtobufDecodable>() throws(ProtobufError) -> Value { try message().decode() }
+}
+
+/// A type that is read from a message, field by field.
+protocol ProtobufDecodable {
+  /// The value of a message without fields.
+  static var empty: Self { get }
+  /// Takes one field, and ignores an unknown one.
+  mutating func read(_ field: ProtobufField) throws(ProtobufError)
+}
+
+/// A map is a repeated message of key and value.
+private struct MapEntry: ProtobufDecodable {
+  static var empty: Self { Self() }
+  var key = ""
+  var value = ""
+
+  mutating func read(_ field: ProtobufField) throws(ProtobufError) {
+    if field.number == 1 { key = try field.string() }
+    if field.number == 2 { value = try field.string() }
+  }
+}
+
+extension [String: String] {
+  /// Adds one entry of a map.
+  mutating func insert(_ field: ProtobufField) throws(ProtobufError) {
+    let entry: MapEntry = try field.decode()
+    self[entry.key] = entry.value
+  }
+}
+
+/// Unless a Go field is a pointer, the server writes its zero value in Protobuf and omits it in JSON. Both have to read as nil.
+func omitting<Value: Equatable>(_ zero: Value, _ value: Value) -> Value? {
+  value == zero ? nil : value
+}
+
+extension Optional {
+  /// Adds an element of a repeated field, which is nil without elements.
+  mutating func append<Element>(_ element: Element) where Wrapped == [Element] {
+    if self?.append(element) == nil { self = [element] }
+  }
+}

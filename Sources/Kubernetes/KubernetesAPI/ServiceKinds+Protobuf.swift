@@ -1,0 +1,190 @@
+// Every speaker reads all Services and EndpointSlices of a cluster, so these kinds are read as Protobuf. A new property of them needs
+// its case here; `ProtobufTests` compares both encodings of a real server.
+
+extension Service: ProtobufDecodable {
+  package static var protobufDecoder: ProtobufDecoder? { { try $0.decode() } }
+  static var empty: Self { Self(metadata: ObjectMeta()) }
+
+  mutating func read(_ field: ProtobufField) throws(ProtobufError) {
+    switch field.number {
+    case 1: metadata = try field.decode()
+    case 2: spec = try field.decode() as Spec
+    case 3: status = try field.decode() as Status
+    default: break
+    }
+  }
+}
+
+extension Service.Spec: ProtobufDecodable {
+  static var empty: Self { Self() }
+
+  mutating func read(_ field: ProtobufField) throws(ProtobufError) {
+    switch field.number {
+    case 1: ports.append(try field.decode())
+    case 2:
+      if selector == nil { selector = [:] }
+      try selector?.insert(field)
+    case 3: clusterIP = omitting("", try field.string())
+    case 4: type = omitting("", try field.string())
+    case 5: externalIPs.append(try field.string())
+    case 7: sessionAffinity = omitting("", try field.string())
+    case 8: loadBalancerIP = omitting("", try field.string())
+    case 9: loadBalancerSourceRanges.append(try field.string())
+    case 11: externalTrafficPolicy = omitting("", try field.string())
+    case 12: healthCheckNodePort = omitting(0, try field.int32())
+    case 13: publishNotReadyAddresses = omitting(false, try field.bool())
+    case 17: ipFamilyPolicy = try field.string()
+    case 18: clusterIPs.append(try field.string())
+    case 19: ipFamilies.append(try field.string())
+    case 20: allocateLoadBalancerNodePorts = try field.bool()
+    case 21: loadBalancerClass = try field.string()
+    case 22: internalTrafficPolicy = try field.string()
+    case 23: trafficDistribution = try field.string()
+    default: break
+    }
+  }
+}
+
+extension Service.Port: ProtobufDecodable {
+  static var empty: Self { Self(port: 0) }
+
+  mutating func read(_ field: ProtobufField) throws(ProtobufError) {
+    switch field.number {
+    case 1: name = omitting("", try field.string())
+    case 2: `protocol` = omitting("", try field.string())
+    case 3: port = try field.int32()
+    case 4: targetPort = try field.intOrString()
+    case 5: nodePort = omitting(0, try field.int32())
+    case 6: appProtocol = try field.string()
+    default: break
+    }
+  }
+}
+
+extension Service.Status: ProtobufDecodable {
+  static var empty: Self { Self() }
+
+  mutating func read(_ field: ProtobufField) throws(ProtobufError) {
+    switch field.number {
+    case 1: loadBalancer = try field.decode() as Service.LoadBalancerStatus
+    case 2: conditions.append(try field.decode())
+    default: break
+    }
+  }
+}
+
+extension Service.LoadBalancerStatus: ProtobufDecodable {
+  static var empty: Self { Self() }
+
+  mutating func read(_ field: ProtobufField) throws(ProtobufError) {
+    if field.number == 1 { ingress.append(try field.decode()) }
+  }
+}
+
+extension Service.LoadBalancerIngress: ProtobufDecodable {
+  static var empty: Self { Self() }
+
+  mutating func read(_ field: ProtobufField) throws(ProtobufError) {
+    switch field.number {
+    case 1: ip = omitting("", try field.string())
+    case 2: hostname = omitting("", try field.string())
+    case 3: ipMode = try field.string()
+    case 4:
+      let status = try field.message()
+      var port: JSONObject = [
+        "port": .integer(try status[1]?.int64() ?? 0),
+        "protocol": .string(try status[2]?.string() ?? ""),
+      ]
+      if let error = try status[3]?.string() { port["error"] = .string(error) }
+      ports.append(.object(port))
+    default: break
+    }
+  }
+}
+
+extension EndpointSlice: ProtobufDecodable {
+  package static var protobufDecoder: ProtobufDecoder? { { try $0.decode() } }
+  static var empty: Self { Self(metadata: ObjectMeta(), addressType: "") }
+
+  mutating func read(_ field: ProtobufField) throws(ProtobufError) {
+    switch field.number {
+    case 1: metadata = try field.decode()
+    case 2: endpoints.append(try field.decode())
+    case 3: ports.append(try field.decode())
+    case 4: addressType = try field.string()
+    default: break
+    }
+  }
+}
+
+extension EndpointSlice.Endpoint: ProtobufDecodable {
+  static var empty: Self { Self(addresses: []) }
+
+  mutating func read(_ field: ProtobufField) throws(ProtobufError) {
+    switch field.number {
+    case 1: addresses.append(try field.string())
+    case 2: conditions = try field.decode() as EndpointSlice.Conditions
+    case 4: targetRef = try field.decode() as ObjectReference
+    case 6: nodeName = try field.string()
+    case 7: zone = try field.string()
+    case 8: hints = try field.decode() as EndpointSlice.Hints
+    default: break
+    }
+  }
+}
+
+extension EndpointSlice.Conditions: ProtobufDecodable {
+  static var empty: Self { Self() }
+
+  mutating func read(_ field: ProtobufField) throws(ProtobufError) {
+    switch field.number {
+    case 1: ready = try field.bool()
+    case 2: serving = try field.bool()
+    case 3: terminating = try field.bool()
+    default: break
+    }
+  }
+}
+
+extension EndpointSlice.Hints: ProtobufDecodable {
+  static var empty: Self { Self() }
+
+  mutating func read(_ field: ProtobufField) throws(ProtobufError) {
+    switch field.number {
+    case 1: forZones.append(Place(name: try field.message()[1]?.string() ?? ""))
+    case 2: forNodes.append(Place(name: try field.message()[1]?.string() ?? ""))
+    default: break
+    }
+  }
+}
+
+extension EndpointSlice.Port: ProtobufDecodable {
+  static var empty: Self { Self() }
+
+  mutating func read(_ field: ProtobufField) throws(ProtobufError) {
+    switch field.number {
+    case 1: name = try field.string()
+    case 2: `protocol` = try field.string()
+    case 3: port = try field.int32()
+    case 4: appProtocol = try field.string()
+    default: break
+    }
+  }
+}
+
+extension ObjectReference: ProtobufDecodable {
+  static var empty: Self { Self() }
+
+  mutating func read(_ field: ProtobufField) throws(ProtobufError) {
+    switch field.number {
+    case 1: kind = omitting("", try field.string())
+    case 2: namespace = omitting("", try field.string())
+    case 3: name = omitting("", try field.string())
+    case 4: uid = omitting("", try field.string())
+    case 5: apiVersion = omitting("", try field.string())
+    case 6: resourceVersion = omitting("", try field.string())
+    case 7: fieldPath = omitting("", try field.string())
+    default: break
+    }
+  }
+}

@@ -1,0 +1,78 @@
+internal import NIOCore
+
+#if canImport(Glibc)
+  internal import Glibc
+#else
+  internal import Darwin
+#endif
+
+/// Splits the bytes of a watch into events. Memory is bounded: an event longer than the limit is an error, whether its end
+/// has arrived or not.
+struct WatchFramer {
+  enum Framing {
+    /// One line for each event, as in JSON. Empty lines are skipped.
+    case lines
+    /// Each event follows its length in four bytes, big-endian, as in Protobuf.
+    case lengthPrefixed
+  }
+
+  struct EventTooLong: Error, Hashable, CustomStringConvertible {
+    var limit: Int
+    var description: String { "it is longer than \(limit) bytes" }
+  }
+
+  let framing: Framing
+  private let limit: Int
+  /// A copy of the received bytes. With a reference to the connection's buffer, TLS would copy all of that for each read.
+  private var bytes: [UInt8] = []
+  /// The offset of the next event.
+  private var start = 0
+  /// The offset up to which that event is known to hold no line feed.
+  private var searched = 0
+
+  init(_ framing: Framing, limit: Int) {
+    self.framing = framing
+    self.limit = limit
+  }
+
+  mutating func append(_ received: ByteBuffer) {
+    // The room of a long list is not kept for single events.
+    if start == bytes.count { bytes = [] } else { bytes.removeFirst(start) }
+    (start, searched) = (0, searched - start)
+    received.withUnsafeReadableBytes { bytes.append(contentsOf: $0) }
+  }
+
+  /// The next whole event without its framing; `nil` until one has arrived.
+  mutating func next() throws(EventTooLong) -> [UInt8]? {
+    switch framing {
+    case .lines: try nextLine()
+    case .lengthPrefixed: try nextPrefixed()
+    }
+  }
+
+  private mutating func nextPrefixed() throws(EventTooLong) -> [UInt8]? {
+    let body = start + 4
+    guard body <= bytes.count else { return nil }
+    let length = bytes[start..<body].reduce(0) { $0 << 8 | Int($1) }
+    guard length <= limit else { throw EventTooLong(limit: limit) }
+    guard body + length <= bytes.count else { return nil }
+    (start, searched) = (body + length, body + length)
+    return Array(bytes[body..<start])
+  }
+
+  private mutating func nextLine() throws(EventTooLong) -> [UInt8]? {
+    while true {
+      let end = bytes.withUnsafeBytes { [searched] bytes -> Int? in
+        guard let base = bytes.baseAddress,
+          let found = memchr(base + searched, 0x0A, bytes.count - searched)
+        else { return nil }
+        return UnsafeRawPointer(found) - base
+      }
+      searched = end ?? bytes.count
+      guard searched - start <= limit else { throw EventTooLong(limit: limit) }
+      guard let end else { return nil }
+      defer { (start, searched) = (end + 1, end + 1) }
+      if end > start { return Array(bytes[start..<end]) }
+    }
+  }
+}

@@ -1,0 +1,63 @@
+import NIOCore
+import Testing
+
+@testable import KubernetesClient
+
+@Suite struct WatchFramerTests {
+  private func lines(_ framer: inout WatchFramer) throws -> [String] {
+    var lines: [String] = []
+    while let line = try framer.next() { lines.append(String(decoding: line, as: UTF8.self)) }
+    return lines
+  }
+
+  /// Feeds the bytes in pieces of every size.
+  private func expect(_ events: [String], from bytes: [UInt8], _ empty: WatchFramer) throws {
+    for size in 1...bytes.count {
+      var (framer, seen) = (empty, [String]())
+      for start in stride(from: 0, to: bytes.count, by: size) {
+        framer.append(ByteBuffer(bytes: bytes[start..<min(start + size, bytes.count)]))
+        seen += try lines(&framer)
+      }
+      #expect(seen == events)
+    }
+  }
+
+  @Test func `lines come out whole, whatever the pieces`() throws {
+    let bytes = Array("one\n\ntwo\nthree\n".utf8)
+    try expect(["one", "two", "three"], from: bytes, WatchFramer(.lines, limit: 100))
+  }
+
+  @Test func `an unfinished line waits`() throws {
+    var framer = WatchFramer(.lines, limit: 100)
+    framer.append(ByteBuffer(string: "on"))
+    #expect(try framer.next() == nil)
+    framer.append(ByteBuffer(string: "e\ntw"))
+    #expect(try lines(&framer) == ["one"])
+    framer.append(ByteBuffer(string: "o\n"))
+    #expect(try lines(&framer) == ["two"])
+  }
+
+  @Test func `a line of the limit passes, a longer one does not`() throws {
+    var framer = WatchFramer(.lines, limit: 3)
+    framer.append(ByteBuffer(string: "abc\n"))
+    #expect(try lines(&framer) == ["abc"])
+    framer.append(ByteBuffer(string: "abcd\n"))
+    #expect(throws: WatchFramer.EventTooLong(limit: 3)) { try framer.next() }
+    // It is noticed before its end has arrived.
+    var endless = WatchFramer(.lines, limit: 3)
+    endless.append(ByteBuffer(string: "abcd"))
+    #expect(throws: WatchFramer.EventTooLong(limit: 3)) { try endless.next() }
+  }
+
+  @Test func `events behind their length come out whole, whatever the pieces`() throws {
+    let events = ["o\ne", "", String(repeating: "x", count: 300)]
+    let bytes = events.flatMap { [0, 0, UInt8($0.count / 256), UInt8($0.count % 256)] + $0.utf8 }
+    try expect(events, from: bytes, WatchFramer(.lengthPrefixed, limit: 300))
+  }
+
+  @Test func `a length above the limit is refused before its event arrives`() {
+    var framer = WatchFramer(.lengthPrefixed, limit: 3)
+    framer.append(ByteBuffer(bytes: [0, 0, 0, 4]))
+    #expect(throws: WatchFramer.EventTooLong(limit: 3)) { try framer.next() }
+  }
+}
