@@ -12,7 +12,8 @@ package import Timekeeping
 /// Requests are built as values (``APIRequest``), sent by the transport, and answered with typed objects
 /// or `JSONValue`s. Every method throws `KubernetesError`, or `CancellationError` when its task is
 /// cancelled. Idempotent requests that were answered 429 or 503 with `Retry-After` are sent again as
-/// long as that fits their timeout; a 401 renews the credentials and repeats once.
+/// long as that fits their timeout; a 401 renews the credentials and repeats once. A read is also repeated when the server closes
+/// its connection, as load balancers do with idle ones at any moment (RFC 9112, 9.3.1).
 ///
 /// Left out: HTTP/2, request bodies in Protobuf, proxies, exec and port-forward streams.
 package struct APIClient: Sendable {
@@ -105,7 +106,14 @@ package struct APIClient: Sendable {
     while true {
       attempts += 1
       try checkWrite(request)
-      let response = try await transport.send(request, until: alarm)
+      let response: APIResponse
+      do {
+        response = try await transport.send(request, until: alarm)
+      } catch let error as KubernetesError
+        where error.isClosedConnection && request.method == .get && attempts < Self.attemptLimit
+      {
+        continue
+      }
       if 200..<300 ~= response.code { return response }
       if response.code == 401, !hasRenewed {
         hasRenewed = true

@@ -193,6 +193,19 @@ final class Transport: Sendable {
   }
 }
 
+extension KubernetesError {
+  /// Whether the other side closed or reset a connection that was open.
+  var isClosedConnection: Bool {
+    guard failure == .connection else { return false }
+    return switch cause {
+    case let error as HTTPClientError: error == .remoteConnectionClosed
+    case let error as IOError: [ECONNRESET, EPIPE].contains(error.errnoCode)
+    case NIOSSLError.uncleanShutdown?, ChannelError.ioOnClosedChannel?: true
+    default: false
+    }
+  }
+}
+
 extension HTTPHeaders {
   var retryAfter: Duration? {
     first(name: "Retry-After").flatMap { Int64($0) }.map { .seconds(Swift.max(0, $0)) }

@@ -194,6 +194,22 @@ import Timekeeping
     #expect(refused.failure == .connection)
   }
 
+  @Test func `only a read is repeated when the server closes its connection`() async throws {
+    try await ScriptedServer.run { request, response in
+      if request.number == 1 { try await response.send(200) } else { try await response.cut() }
+    } _: { server in
+      let client = client(server)
+      _ = try await client.get(kind, "a", namespace: "ns")
+      let object: JSONValue = ["metadata": ["name": "a", "namespace": "ns"]]
+      _ = try await failure { try await client.create(object, kind) }
+      _ = try await failure { try await client.update(object, kind) }
+      #expect(server.requests.map(\.method) == ["GET", "GET", "POST", "PUT"])
+      let error = try await failure { try await client.get(kind, "a", namespace: "ns") }
+      #expect(error.failure == .connection)
+      #expect(server.requests.count == 4 + APIClient.attemptLimit)
+    }
+  }
+
   @Test(arguments: ["", "<html>", "{\"kind\":", "[1,2"]) func `garbage is a malformed answer`(
     body: String
   ) async throws {

@@ -141,6 +141,8 @@ package final class FaultProxy: Sendable {
       guard let name = HTTPField.Name(name), !Self.ownFields.contains(name) else { continue }
       head.headerFields.append(HTTPField(name: name, value: value))
     }
+    // Hummingbird closes the connection of a watch at its end. Without notice, the client would send its next request there.
+    if attributes.verb == "watch" { head.headerFields[.connection] = "close" }
     var output = try await writer.writeHead(head)
     guard attributes.verb == "watch" else {
       for try await chunk in answer.body { try await output.write(chunk) }
