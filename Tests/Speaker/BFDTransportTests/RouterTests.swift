@@ -52,9 +52,11 @@ struct RouterNamespaceTests {
 
   @Test func `FRR: both ends echo`() async throws {
     try await BFDLink.with { link in
-      let settings = try session { $0.isEchoing = true }
+      // Three echoes take 150 ms, for which a busy machine may stop either end.
+      let settings = try session { ($0.isEchoing, $0.detectMultiplier) = (true, 30) }
+      let peer = " peer 192.0.2.1\n  echo-mode\n  detect-multiplier 30"
       try await RunningSpeaker.with(in: link.node, [settings]) { node in
-        try await Router.frr(in: link.router, " peer 192.0.2.1\n  echo-mode") { router in
+        try await Router.frr(in: link.router, peer) { router in
           #expect(await node.next() == .up)
           try await node.until("echoes return") {
             ($0.first?.counters.echoPacketsReceived ?? 0) > 20
