@@ -25,7 +25,7 @@ func measureBacklog(_ count: Int, _ cluster: BenchmarkCluster) async throws {
 
   try await cluster.createServices(count)
   let table = try await Comparison(
-    "\(count) Services wait when the controller starts", of: implementations
+    "\(count) Services wait when the controller starts", of: implementations, rounds: 3
   ) { try await BacklogFigures(count, $0, cluster) }
   table.row("until the last one has its address", "s") { $0.time.seconds }
   table.row("beside a bare loop of status writes", "×") { $0.time / $0.bareTime }
@@ -41,9 +41,9 @@ func measureSpeaker(_ count: Int, _ cluster: BenchmarkCluster) async throws {
   ) { try await SpeakerFigures.start(count, $0, cluster) }
   start.row("until the link is told of the last one", "s") { $0.time.seconds }
   start.row("processor time", "s") { $0.process.processorTime.seconds }
-  let status = try await Comparison("It writes \(count) status objects", of: implementations) {
-    try await SpeakerFigures.statusObjects(count, $0, cluster)
-  }
+  let status = try await Comparison(
+    "It writes \(count) status objects", of: implementations, rounds: 3
+  ) { try await SpeakerFigures.statusObjects(count, $0, cluster) }
   status.row("until the last one exists", "s") { $0.time.seconds }
   status.row("processor time", "s") { $0.process.processorTime.seconds }
   status.memory("at the end", \.process)
