@@ -1,45 +1,47 @@
 import Foundation
 
-/// The commands in a page of the documentation: lines that are set in by four spaces, and in recorded sessions those behind a `$`.
+/// The shell scripts in a Markdown page: the contents of its fenced `sh` blocks, grouped by heading.
+///
+/// Each block is one script, so it can contain here-documents, comments and continuation lines.
+/// Blocks in other languages, such as `text` and `yaml`, are ignored.
 struct DocumentedCommands {
-  struct Section {
-    /// The last heading before them.
+  struct Section: Equatable {
+    /// The text of the nearest heading above the blocks, at any level.
     var heading: String
+    /// One script per block, in page order, without the fences and the final newline.
     var commands: [String]
   }
 
-  var sections: [Section] = []
+  /// The sections that contain at least one `sh` block, in page order.
+  private(set) var sections: [Section] = []
 
-  /// - Parameter page: from the top of the checkout.
+  /// - Parameter page: The path of the page, relative to the root of the checkout.
   init(page: String) throws {
-    let text = try String(contentsOf: Program.checkout.appending(path: page), encoding: .utf8)
-    var heading = ""
-    var isSession = false
-    var isContinued = false
-    for line in text.split(separator: "\n", omittingEmptySubsequences: false) {
-      if line.hasPrefix("#") {
-        heading = String(line.drop { $0 == "#" || $0 == " " })
+    self.init(
+      markdown: try String(contentsOf: Program.checkout.appending(path: page), encoding: .utf8))
+  }
+
+  init(markdown: String) {
+    var current = Section(heading: "", commands: [])
+    var lines = markdown.split(separator: "\n", omittingEmptySubsequences: false)[...]
+    while let line = lines.popFirst() {
+      // A block inside a list item is indented, and so are its contents.
+      let indentation = line.prefix { $0 == " " }
+      let text = line.dropFirst(indentation.count)
+      if text.hasPrefix("```") {
+        let fence = text.prefix { $0 == "`" }
+        let body = lines.prefix { $0.trimmingCharacters(in: .whitespaces) != fence }
+        lines = lines.dropFirst(body.count + 1)
+        if text.dropFirst(fence.count) == "sh" {
+          current.commands.append(
+            body.map { $0.trimmingPrefix(indentation) }.joined(separator: "\n"))
+        }
+      } else if line.hasPrefix("#") {
+        sections.append(current)
+        current = Section(heading: String(line.drop { $0 == "#" || $0 == " " }), commands: [])
       }
-      guard line.hasPrefix("    ") else {
-        isSession = isSession && line.isEmpty
-        continue
-      }
-      var command = String(line.dropFirst(4))
-      if command.hasPrefix("$ ") {
-        isSession = true
-        command.removeFirst(2)
-      } else if isSession {
-        continue
-      }
-      if isContinued, var section = sections.popLast(), let last = section.commands.popLast() {
-        section.commands.append("\(last)\n\(command)")
-        sections.append(section)
-      } else if sections.last?.heading == heading {
-        sections[sections.count - 1].commands.append(command)
-      } else {
-        sections.append(Section(heading: heading, commands: [command]))
-      }
-      isContinued = command.hasSuffix("\\")
     }
+    sections.append(current)
+    sections.removeAll(where: \.commands.isEmpty)
   }
 }
