@@ -200,8 +200,7 @@ let wings: [[Target]] = [
           "ClusterConfiguration", "KubernetesClient", "ControllerRuntime", logging,
           serviceLifecycle,
         ]),
-      tests(
-        "MetalLBAPI", ["KubernetesAPI", "KubernetesYAML", "KubernetesClient", "KubernetesTesting"]),
+      tests("MetalLBAPI", ["KubernetesAPI", "KubernetesYAML"]),
       tests(
         "LegacyConfiguration",
         ["NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI"]),
@@ -340,7 +339,7 @@ let wings: [[Target]] = [
         "FRR",
         [
           "NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "ClusterConfiguration", "BGP",
-          "FRRTesting", "SeededRandomness", subprocess,
+          "FRRTesting", "GoldenFiles", "SeededRandomness", subprocess,
         ], exclude: ["Golden"]),
       tests("HostRules", ["NetworkAddresses", "KubernetesAPI"]),
       tests(
@@ -386,7 +385,7 @@ let wings: [[Target]] = [
         "OperatorRendering",
         [
           "ChartValues", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI", "PrometheusMetrics",
-          subprocess,
+          "GoldenFiles", subprocess,
         ], exclude: ["Golden", "Monitoring"]),
       tests(
         "MetalLBOperator",
@@ -484,6 +483,7 @@ let wings: [[Target]] = [
     .executableTarget(
       name: "simulate-speakers", dependencies: ["SpeakerSimulation"],
       path: "Tests/Support/SimulateSpeakers", swiftSettings: settings),
+    .target(name: "GoldenFiles", path: "Tests/Support/GoldenFiles", swiftSettings: settings),
     .target(name: "ManualTime", path: "Tests/Support/ManualTime", swiftSettings: settings),
     .target(
       name: "SeededRandomness", path: "Tests/Support/SeededRandomness", swiftSettings: settings),
@@ -513,6 +513,13 @@ let wings: [[Target]] = [
         "FRRControl", "NamespaceTesting",
       ],
       path: "Tests/Support/FRRTesting", swiftSettings: settings),
+    .testTarget(
+      name: "DocumentationTests",
+      dependencies: [
+        "KubernetesAPI", "KubernetesYAML", "KubernetesClient", "KubernetesTesting", "MetalLBAPI",
+        "GoldenFiles",
+      ],
+      path: "Tests/DocumentationTests", swiftSettings: settings),
     .testTarget(
       name: "EndToEndTests",
       dependencies: [

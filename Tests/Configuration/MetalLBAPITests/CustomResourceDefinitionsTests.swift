@@ -1,6 +1,4 @@
 import KubernetesAPI
-import KubernetesClient
-import KubernetesTesting
 import KubernetesYAML
 import MetalLBAPI
 import Testing
@@ -140,26 +138,6 @@ import Testing
     check(spec, "spec")
   }
 
-  @Test func `Settings can be emptied by who applied them`() async throws {
-    try await withTestCluster { cluster in
-      for (_, text) in CustomResourceDefinitions.yaml { try await cluster.installCRDs(yaml: text) }
-      let specs: [(ResourceKind, JSONValue)] = [
-        (MetalLB.resource, ["logLevel": "debug"]),
-        (L2Advertisement.resource, ["ipAddressPools": ["a"]]),
-      ]
-      for (kind, spec) in specs {
-        for spec in [spec, [:]] {
-          let object: JSONValue = [
-            "apiVersion": .string(kind.apiVersion), "kind": .string(kind.kind),
-            "metadata": ["name": "metallb", "namespace": .string(cluster.namespace)], "spec": spec,
-          ]
-          let stored = try await cluster.client.apply(object, kind, fieldManager: "test")
-          #expect(stored["spec"] == spec)
-        }
-      }
-    }
-  }
-
   @Test func `The fields of BGPPeer v1beta1 are a part of those of v1beta2`() throws {
     let versions = try #require(
       try Self.definition(of: "bgppeers")["spec"]?["versions"]?.arrayValue)
@@ -170,11 +148,5 @@ import Testing
       return fields
     }
     #expect(fields[1].isStrictSubset(of: fields[0]))
-  }
-
-  @Test func `An API server takes every definition`() async throws {
-    try await withTestCluster { cluster in
-      for (_, text) in CustomResourceDefinitions.yaml { try await cluster.installCRDs(yaml: text) }
-    }
   }
 }

@@ -1,6 +1,7 @@
 import Foundation
 import KubernetesAPI
 import OperatorRendering
+import GoldenFiles
 import Testing
 
 /// `bundle/` is the output of `metallb render`.

@@ -2,6 +2,7 @@ import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
 import OperatorRendering
+import GoldenFiles
 import Testing
 
 @Suite struct WorkloadsTests {

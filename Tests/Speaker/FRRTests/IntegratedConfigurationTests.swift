@@ -4,21 +4,16 @@ import Foundation
 import KubernetesAPI
 import MetalLBAPI
 import Subprocess
+import GoldenFiles
 import Testing
 
 @testable import FRR
 
 @Suite(.timeLimit(.minutes(3))) struct IntegratedConfigurationTests {
-  /// `METALLB_UPDATE_GOLDEN=1` writes the files instead of comparing.
   @Test(arguments: Feature.all) func `Its text is the recorded one`(feature: Feature) throws {
     let configuration = try feature.configuration()
     #expect(configuration.problems.isEmpty)
-    let url = URL(filePath: #filePath).deletingLastPathComponent()
-      .appending(path: "Golden/\(feature.name).conf")
-    if ProcessInfo.processInfo.environment["METALLB_UPDATE_GOLDEN"] == "1" {
-      try Data(configuration.text.utf8).write(to: url)
-    }
-    #expect(try configuration.text == String(contentsOf: url, encoding: .utf8))
+    try expectGolden(configuration.text, "\(feature.name).conf")
   }
 
   static let hasShell = ["/usr/bin/vtysh", "/usr/local/bin/vtysh"].contains {

@@ -7,7 +7,7 @@ import Testing
 /// `README.md`, and the pages that it leads to.
 @Suite struct DocumentationTests {
   private static let folder = URL(filePath: #filePath).deletingLastPathComponent()
-    .appending(path: "../../..").standardizedFileURL
+    .appending(path: "../..").standardizedFileURL
 
   private static func text(_ page: String) throws -> String {
     try String(contentsOf: folder.appending(path: page), encoding: .utf8)

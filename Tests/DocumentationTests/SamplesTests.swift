@@ -10,7 +10,7 @@ import Testing
 /// our types read all of it.
 @Suite struct SamplesTests {
   static let folder = URL(filePath: #filePath).deletingLastPathComponent()
-    .appending(path: "../../../samples").standardizedFileURL
+    .appending(path: "../../samples").standardizedFileURL
 
   /// All but Helm values, which are no objects.
   static func files() throws -> [String] {
