@@ -15,7 +15,7 @@ package struct Certificate: Sendable {
 
   package init(der: [UInt8]) throws(CryptographyError) {
     let decoded = Self.withDecoded(der) { Self($0) }
-    guard let decoded = decoded ?? nil else { throw CryptographyError("no certificate") }
+    guard let decoded = decoded ?? nil else { throw CryptographyError("invalid certificate") }
     self = decoded
   }
 
@@ -30,7 +30,7 @@ package struct Certificate: Sendable {
       }
       return ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE
     }
-    guard isComplete == true else { throw CryptographyError("no certificate in PEM") }
+    guard isComplete == true else { throw CryptographyError("invalid PEM certificate") }
     ERR_clear_error()
     return certificates
   }

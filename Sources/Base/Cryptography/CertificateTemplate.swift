@@ -59,7 +59,7 @@ package struct CertificateTemplate: Sendable {
       isIssued = finish(certificate, by: certificate, signer: signer)
     }
     guard isComplete, isIssued, let result = certificate.flatMap(Certificate.init) else {
-      throw CryptographyError("no certificate could be issued")
+      throw CryptographyError("cannot issue the certificate")
     }
     return result
   }

@@ -17,7 +17,7 @@ package final class PrivateKey: Sendable {
   /// A new key on the curve P-256.
   package static func p256() throws(CryptographyError) -> PrivateKey {
     guard let key = libcrypto_generate_p256() else {
-      throw CryptographyError("no key could be made")
+      throw CryptographyError("cannot generate a private key")
     }
     return PrivateKey(owning: key)
   }
@@ -25,7 +25,7 @@ package final class PrivateKey: Sendable {
   /// A new RSA key of 2048 bits. Takes a tenth of a second.
   package static func rsa() throws(CryptographyError) -> PrivateKey {
     guard let key = libcrypto_generate_rsa(2048) else {
-      throw CryptographyError("no key could be made")
+      throw CryptographyError("cannot generate a private key")
     }
     return PrivateKey(owning: key)
   }
@@ -33,7 +33,9 @@ package final class PrivateKey: Sendable {
   /// Reads any form that OpenSSL knows, except encrypted ones.
   package init(pem: [UInt8]) throws(CryptographyError) {
     let key = reading(pem) { PEM_read_bio_PrivateKey($0, nil, libcrypto_no_password, nil) }
-    guard let key = key ?? nil else { throw CryptographyError("no private key in PEM") }
+    guard let key = key ?? nil else {
+      throw CryptographyError("no valid private key found in the PEM data")
+    }
     self.key = Mutex(key)
   }
 
@@ -85,7 +87,7 @@ package final class PrivateKey: Sendable {
       else { return nil }
       return Array(signature.prefix(length))
     }
-    guard let signature else { throw CryptographyError("no signature could be made") }
+    guard let signature else { throw CryptographyError("cannot create the signature") }
     return signature
   }
 

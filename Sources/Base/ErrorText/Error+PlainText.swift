@@ -17,7 +17,7 @@ extension Error {
     switch self {
     case let error as DecodingError: error.fieldDescription
     case let error as EncodingError: error.fieldDescription
-    case is CancellationError: "it was cancelled"
+    case is CancellationError: "the operation was canceled"
     case let error as POSIXError: systemText(error.code.rawValue)
     case let error as CocoaError: error.fileDescription
     case let error as IOError: systemText(error.errnoCode)
@@ -33,7 +33,7 @@ extension Error {
     let mirror = Mirror(reflecting: self)
     guard mirror.displayStyle == .enum else {
       let facts = mirror.children.compactMap { $0.value as? String }
-      return facts.isEmpty ? "an error without a description" : facts.joined(separator: ", ")
+      return facts.isEmpty ? "unknown error" : facts.joined(separator: ", ")
     }
     guard let payload = mirror.children.first else { return "\(self)".camelCaseWords }
     var facts: [String] = []
@@ -72,7 +72,7 @@ extension DecodingError {
     case .valueNotFound(_, let context): context.codingPath.fieldText + ": required value"
     case .keyNotFound(let key, let context):
       (context.codingPath + [key]).fieldText + ": required value"
-    @unknown default: "a value is not as expected"
+    @unknown default: "unexpected value"
     }
   }
 }
@@ -82,7 +82,7 @@ extension EncodingError {
     switch self {
     case .invalidValue(_, let context):
       context.codingPath.fieldText + ": " + context.debugDescription
-    @unknown default: "a value cannot be written"
+    @unknown default: "cannot encode a value"
     }
   }
 }
@@ -109,8 +109,8 @@ extension CocoaError {
     case .fileReadNoPermission, .fileWriteNoPermission: systemText(EACCES)
     case .fileWriteOutOfSpace: systemText(ENOSPC)
     case .fileReadInapplicableStringEncoding, .fileReadUnknownStringEncoding, .fileReadCorruptFile:
-      "it is no UTF-8 text"
-    default: underlying.map(\.plainText) ?? "it cannot be read or written"
+      "the file is not valid UTF-8"
+    default: underlying.map(\.plainText) ?? "cannot read or write the file"
     }
   }
 }
@@ -126,7 +126,7 @@ extension NIOConnectionError {
       if !reasons.contains(reason) { reasons.append(reason) }
     }
     guard reasons.isEmpty else { return reasons.joined(separator: ", ") }
-    return "no address is known for the host \(host)"
+    return "cannot resolve host \(host)"
   }
 }
 

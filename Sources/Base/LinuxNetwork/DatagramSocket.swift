@@ -17,20 +17,20 @@ package struct DatagramSocket: ~Copyable, Sendable {
     let socket = try OwnedDescriptor(
       cln_udp_socket(address.address.family == .ipv6 ? 1 : 0), "open UDP socket")
     let descriptor = socket.rawValue
-    _ = try LinuxError.check(cln_set_ipv6_only(descriptor), "keep to IPv6")
-    _ = try LinuxError.check(cln_receive_details(descriptor), "ask for TTL and interface")
+    _ = try LinuxError.check(cln_set_ipv6_only(descriptor), "set IPV6_V6ONLY")
+    _ = try LinuxError.check(cln_receive_details(descriptor), "enable TTL and interface reporting")
     if let device {
       _ = try LinuxError.check(
-        cln_bind_to_device(descriptor, device), "use interface \(device)")
+        cln_bind_to_device(descriptor, device), "bind to interface \(device)")
     }
     _ = try LinuxError.check(cln_set_time_to_live(descriptor, 255), "set TTL")
-    _ = try LinuxError.check(cln_set_network_control(descriptor), "set class of service")
+    _ = try LinuxError.check(cln_set_network_control(descriptor), "set traffic class")
     var raw = address.raw
     let sharing = others.isEmpty ? [] : others + [descriptor]
     for descriptor in sharing { _ = cln_set_reuse_address(descriptor, 1) }
     let result = cln_bind(descriptor, &raw)
     for descriptor in sharing { _ = cln_set_reuse_address(descriptor, 0) }
-    _ = try LinuxError.check(result, "use \(address)")
+    _ = try LinuxError.check(result, "bind to \(address)")
     self.socket = socket
   }
 
@@ -54,7 +54,7 @@ extension DatagramSocket {
     let socket = try OwnedDescriptor(
       cln_udp_socket(address.address.family == .ipv6 ? 1 : 0), "open UDP socket")
     var raw = address.raw
-    _ = try LinuxError.check(cln_bind(socket.rawValue, &raw), "use \(address)")
+    _ = try LinuxError.check(cln_bind(socket.rawValue, &raw), "bind to \(address)")
     return socket.release()
   }
 

@@ -7,7 +7,7 @@ package struct NamespaceLock: ~Copyable, Sendable {
   /// Takes the lock in the namespace of the calling thread. Nil when another process has it.
   package init?(_ name: String) throws(LinuxError) {
     do {
-      socket = try OwnedDescriptor(cln_name_socket(name), "take lock \(name)")
+      socket = try OwnedDescriptor(cln_name_socket(name), "acquire lock \(name)")
     } catch {
       guard error.isAddressInUse else { throw error }
       return nil

@@ -29,13 +29,13 @@ package struct NetworkNeighbor: Hashable, Sendable {
         cln_route_receive(socket.rawValue, $0.baseAddress, UInt32($0.count))
       }
       // The kernel writes a dump while it is read, so there is nothing to wait for.
-      let count = min(Int(try LinuxError.check(length, "read neighbours")), buffer.count)
+      let count = min(Int(try LinuxError.check(length, "read neighbor table")), buffer.count)
       for message in RouteMessage.decode(buffer.span.bytes.extracting(0..<count)) {
         switch message.body {
         case .neighbor(let neighbor): neighbors.append(neighbor)
         case .done: return neighbors
         case .answer(let code) where code != 0:
-          throw LinuxError("read neighbours", code: code)
+          throw LinuxError("read neighbor table", code: code)
         case .answer, .link, .linkRemoved, .address, .addressRemoved, .other: continue
         }
       }

@@ -22,12 +22,12 @@ package struct RouteLookup: Hashable, Sendable {
     let request = Self.request(to: destination, from: source, device: device)
     _ = try LinuxError.check(
       request.withUnsafeBytes { cln_route_send(socket.rawValue, $0.baseAddress, UInt32($0.count)) },
-      "ask for a route")
+      "send route request")
     var buffer = [UInt8](repeating: 0, count: 1 << 13)
     let length = buffer.withUnsafeMutableBytes {
       cln_route_receive(socket.rawValue, $0.baseAddress, UInt32($0.count))
     }
-    let count = min(Int(try LinuxError.check(length, "read a route")), buffer.count)
+    let count = min(Int(try LinuxError.check(length, "read route")), buffer.count)
     self = try Self(decoding: buffer.span.bytes.extracting(0..<count))
   }
 
@@ -64,16 +64,16 @@ package struct RouteLookup: Hashable, Sendable {
   /// Reads the kernel's answer.
   init(decoding datagram: RawSpan) throws(LinuxError) {
     guard let type = datagram.hostUInt16(at: 4), datagram.byteCount >= 28 else {
-      throw LinuxError("read a route", code: EBADMSG)
+      throw LinuxError("read route", code: EBADMSG)
     }
     guard Int(type) == Int(RTM_NEWROUTE) else {
       let code = Int32(truncatingIfNeeded: datagram.hostUInt32(at: 16) ?? 0)
-      throw LinuxError("look up a route", code: code < 0 ? 0 &- code : EBADMSG)
+      throw LinuxError("look up route", code: code < 0 ? 0 &- code : EBADMSG)
     }
     let attributes = NetlinkAttributes(datagram, from: 28)
     guard let place = attributes[Int(RTA_OIF.rawValue)],
       let interface = datagram.extracting(place).hostUInt32(at: 0)
-    else { throw LinuxError("look up a route", code: EBADMSG) }
+    else { throw LinuxError("look up route", code: EBADMSG) }
     self.interface = Int32(truncatingIfNeeded: interface)
     // RTA_VIA is a router of the other family.
     hasGateway =

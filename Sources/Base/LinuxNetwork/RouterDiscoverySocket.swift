@@ -9,12 +9,12 @@ struct RouterDiscoverySocket: ~Copyable {
   init(_ interface: NetworkInterface) throws(LinuxError) {
     let socket = try OwnedDescriptor(cln_icmpv6_socket(), "open ICMPv6 socket")
     _ = try LinuxError.check(
-      cln_bind_to_device(socket.rawValue, interface.name), "use interface \(interface.name)")
+      cln_bind_to_device(socket.rawValue, interface.name), "bind to interface \(interface.name)")
     _ = try LinuxError.check(
-      cln_receive_details(socket.rawValue), "ask for TTL and interface")
+      cln_receive_details(socket.rawValue), "enable TTL and interface reporting")
     _ = try LinuxError.check(
       cln_use_router_discovery(socket.rawValue, interface.index),
-      "join all routers on \(interface.name)")
+      "join all-routers group on \(interface.name)")
     self.socket = socket
     self.interface = interface
   }

@@ -24,7 +24,7 @@ package struct TCPOptions: Hashable, Sendable {
   /// the VRF in which it arrived.
   package static func device(of descriptor: Int32) throws(LinuxError) -> String? {
     var name = [UInt8](repeating: 0, count: Int(CLN_INTERFACE_NAME_SIZE))
-    _ = try LinuxError.check(cln_get_bound_device(descriptor, &name), "read a socket's interface")
+    _ = try LinuxError.check(cln_get_bound_device(descriptor, &name), "read socket interface")
     let text = String(decoding: name.prefix { $0 != 0 }, as: UTF8.self)
     return text.isEmpty ? nil : text
   }
@@ -32,7 +32,7 @@ package struct TCPOptions: Hashable, Sendable {
   package func apply(to descriptor: Int32) throws(LinuxError) {
     if let device {
       _ = try LinuxError.check(
-        cln_bind_to_device(descriptor, device), "use interface \(device)")
+        cln_bind_to_device(descriptor, device), "bind to interface \(device)")
     }
     if let ttlSecurityHops {
       // 0 hops would refuse all peers.

@@ -29,9 +29,9 @@ package enum TCPSignature {
   ) throws(LinuxError) {
     let bytes = Array(key.utf8)
     let operation = "set TCP MD5 key for \(peers.block)"
-    guard !bytes.isEmpty else { throw LinuxError("\(operation) to an empty one", code: EINVAL) }
+    guard !bytes.isEmpty else { throw LinuxError("\(operation) (the key is empty)", code: EINVAL) }
     guard bytes.count <= keyLimit else {
-      throw LinuxError("\(operation) to one of more than \(keyLimit) bytes", code: EINVAL)
+      throw LinuxError("\(operation) (the key is longer than \(keyLimit) bytes)", code: EINVAL)
     }
     try set(bytes, for: peers, on: descriptor, operation)
   }

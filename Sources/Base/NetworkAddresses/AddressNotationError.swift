@@ -12,17 +12,17 @@ extension AddressNotationError: CustomStringConvertible {
   package var description: String {
     switch self {
     case .malformedAddress(let text):
-      "\"\(text)\" is not an IP address\(text.strayCharacterHint)"
+      "\"\(text)\" is not a valid IP address\(text.strayCharacterHint)"
     case .malformedPrefixLength(let text, let family):
-      "\"\(text)\" is not a prefix length for \(family): write a number from 0 to \(family.bitWidth)\(text.strayCharacterHint)"
+      "\"\(text)\" is not a valid \(family) prefix length: must be between 0 and \(family.bitWidth)\(text.strayCharacterHint)"
     case .missingPrefixLength(let address):
-      "\(address) has no prefix length: write \(CIDRBlock(address))"
+      "\(address) has no prefix length: use \(CIDRBlock(address)) for a single address"
     case .mappedAddress(let address):
-      "\(address) is an IPv4-mapped IPv6 address: write it as \(address.unmapped)"
+      "\(address) is an IPv4-mapped IPv6 address: use \(address.unmapped) instead"
     case .mixedFamilies(let first, let last):
       "the range from \(first) to \(last) mixes IPv4 and IPv6"
     case .reversed(let first, let last):
-      "the range starts at \(first), after its end \(last)"
+      "the start of the range, \(first), is greater than its end, \(last)"
     }
   }
 }

@@ -68,11 +68,11 @@ extension BGPCommunity.ParsingError: CustomStringConvertible {
   package var description: String {
     switch self {
     case .format:
-      "invalid community format: write two numbers up to 65535, as in 64512:7, or large:64512:1:2"
+      "invalid community format: use two numbers from 0 to 65535, such as 64512:7, or a large community such as large:64512:1:2"
     case .section(let text):
-      "invalid community value: invalid section \"\(text)\": write a number up to 65535, in large communities up to 4294967295"
+      "invalid community value: invalid section \"\(text)\": must be a number from 0 to 65535, or from 0 to 4294967295 in a large community"
     case .marker:
-      "invalid community value: expected community to be of format large: write large:64512:1:2"
+      "invalid community value: expected community to be of format large: use a value such as large:64512:1:2"
     }
   }
 }

@@ -33,7 +33,7 @@ extension BGPExtendedCommunity {
   /// A text that is no extended community.
   package struct ParsingError: Error, Hashable, CustomStringConvertible {
     package var description: String {
-      "invalid extended community: write rt:64512:7, rt:192.0.2.1:7, or soo: for a site of origin"
+      "invalid extended community: use a route target such as rt:64512:7 or rt:192.0.2.1:7, or a site of origin such as soo:64512:7"
     }
   }
 

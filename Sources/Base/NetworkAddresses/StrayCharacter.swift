@@ -16,9 +16,9 @@ package struct StrayCharacter: Sendable, Hashable {
     if character.unicodeScalars.first?.properties.generalCategory == .dashPunctuation
       || character == "\u{2212}"
     {
-      return "write - instead"
+      return "use - instead"
     }
-    if let digit = character.wholeNumberValue, digit < 10 { return "write \(digit) instead" }
+    if let digit = character.wholeNumberValue, digit < 10 { return "use \(digit) instead" }
     return "remove it"
   }
 }
@@ -33,7 +33,7 @@ extension StrayCharacter: CustomStringConvertible {
     let name = codes.joined(separator: " ")
     let isVisible = !character.isWhitespace && !character.isNewline
     return
-      "\(isVisible ? "\"\(character)\" (\(name))" : name) is no character of an address: \(replacement)"
+      "\(isVisible ? "\"\(character)\" (\(name))" : name) is not allowed in an address: \(replacement)"
   }
 }
 

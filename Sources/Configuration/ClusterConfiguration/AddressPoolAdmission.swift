@@ -124,14 +124,14 @@ package struct AddressPoolAdmission: Sendable {
     if let other = owners[pool.name] {
       return ConfigurationFault(
         .duplicateName, field: "metadata.name",
-        "\(other) has the same name: rename one of them")
+        "\(other) has the same name: rename one of the pools")
     }
     for (index, range) in pool.ranges.enumerated() {
       guard let other = space.overlap(with: range) else { continue }
       let owner = owners[other.pool].map(\.description) ?? "pool \(other.pool)"
       return ConfigurationFault(
         .overlappingAddresses, field: "spec.addresses[\(index)]",
-        "\(pool.notations[index]) overlaps \(other.notation) of \(owner): remove the addresses from one of them"
+        "\(pool.notations[index]) overlaps \(other.notation) in \(owner): remove the overlapping addresses from one of the pools"
       )
     }
     return nil

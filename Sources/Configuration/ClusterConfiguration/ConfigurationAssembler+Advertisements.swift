@@ -88,14 +88,16 @@ extension ConfigurationAssembler {
           warnings.append(
             ConfigurationWarning(
               object: object, reason: .unknownPeer,
-              "there is no peer \"\(name)\": correct the name in spec.peers, or create the BGPPeer")
+              "peer \"\(name)\" does not exist: correct the name in spec.peers, or create the BGPPeer"
+            )
           )
         }
         if peerNames.isEmpty, storedPeers.isEmpty {
           warnings.append(
             ConfigurationWarning(
               object: object, reason: .noPeer,
-              "there is no BGPPeer, so no router learns the addresses: create one"))
+              "no BGPPeer exists, so the addresses are not advertised to any router: create a BGPPeer"
+            ))
         }
       }
       return nil
@@ -122,7 +124,7 @@ extension ConfigurationAssembler {
         return ConfigurationFault(
           field == "localPref" ? .conflictingLocalPref : .conflictingAttribute,
           field: "spec.\(field)",
-          "\(own) conflicts with \(others) of \(other.source) for pool \"\(pool.name)\": make them equal, or the peers, nodes or aggregation lengths different"
+          "\(own) conflicts with \(others) in \(other.source) for pool \"\(pool.name)\": use the same value, or use different peers, nodes or aggregation lengths"
         )
       }
     }
@@ -138,7 +140,7 @@ extension ConfigurationAssembler {
     else { return nil }
     return ConfigurationFault(
       .echoWithIPv6, field: "spec.peers",
-      "pool \"\(pool.name)\" has IPv6 addresses, and BFD echo, which FRR has for IPv4 only, is on for peer \"\(peer.name)\": turn echoMode off, or leave the peer out"
+      "pool \"\(pool.name)\" has IPv6 addresses and peer \"\(peer.name)\" uses BFD echo mode, which FRR supports only for IPv4: disable echoMode, or exclude the peer from this advertisement"
     )
   }
 }

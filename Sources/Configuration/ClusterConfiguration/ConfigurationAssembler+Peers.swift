@@ -200,9 +200,9 @@ struct AcceptedCommunities {
       guard let owner = owners[name] else { continue }
       let isSame = values[name] == names.values[name]
       guard owner.isConfigMap, isSame else {
-        let value = values[name].map { isSame ? "" : " as \($0)" } ?? ""
+        let value = values[name].map { isSame ? "" : " with the value \($0)" } ?? ""
         return CommunityNames.duplicate(
-          name, field: "spec.communities[\(index)]", of: ", which \(owner) has\(value) too")
+          name, field: "spec.communities[\(index)]", of: " (also defined in \(owner)\(value))")
       }
       entry = owner
     }

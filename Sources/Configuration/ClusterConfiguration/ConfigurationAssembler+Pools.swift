@@ -153,10 +153,10 @@ private struct AcceptedPools {
       LegacyAnnouncements($0, of: version.pool, source: source, communities: communities)
     }
     if own.protocol != others.protocol {
-      return EntryDifference(field: "spec.protocol", entry: others.protocol.rawValue)
+      return EntryDifference(field: "spec.protocol", entry: .text(others.protocol.rawValue))
     }
     guard !announcements[0].isSame(as: announcements[1]) else { return nil }
-    return EntryDifference(field: "spec.bgpAdvertisements", entry: "something else")
+    return EntryDifference(field: "spec.bgpAdvertisements", entry: .other)
   }
 
   private func duplicate(_ pool: ParsedPool, of key: String) -> ConfigurationFault {
@@ -170,10 +170,10 @@ private struct AcceptedPools {
     of pool: ParsedPool, _ index: Int, in field: String, with claim: AddressSpace.Claim
   ) -> ConfigurationFault {
     let other = pools[claim.pool]
-    let owner = other.map { ", \($0.configured.source)" } ?? ""
+    let owner = other.map { " (\($0.configured.source))" } ?? ""
     return ConfigurationFault(
       .overlappingAddresses, field: field,
-      "CIDR \"\(pool.notations[index])\" in pool \"\(pool.name)\" overlaps with already defined CIDR \"\(claim.notation)\" of pool \"\(other?.configured.name ?? claim.pool)\"\(owner): remove the addresses from one of them"
+      "CIDR \"\(pool.notations[index])\" in pool \"\(pool.name)\" overlaps with already defined CIDR \"\(claim.notation)\" of pool \"\(other?.configured.name ?? claim.pool)\"\(owner): remove the overlapping addresses from one of the pools"
     )
   }
 }

@@ -65,7 +65,7 @@ extension ConfigurationAssembler {
           }.map { "\($0.object): \($0.fault)" }))
     }
     entries += problems.filter(\.object.isConfigMap).map {
-      UnclaimedEntry(entry: $0.object.entry ?? "the text", obstacle: "\($0.fault)")
+      UnclaimedEntry(entry: $0.object.entry ?? "the configuration", obstacle: "\($0.fault)")
     }
     return entries
   }

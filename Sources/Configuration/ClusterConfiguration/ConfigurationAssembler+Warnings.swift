@@ -17,7 +17,7 @@ extension ConfigurationAssembler {
         if pool.isSelectable, isSilent {
           return ConfigurationWarning(
             object: configured.source, reason: .poolNotAdvertised,
-            "no advertisement selects the pool, so no node announces its addresses: add an L2Advertisement or a BGPAdvertisement"
+            "no advertisement selects this pool, so its addresses are not announced: create an L2Advertisement or a BGPAdvertisement"
           )
         }
         if pool.isSelectable, let entry = pool.legacy?.source,
@@ -25,13 +25,14 @@ extension ConfigurationAssembler {
         {
           return ConfigurationWarning(
             object: configured.source, reason: .poolNotAdvertised,
-            "only \(entry) advertises the pool: before you delete that, add an L2Advertisement or a BGPAdvertisement"
+            "this pool is advertised only by \(entry): create an L2Advertisement or a BGPAdvertisement before you delete that definition"
           )
         }
         if let legacy = pool.legacy?.pool, legacy.protocol == .bgp, !isSilent, !hasPeers {
           return ConfigurationWarning(
             object: configured.source, reason: .noPeer,
-            "there is no peer, so no router learns the addresses: add one")
+            "no BGP peer is configured, so the addresses are not advertised to any router: add a peer"
+          )
         }
         return nil
       }
@@ -58,7 +59,7 @@ extension AcceptedPool {
     guard let peer = told.first, let family = missing.first else { return nil }
     return ConfigurationWarning(
       object: configured.source, reason: .familyNotCarried,
-      "no router hears of its \(family) addresses: set spec.dualStackAddressFamily of \(peer.source) to true, or add a BGPPeer with an \(family) address"
+      "the pool's \(family) addresses are not advertised to any router: set spec.dualStackAddressFamily to true in \(peer.source), or add a BGPPeer with an \(family) address"
     )
   }
 
@@ -71,7 +72,7 @@ extension AcceptedPool {
         warnings.append(
           ConfigurationWarning(
             object: advertisement.source, reason: .nothingMovesAddresses,
-            "spec.extensions.addressResolution is Disabled and there is no floatingIPHook, so that no client finds the addresses: add a hook, or remove the field"
+            "spec.extensions.addressResolution is Disabled and no floatingIPHook is set, so clients cannot reach the addresses: add a floatingIPHook, or remove addressResolution"
           ))
       }
       guard
@@ -84,13 +85,14 @@ extension AcceptedPool {
       else { continue }
       let consequence =
         other.isBalanced != advertisement.isBalanced
-        ? "ownership: upstream counts"
+        ? "ownership: Upstream applies"
         : other.resolvesAddresses != advertisement.resolvesAddresses
-          ? "nodes answer ARP and NDP" : "the floatingIPHook of the first one is called"
+          ? "nodes respond to ARP and NDP requests"
+          : "only the floatingIPHook of the first advertisement is called"
       warnings.append(
         ConfigurationWarning(
           object: advertisement.source, reason: .differentOwnership,
-          "\(other.source) is for the same Services of pool \"\(configured.name)\" and has other spec.extensions, so \(consequence): write the same in both"
+          "\(other.source) selects the same Services in pool \"\(configured.name)\" with different spec.extensions, so \(consequence): use the same settings in both advertisements"
         ))
     }
     return warnings
@@ -125,13 +127,13 @@ extension PoolSelection {
         warnings.append(
           ConfigurationWarning(
             object: object, reason: .selfAnnouncedPool,
-            "pool \"\(name)\" comes from \(pool.configured.source), which advertises it itself: remove the name"
+            "pool \"\(name)\" is already advertised by its own definition in \(pool.configured.source): remove the name from spec.ipAddressPools"
           ))
       } else if !stored.contains(name) {
         warnings.append(
           ConfigurationWarning(
             object: object, reason: .unknownPool,
-            "there is no pool \"\(name)\": correct the name in spec.ipAddressPools, or create the pool"
+            "pool \"\(name)\" does not exist: correct the name in spec.ipAddressPools, or create the pool"
           ))
       }
     }
@@ -139,7 +141,8 @@ extension PoolSelection {
       warnings.append(
         ConfigurationWarning(
           object: object, reason: .noPoolSelected,
-          "spec.ipAddressPoolSelectors match no pool: correct them, or label a pool"))
+          "spec.ipAddressPoolSelectors does not match any pool: correct the selectors, or label a pool"
+        ))
     }
     return warnings
   }
@@ -149,14 +152,15 @@ extension NodeSelection {
   /// Node selectors of an advertisement or a peer that match no node.
   mutating func warnings(
     _ object: ConfigurationObject, _ selectors: [LabelSelector],
-    consequence: String = "no node announces for it"
+    consequence: String = "the advertisement has no effect"
   ) -> [ConfigurationWarning] {
     guard isEmpty(selectors) else { return [] }
     let field = object.isConfigMap ? "node-selectors" : "spec.nodeSelectors"
     return [
       ConfigurationWarning(
         object: object, reason: .noNodeSelected,
-        "\(field) match no node, so \(consequence): correct them, or label a node")
+        "\(field) does not match any node, so \(consequence): correct the selectors, or label a node"
+      )
     ]
   }
 }
@@ -181,7 +185,7 @@ extension ValidatedConfiguration {
       let isHopeless = missing.count + reasons.count == advertisement.interfaces.count
       if !missing.isEmpty {
         let names = missing.map { "\"\($0)\"" }.joined(separator: ", ")
-        reasons.insert("it has no interface \(names)", at: 0)
+        reasons.insert("the node has no interface \(names)", at: 0)
       }
       guard !reasons.isEmpty, advertisement.selectsNode(labels: labels),
         seen.insert(advertisement.source).inserted
@@ -191,8 +195,8 @@ extension ValidatedConfiguration {
         ConfigurationWarning(
           object: advertisement.source, reason: isHopeless ? .noInterface : .unknownInterface,
           isHopeless
-            ? "node \(node) announces nothing for it, as \(reason): correct spec.interfaces, or select other nodes"
-            : "node \(node) cannot use all its interfaces, as \(reason): correct spec.interfaces, unless other nodes can"
+            ? "node \(node) cannot announce addresses for this advertisement because \(reason): correct spec.interfaces, or select other nodes"
+            : "node \(node) cannot use some of the listed interfaces because \(reason): correct spec.interfaces, unless those interfaces are meant for other nodes"
         ))
     }
     return warnings

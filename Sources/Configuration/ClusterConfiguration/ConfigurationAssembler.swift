@@ -47,7 +47,7 @@ package struct ConfigurationAssembler: Sendable {
     let names = communities.values
     let peers = acceptPeers(of: sources, legacy, profiles, &nodes, &assessment)
     assessment.warnings += peers.flatMap { peer in
-      nodes.warnings(peer.source, peer.nodeSelectors, consequence: "no node connects to it")
+      nodes.warnings(peer.source, peer.nodeSelectors, consequence: "no node connects to this peer")
     }
     var pools = acceptPools(of: sources, legacy, communities: names, &assessment)
     announceLegacyPools(&pools, communities: names, &assessment)
@@ -108,7 +108,7 @@ package struct ConfigurationAssembler: Sendable {
         object: ConfigurationObject(configMap),
         fault: ConfigurationFault(
           .configMapGone, field: "",
-          "the ConfigMap is gone, and no object says what it said about \(entries): add the objects that metallb convert prints, or put it back, with the text {} if nothing of it should stay"
+          "the ConfigMap was deleted, but no resource replaces its entries for \(entries): apply the resources that metallb convert generates, or restore the ConfigMap; to discard the entries, restore it with the configuration {}"
         ), consequence: .lastValidVersion, concernsPools: !pools.departed.isEmpty)
     ]
   }

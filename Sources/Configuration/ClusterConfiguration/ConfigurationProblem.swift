@@ -142,10 +142,10 @@ extension ConfigurationProblem: CustomStringConvertible {
   package var description: String {
     let consequence =
       switch self.consequence {
-      case .lastValidVersion: "its last valid version stays in force"
-      case .excluded: "it is left out"
-      case .exceptPool(let pool): "pool \"\(pool)\" is left out of it"
-      case .exceptSharedNodes: "it is left out on nodes that both select"
+      case .lastValidVersion: "the last valid version remains in effect"
+      case .excluded: "this definition is ignored"
+      case .exceptPool(let pool): "it is not applied to pool \"\(pool)\""
+      case .exceptSharedNodes: "it is ignored on nodes that both peers select"
       }
     return "\(object): \(fault) (\(consequence))"
   }
@@ -221,6 +221,7 @@ extension ConfigurationWarning {
   static func saidTwice(by entry: ConfigurationObject, and object: ConfigurationObject) -> Self {
     ConfigurationWarning(
       object: object, reason: .saidTwice,
-      "\(entry) says the same: both count as one, and this one stays when that one goes")
+      "\(entry) has an identical definition: the two are treated as one, and this definition remains in effect when the other is deleted"
+    )
   }
 }

@@ -6,8 +6,27 @@ import NetworkAddresses
 struct EntryDifference: Sendable, Hashable {
   /// The field of the object: `spec.addresses`.
   var field: String
-  /// The entry's value of the field. Never a secret.
-  var entry: String
+  /// The entry's value of the field.
+  var entry: Value
+
+  enum Value: Sendable, Hashable {
+    case unset
+    /// A value that is secret or too long to show.
+    case other
+    case text(String)
+
+    fileprivate init(_ value: (some Any)?) {
+      self = value.map { .text("\($0)") } ?? .unset
+    }
+
+    fileprivate var phrase: String {
+      switch self {
+      case .unset: "does not set this field"
+      case .other: "sets this field to a different value"
+      case .text(let text): "sets this field to \(text)"
+      }
+    }
+  }
 
   /// - Parameter owner: of the entry.
   func fault(
@@ -15,7 +34,8 @@ struct EntryDifference: Sendable, Hashable {
   ) -> ConfigurationFault {
     ConfigurationFault(
       reason, field: field,
-      "\(owner) already exists and says \(entry): say the same here, or change it there first")
+      "\(owner) already exists and \(entry.phrase): make the two definitions match, or change the existing definition first"
+    )
   }
 }
 
@@ -23,29 +43,32 @@ struct EntryDifference: Sendable, Hashable {
 private struct EntryComparison {
   private(set) var difference: EntryDifference?
 
-  /// - Parameter text: the value in the entry.
-  mutating func check(_ field: String, _ isSame: Bool, _ text: @autoclosure () -> String) {
+  /// - Parameter value: the value in the entry.
+  mutating func check(
+    _ field: String, _ isSame: Bool, _ value: @autoclosure () -> EntryDifference.Value
+  ) {
     guard difference == nil, !isSame else { return }
-    difference = EntryDifference(field: "spec.\(field)", entry: text())
+    difference = EntryDifference(field: "spec.\(field)", entry: value())
   }
 
   mutating func check<Value: Equatable>(_ field: String, _ own: Value, _ entrys: Value) {
-    check(field, own == entrys, "\(entrys)")
+    check(field, own == entrys, .init(entrys))
   }
 
   mutating func check<Value: Equatable>(_ field: String, _ own: Value?, _ entrys: Value?) {
-    check(field, own == entrys, entrys.map { "\($0)" } ?? "nothing")
+    check(field, own == entrys, .init(entrys))
   }
 }
 
 extension ParsedPool {
   func difference(from entry: ParsedPool) -> EntryDifference? {
     var comparison = EntryComparison()
-    comparison.check("addresses", span == entry.span, entry.notations.joined(separator: ", "))
+    comparison.check(
+      "addresses", span == entry.span, .text(entry.notations.joined(separator: ", ")))
     comparison.check("autoAssign", autoAssign, entry.autoAssign)
     comparison.check("avoidBuggyIPs", avoidBuggyIPs, entry.avoidBuggyIPs)
     comparison.check(
-      "serviceAllocation", serviceAllocation == entry.serviceAllocation, "nothing about Services")
+      "serviceAllocation", serviceAllocation == entry.serviceAllocation, .unset)
     return comparison.difference
   }
 
@@ -83,11 +106,11 @@ extension ConfiguredPeer {
   /// Names do not count: entries have none.
   func difference(from entry: ConfiguredPeer) -> EntryDifference? {
     var comparison = EntryComparison()
-    comparison.check("peerAddress", endpoint == entry.endpoint, entry.endpoint.text)
-    comparison.check("vrf", vrf == entry.vrf, "nothing")
+    comparison.check("peerAddress", endpoint == entry.endpoint, .text(entry.endpoint.text))
+    comparison.check("vrf", vrf == entry.vrf, .unset)
     comparison.check("peerPort", port, entry.port)
     comparison.check("myASN", myASN, entry.myASN)
-    comparison.check("peerASN", peerASN == entry.peerASN, entry.peerASN.text)
+    comparison.check("peerASN", peerASN == entry.peerASN, .text(entry.peerASN.text))
     comparison.check("localASN", localASN, entry.localASN)
     comparison.check("sourceAddress", sourceAddress, entry.sourceAddress)
     comparison.check("routerID", routerID, entry.routerID)
@@ -98,10 +121,10 @@ extension ConfiguredPeer {
     comparison.check("connectTime", timers.connect?.goText, entry.timers.connect?.goText)
     comparison.check(
       "nodeSelectors", nodeSelectors.choice == entry.nodeSelectors.choice,
-      entry.nodeSelectors.choice.isEmpty ? "nothing" : "something else")
+      entry.nodeSelectors.choice.isEmpty ? .unset : .other)
     comparison.check(
-      "password", hasPassword(of: entry), entry.password == nil ? "nothing" : "something else")
-    comparison.check("bfdProfile", hasProfile(of: entry), entry.bfdProfile?.name ?? "nothing")
+      "password", hasPassword(of: entry), entry.password == nil ? .unset : .other)
+    comparison.check("bfdProfile", hasProfile(of: entry), .init(entry.bfdProfile?.name))
     comparison.check("enableGracefulRestart", gracefulRestart, entry.gracefulRestart)
     comparison.check("ebgpMultiHop", ebgpMultiHop, entry.ebgpMultiHop)
     comparison.check(

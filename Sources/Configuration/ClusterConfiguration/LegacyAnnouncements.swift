@@ -30,7 +30,7 @@ struct LegacyAnnouncements {
           if bgp.contains(configured) {
             throw ConfigurationFault(
               .invalidAdvertisement, field: field,
-              "says the same as another one: remove one of them")
+              "duplicates another advertisement: remove one of them")
           }
           bgp.append(configured)
         } catch {

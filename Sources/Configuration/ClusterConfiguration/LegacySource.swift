@@ -120,10 +120,11 @@ extension LegacyProblem {
   fileprivate static let missingConfigMap = LegacyProblem(
     .missingKey,
     message:
-      "the ConfigMap that the operator rendered is gone: start the operator, or delete the MetalLB object too"
+      "the ConfigMap that the operator generated was deleted: start the operator to recreate it, or delete the MetalLB resource as well"
   )
   fileprivate static let missingDataKey = LegacyProblem(
     .missingKey, path: "data",
-    message: "the data key \"\(LegacyDocument.dataKey)\" is missing: put the configuration under it"
+    message:
+      "the data key \"\(LegacyDocument.dataKey)\" is missing: put the configuration under that key"
   )
 }

@@ -14,9 +14,9 @@ package enum NodeProvider: String, Sendable, Hashable, CaseIterable {
   case vmware = "VMware"
   case vultr = "Vultr"
   /// Machines of one's own, or a cluster in containers on one.
-  case onPremises = "machines of your own"
+  case onPremises = "on-premises hardware"
   /// A provider that is not in the table.
-  case unlisted = "a provider that is not listed"
+  case unlisted = "an unrecognized provider"
 
   /// Whether addresses can be announced there.
   package enum Support: Sendable, Hashable {
@@ -30,35 +30,34 @@ package enum NodeProvider: String, Sendable, Hashable, CaseIterable {
 
   package var support: Support {
     switch self {
-    case .aws: .fails(Self.emulated(insteadUse: "the load balancers of EKS"))
-    case .azure: .fails(Self.emulated(insteadUse: "the load balancers of AKS"))
+    case .aws: .fails(Self.emulated(insteadUse: "the EKS load balancers"))
+    case .azure: .fails(Self.emulated(insteadUse: "the AKS load balancers"))
     case .digitalOcean:
-      .fails(Self.emulated(insteadUse: "the load balancers of DigitalOcean Kubernetes"))
-    case .googleCloud: .fails(Self.emulated(insteadUse: "the load balancers of GKE"))
+      .fails(Self.emulated(insteadUse: "the DigitalOcean Kubernetes load balancers"))
+    case .googleCloud: .fails(Self.emulated(insteadUse: "the GKE load balancers"))
     case .equinixMetal:
-      .worksIf("use BGP mode with the provider's routers; layer 2 does not reach other servers")
+      .worksIf(
+        "use BGP mode with the provider's routers, because layer 2 announcements do not reach other servers"
+      )
     case .hetzner:
       .worksIf(
-        "addresses must be routed to the node: use a vSwitch, or floating IPs that follow the node")
-    case .ovh: .worksIf("the nodes must be connected by a vRack")
+        "the addresses must be routed to the node, so use a vSwitch or floating IPs that move to the announcing node"
+      )
+    case .ovh: .worksIf("the nodes must be connected through a vRack")
     case .openStack:
       .worksIf(
-        "layer 2 mode needs ARP spoofing protection (port security) off on the ports of all nodes")
+        "layer 2 mode requires ARP spoofing protection (port security) to be disabled on the ports of all nodes"
+      )
     case .proxmox, .vmware, .vultr, .onPremises: .works
     case .unlisted:
       .unknown(
-        """
-        its support is not known and very likely missing: test that another machine gets an answer \
-        to ARP for an address of a Service, or use the load balancers of the provider
-        """)
+        "MetalLB is unlikely to work on this network: check that another machine receives ARP replies for a Service address, or use the provider's load balancers"
+      )
     }
   }
 
   private static func emulated(insteadUse alternative: String) -> String {
-    """
-    its network resolves only addresses that it assigned itself, so that layer 2 mode has no \
-    effect, and it routes no prefixes by BGP: use \(alternative)
-    """
+    "the provider's network resolves only addresses that the provider assigned and does not accept BGP routes, so neither layer 2 nor BGP mode works: use \(alternative) instead"
   }
 
   /// Reads `spec.providerID`, whose scheme names the provider; without one, labels that only one provider sets decide.

@@ -58,12 +58,12 @@ package struct OccupiedAddresses: Sendable, Hashable {
       let shown = addresses.sorted().prefix(3).joined(separator: ", ")
       return ConfigurationWarning(
         object: pool, reason: .occupiedAddresses,
-        "it has addresses of nodes, which no Service gets unless it asks for them: \(shown)\(addresses.count > 3 ? ", and others" : "")"
+        "the pool contains node addresses, which are assigned only to Services that request them explicitly: \(shown)\(addresses.count > 3 ? ", and others" : "")"
       )
     }
     let networks: [(String, [AddressRange])] = [
-      ("the network of Pods", podNetworks.map { AddressRange($0) }),
-      ("the network of Services", clusterIPs.map { AddressRange(CIDRBlock($0)) }),
+      ("the Pod network", podNetworks.map { AddressRange($0) }),
+      ("the Service network", clusterIPs.map { AddressRange(CIDRBlock($0)) }),
     ]
     for (name, ranges) in networks {
       var seen: Set<ConfigurationObject> = []
@@ -73,7 +73,7 @@ package struct OccupiedAddresses: Sendable, Hashable {
         warnings.append(
           ConfigurationWarning(
             object: pool, reason: .occupiedAddresses,
-            "it overlaps \(name) at \(range.first): take other addresses, as clients outside do not reach these"
+            "the pool overlaps \(name) at \(range.first): use different addresses, because external clients cannot reach these"
           ))
       }
     }

@@ -72,12 +72,13 @@ struct PeerRules {
   private func sameRouter(
     _ peer: ConfiguredPeer, _ other: ConfiguredPeer
   ) -> ConfigurationFault {
-    var remedy = "remove one of them"
+    var remedy = "remove one of the peers"
     if peer.families.count == 1, other.families.count == 1 {
-      remedy += "; for both address families set dualStackAddressFamily of the other one to true"
+      remedy +=
+        " (to advertise both IP families, set dualStackAddressFamily to true on the remaining peer)"
     }
     if backend == .native, peer.sourceAddress != other.sourceAddress {
-      remedy += ", or give both a sourceAddress of their own"
+      remedy += ", or set a different sourceAddress on each peer"
     }
     let field: String
     switch peer.endpoint {
@@ -86,7 +87,7 @@ struct PeerRules {
     }
     return ConfigurationFault(
       .conflictingPeers, field: field,
-      "\(other.source) is for the same router, on a node of both, and a router has one session with a node: \(remedy)"
+      "\(other.source) connects to the same router from at least one of the same nodes, but a router accepts only one session per node: \(remedy)"
     )
   }
 
@@ -101,12 +102,13 @@ struct PeerRules {
       if other.routerID != peer.routerID, meet(peer, other, &nodes) {
         return ConfigurationFault(
           .conflictingPeers, field: "spec.routerID",
-          "\(other.source) has another router ID, on a node of both: FRR has one for each node")
+          "\(other.source) uses a different router ID on at least one of the same nodes, but FRR supports only one router ID per node: use the same routerID"
+        )
       }
       if other.myASN != peer.myASN, other.vrf == peer.vrf, meet(peer, other, &nodes) {
         return ConfigurationFault(
           .conflictingPeers, field: "spec.myASN",
-          "\(other.source) has the local AS number \(other.myASN), on a node of both: FRR has one for each VRF; localASN shows another one to a peer"
+          "\(other.source) uses local ASN \(other.myASN) on at least one of the same nodes, but FRR supports only one ASN per VRF: use the same myASN, and set localASN to present a different ASN to a peer"
         )
       }
     }

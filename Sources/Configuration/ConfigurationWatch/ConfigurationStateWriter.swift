@@ -88,7 +88,7 @@ package final class ConfigurationStateWriter: Sendable {
     } catch let error as KubernetesError where error.isForbidden {
       state.withLock { $0.isForbidden = true }
       logger.warning(
-        "ConfigurationStates cannot be written; the state of the configuration is only in the log",
+        "not permitted to write ConfigurationState resources; configuration errors are logged instead",
         metadata: ["error": "\(error)"])
     }
     return .done

@@ -65,7 +65,7 @@ package struct LegacyConversion: Sendable {
 
   /// All objects: one comment, then the documents with `---` between them.
   package func yamlText() throws -> String {
-    try "# Converted by metallb from the configuration of the ConfigMap era.\n"
+    try "# Converted by metallb from the legacy ConfigMap format.\n"
       + objects().yamlDocuments()
   }
 
@@ -133,12 +133,12 @@ package struct LegacyConversion: Sendable {
         let own = heard.first { $0.index == index }
         guard own?.advertisement.localPref != entry.localPref else { continue }
         notes.append(
-          "pool \"\(pool.name)\", bgp-advertisements[\(index)]: its localpref \(entry.localPref ?? 0) is left out, as an earlier entry announces the same prefixes and decides"
+          "pool \"\(pool.name)\", bgp-advertisements[\(index)]: localpref \(entry.localPref ?? 0) was dropped because an earlier entry advertises the same prefixes and takes precedence"
         )
       }
     case (.bgp, .none):
       notes.append(
-        "pool \"\(pool.name)\" has no advertisements, so that no node announces its addresses, as before"
+        "pool \"\(pool.name)\" has no advertisements, so its addresses remain unannounced"
       )
     }
   }
@@ -183,7 +183,7 @@ private struct ObjectNames {
     guard names[old] == nil else {
       throw LegacyProblem(
         .conflictingKeys, entry: entry, path: "name",
-        message: "\(kind) \"\(old)\" stands there twice: rename one of them")
+        message: "\(kind) \"\(old)\" is defined twice: rename one of them")
     }
     var characters = old.lowercased().prefix(63).map { character -> Character in
       character.isNameCharacter || character == "." ? character : "-"
@@ -195,7 +195,7 @@ private struct ObjectNames {
     guard !characters.isEmpty else {
       throw LegacyProblem(
         .invalidValue, entry: entry, path: "name",
-        message: "\(kind) \"\(old)\" has no letter in its name: rename it")
+        message: "the name of \(kind) \"\(old)\" does not contain a letter: rename it")
     }
     let base = String(characters)
     var name = base
@@ -205,7 +205,7 @@ private struct ObjectNames {
       number += 1
     }
     names[old] = name
-    if name != old { notes.append("\(kind) \"\(old)\" is now named \"\(name)\"") }
+    if name != old { notes.append("\(kind) \"\(old)\" was renamed to \"\(name)\"") }
     return name
   }
 }

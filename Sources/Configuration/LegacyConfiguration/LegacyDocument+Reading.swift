@@ -72,7 +72,8 @@ private struct LegacyReader {
       problems.append(
         mapping.problem(
           .conflictingKeys, "communities",
-          "communities is the older name of bgp-communities: write all of them there"))
+          "communities is the former name of bgp-communities, and both are set: move all entries to bgp-communities"
+        ))
     }
     let isNamedLikeEarlyFiles =
       !mapping.contains("bgp-communities") && !mapping.contains("bfd-profiles")
@@ -124,7 +125,8 @@ private struct LegacyReader {
       let documents = try YAMLNode.documents(in: text, limit: 2)
       guard documents.count < 2 else {
         throw YAMLReadingError(
-          message: "a second document begins", line: documents[1].line)
+          message: "expected a single YAML document, but found a second one",
+          line: documents[1].line)
       }
       return documents.first
     } catch {
@@ -134,9 +136,9 @@ private struct LegacyReader {
 
   private static func explain(_ error: YAMLReadingError) -> String {
     switch error.fault {
-    case .duplicateKey(let key): "the key \"\(key)\" is written twice: keep one"
+    case .duplicateKey(let key): "duplicate key \"\(key)\": remove one of them"
     case .aliasing: error.message
-    case .scanner, .parser, .nesting, .other: "this is no YAML: \(error.message)"
+    case .scanner, .parser, .nesting, .other: "invalid YAML: \(error.message)"
     }
   }
 }

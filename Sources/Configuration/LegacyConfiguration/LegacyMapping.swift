@@ -25,7 +25,7 @@ struct LegacyMapping {
     guard case .mapping(let mapping) = node.content else {
       throw LegacyProblem(
         .wrongType, entry: entry, path: path, line: node.line,
-        message: "expected keys and values, found \(node.kindName)")
+        message: "expected a mapping, found \(node.kindName)")
     }
     self.entry = entry
     self.path = path
@@ -36,7 +36,7 @@ struct LegacyMapping {
       guard let name = key.text else {
         throw LegacyProblem(
           .wrongType, entry: entry, path: path, line: key.line,
-          message: "a key must be a plain word")
+          message: "a key must be a string")
       }
       members[name] = value
       keys.append((name, key.line))
@@ -59,7 +59,7 @@ struct LegacyMapping {
   func finish() throws(LegacyProblem) {
     for key in keys where !known.contains(key.name) {
       let meant = known.first { Self.bare($0) == Self.bare(key.name) }
-      let hint = meant.map { ": write \($0)" } ?? ": remove it"
+      let hint = meant.map { ": did you mean \($0)?" } ?? ": remove it"
       let problem = LegacyProblem(
         .unknownKey, entry: entry, path: place(key.name), line: key.line,
         message: "unknown key \"\(key.name)\"\(hint)")
@@ -75,7 +75,7 @@ struct LegacyMapping {
 
   mutating func readRequiredString(_ key: String) throws(LegacyProblem) -> String {
     guard let text = try readString(key), !text.isEmpty else {
-      throw problem(.missingKey, key, "\(key) is missing")
+      throw problem(.missingKey, key, "\(key) is required")
     }
     return text
   }
@@ -95,7 +95,7 @@ struct LegacyMapping {
   ) throws(LegacyProblem) -> Value? {
     guard let node = read(key) else { return nil }
     guard let value = Value(try string(node, place(key))) else {
-      throw wrongType(node, place(key), "a whole number from \(Value.min) to \(Value.max)")
+      throw wrongType(node, place(key), "an integer between \(Value.min) and \(Value.max)")
     }
     return value
   }
@@ -104,7 +104,7 @@ struct LegacyMapping {
     _ key: String, as type: Value.Type = Value.self
   ) throws(LegacyProblem) -> Value {
     guard let value = try readInteger(key, as: type) else {
-      throw problem(.missingKey, key, "\(key) is missing")
+      throw problem(.missingKey, key, "\(key) is required")
     }
     return value
   }
@@ -171,7 +171,7 @@ struct LegacyMapping {
   private func place(_ key: String) -> String { path.isEmpty ? key : "\(path).\(key)" }
 
   private func string(_ node: YAMLNode, _ place: String) throws(LegacyProblem) -> String {
-    guard let text = node.text else { throw wrongType(node, place, "a single value") }
+    guard let text = node.text else { throw wrongType(node, place, "a scalar value") }
     return text
   }
 
@@ -204,8 +204,8 @@ extension YAMLNode {
 
   fileprivate var kindName: String {
     switch content {
-    case .scalar: isNull ? "nothing" : "another value"
-    case .mapping: "keys and values"
+    case .scalar: isNull ? "no value" : "an invalid value"
+    case .mapping: "a mapping"
     case .sequence: "a list"
     }
   }

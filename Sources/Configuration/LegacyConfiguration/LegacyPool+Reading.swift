@@ -18,7 +18,8 @@ extension LegacyPool {
         mayBeEarly && usesCIDR && autoAssign == nil && arpNetwork == nil
         && !mapping.contains("bgp-advertisements")
       guard isEarly else {
-        throw mapping.problem(.missingKey, "protocol", "protocol is missing: write layer2 or bgp")
+        throw mapping.problem(
+          .missingKey, "protocol", "protocol is required: set it to layer2 or bgp")
       }
       self.init(
         name: name, protocol: .bgp, addresses: addresses, avoidBuggyIPs: avoidBuggyIPs ?? false,
@@ -31,13 +32,13 @@ extension LegacyPool {
     case "layer2", "arp", "ndp": announcement = .layer2
     default:
       throw mapping.problem(
-        .invalidValue, "protocol", "\"\(word)\" is not a protocol: write layer2 or bgp")
+        .invalidValue, "protocol", "unsupported protocol \"\(word)\": must be layer2 or bgp")
     }
     if announcement == .layer2, !entries.isEmpty {
       let key = mapping.contains("advertisements") ? "advertisements" : "bgp-advertisements"
       throw mapping.problem(
         .conflictingKeys, key,
-        "a layer2 pool has no BGP advertisements: remove them, or set protocol to bgp")
+        "a layer2 pool cannot have BGP advertisements: remove them, or set protocol to bgp")
     }
     self.init(
       name: name, protocol: announcement, addresses: addresses, autoAssign: autoAssign ?? true,
@@ -58,7 +59,8 @@ extension LegacyPool {
     let blocks = try mapping.readStrings("cidr")
     guard addresses == nil || blocks == nil else {
       throw mapping.problem(
-        .conflictingKeys, "cidr", "cidr is the older name of addresses: write all of them there")
+        .conflictingKeys, "cidr",
+        "cidr is the former name of addresses, and both are set: move all entries to addresses")
     }
     guard let list = addresses ?? blocks, !list.isEmpty else {
       throw mapping.problem(
@@ -74,7 +76,8 @@ extension LegacyPool {
     if mapping.contains("advertisements") && mapping.contains("bgp-advertisements") {
       throw mapping.problem(
         .conflictingKeys, "advertisements",
-        "advertisements is the older name of bgp-advertisements: write all of them there")
+        "advertisements is the former name of bgp-advertisements, and both are set: move all entries to bgp-advertisements"
+      )
     }
     var entries: [LegacyAdvertisement] = []
     for key in ["advertisements", "bgp-advertisements"] {
@@ -107,7 +110,7 @@ extension LegacyPool {
       if let around, !around.contains(block) {
         throw mapping.problem(
           .invalidValue, "cidr",
-          "\(block) is not inside the ARP network \(around): set arp-network to a network that holds all of them"
+          "\(block) is outside the ARP network \(around): set arp-network to a network that contains all of the pool's addresses"
         )
       }
     }

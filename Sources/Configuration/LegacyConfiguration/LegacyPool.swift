@@ -76,13 +76,14 @@ extension LegacyPool {
     guard let announcement = AnnouncementProtocol(rawValue: pool.spec.protocol) else {
       throw LegacyProblem(
         .invalidValue, entry: entry, path: "spec.protocol",
-        message: "\"\(pool.spec.protocol)\" is not a protocol: write layer2 or bgp")
+        message: "unsupported protocol \"\(pool.spec.protocol)\": must be layer2 or bgp")
     }
     let advertisements = pool.spec.bgpAdvertisements ?? []
     guard announcement == .bgp || advertisements.isEmpty else {
       throw LegacyProblem(
         .conflictingKeys, entry: entry, path: "spec.bgpAdvertisements",
-        message: "a layer2 pool has no BGP advertisements: remove them, or set protocol to bgp")
+        message: "a layer2 pool cannot have BGP advertisements: remove them, or set protocol to bgp"
+      )
     }
     self.init(
       name: pool.metadata.name, protocol: announcement, addresses: pool.spec.addresses,

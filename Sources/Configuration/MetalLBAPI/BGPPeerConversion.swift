@@ -155,9 +155,9 @@ package enum BGPPeerConversionError: Error, Hashable, CustomStringConvertible {
 
   package var description: String {
     switch self {
-    case .unknownKind(let kind): "\"\(kind)\" is not BGPPeer"
+    case .unknownKind(let kind): "expected kind BGPPeer, got \"\(kind)\""
     case .unknownVersion(let version):
-      "\"\(version)\" is not a version of BGPPeer: there are metallb.io/v1beta1 and metallb.io/v1beta2"
+      "unsupported BGPPeer version \"\(version)\": must be metallb.io/v1beta1 or metallb.io/v1beta2"
     case .badAnnotation:
       "the annotation \(BGPPeerConversion.annotation) is not a JSON object: remove it"
     }

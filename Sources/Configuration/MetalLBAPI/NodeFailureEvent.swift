@@ -6,6 +6,6 @@ package enum NodeFailureEvent {
   package static func message(node: String, pods: [String]) -> String {
     let names = pods.sorted().prefix(5).joined(separator: ", ")
     let more = pods.count > 5 ? " and \(pods.count - 5) more" : ""
-    return "\(node) is dead: new connections avoid \(names)\(more)"
+    return "node \(node) has failed: new connections are no longer sent to \(names)\(more)"
   }
 }

@@ -42,19 +42,19 @@ extension AllocationError: CustomStringConvertible {
   /// case.
   package var row: (word: RefusalWord, sentence: String) {
     switch self {
-    case .unknownPool(let pool): (.unknownPool, "there is no pool named \"\(pool)\"")
-    case .notInAnyPool(let address): (.addressNotInPool, "\(address) is in no pool")
+    case .unknownPool(let pool): (.unknownPool, "pool \"\(pool)\" does not exist")
+    case .notInAnyPool(let address): (.addressNotInPool, "\(address) is not in any pool")
     case .avoidedAddress(let address, let pool):
       (
         .addressNotInPool,
-        "\(address) ends in .0 or .255, which pool \"\(pool)\" avoids (avoidBuggyIPs)"
+        "\(address) ends in .0 or .255, and pool \"\(pool)\" excludes such addresses (avoidBuggyIPs)"
       )
     case .quarantined(let address):
-      (.addressHeld, "\(address) is used by another host on the link")
+      (.addressHeld, "\(address) is in use by another host on the network")
     case .differentPools(let first, let firstPool, let second, let secondPool):
       (
         .addressNotInPool,
-        "\(first) is in pool \"\(firstPool)\" and \(second) in pool \"\(secondPool)\": both must come from one pool"
+        "\(first) is in pool \"\(firstPool)\" and \(second) is in pool \"\(secondPool)\": both addresses must come from the same pool"
       )
     case .notInRequestedPool(let address, let owner, let requested):
       (
@@ -64,12 +64,12 @@ extension AllocationError: CustomStringConvertible {
     case .familyMismatch(let addresses, let wanted):
       (
         .familyMismatch,
-        "the addresses \(addresses.listed) do not fit a service that needs one address of \(wanted.listed) each"
+        "the IP families of \(addresses.listed) do not match the Service, which requires \(wanted.listed)"
       )
     case .namespaceNotServed(let pool, let namespace):
-      (.noPoolFits, "pool \"\(pool)\" does not serve namespace \"\(namespace)\"")
+      (.noPoolFits, "pool \"\(pool)\" is not available to namespace \"\(namespace)\"")
     case .labelsNotSelected(let pool):
-      (.noPoolFits, "no service selector of pool \"\(pool)\" matches the service's labels")
+      (.noPoolFits, "the Service's labels do not match the serviceSelectors of pool \"\(pool)\"")
     case .poolLacksFamilies(let pool, let families):
       (
         .familyMismatch,
@@ -78,31 +78,32 @@ extension AllocationError: CustomStringConvertible {
     case .poolExhausted(let pool, let families):
       (
         .poolsFull,
-        "no available IPs: all \(families.listed) addresses of pool \"\(pool)\" are in use"
+        "no available IPs: all \(families.listed) addresses in pool \"\(pool)\" are in use"
       )
     case .held(let address, let holder, let conflict):
-      (.addressHeld, "\(address) is held by \(holder), \(conflict)")
+      (.addressHeld, "\(address) is already assigned to \(holder), \(conflict)")
     case .noEligiblePool:
       (
         .noPoolFits,
-        "no available IPs: no pool assigns automatically to this service's namespace and labels"
+        "no available IPs: no pool with autoAssign enabled matches the Service's namespace and labels"
       )
     case .familiesNotOffered(let families):
       (
         .familyMismatch,
-        "no available IPs: no pool open to this service has \(families.listed) addresses"
+        "no available IPs: no eligible pool has \(families.listed) addresses"
       )
     case .noPoolWithBothFamilies:
       (
         .familyMismatch,
-        "no available IPs: no pool open to this service has both IPv4 and IPv6 addresses"
+        "no available IPs: no eligible pool has both IPv4 and IPv6 addresses"
       )
     case .exhausted(let families):
       (
         .poolsFull,
-        "no available IPs: all \(families.listed) addresses of the pools open to this service are in use"
+        "no available IPs: all \(families.listed) addresses in the eligible pools are in use"
       )
-    case .nothingToExtend: (.noPoolFits, "the service does not hold exactly one address")
+    case .nothingToExtend:
+      (.noPoolFits, "cannot add a second IP family unless the Service has exactly one address")
     }
   }
 
@@ -129,11 +130,11 @@ extension SharingConflict: CustomStringConvertible {
   /// Completes "10.0.0.5 is held by ns/a, …".
   package var description: String {
     switch self {
-    case .holderDoesNotShare: "which does not share it"
-    case .requesterDoesNotShare: "which shares it only with services that have its sharing key"
-    case .keyDiffers: "whose sharing key differs"
-    case .backendDiffers: "whose external traffic policy or selector differs"
-    case .portTaken(let port): "which uses port \(port) too"
+    case .holderDoesNotShare: "which does not allow sharing"
+    case .requesterDoesNotShare: "which shares it only with Services that have the same sharing key"
+    case .keyDiffers: "which has a different sharing key"
+    case .backendDiffers: "which has a different externalTrafficPolicy or selector"
+    case .portTaken(let port): "which also uses port \(port)"
     }
   }
 }

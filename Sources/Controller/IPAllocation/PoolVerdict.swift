@@ -42,21 +42,22 @@ package enum PoolRefusal: Sendable, Hashable {
   package var row: (word: String, sentence: String, remedy: Remedy) {
     switch self {
     case .onRequestOnly:
-      ("onRequestOnly", "assigns only on request (autoAssign: false)", .askForPool)
+      ("onRequestOnly", "assigns addresses only on request (autoAssign: false)", .askForPool)
     case .otherNamespaces([]):
-      ("otherNamespaces", "serves no namespace: its selectors match none", .editPool)
+      ("otherNamespaces", "its namespaceSelectors do not match any namespace", .editPool)
     case .otherNamespaces(let names):
       (
-        "otherNamespaces", "serves only namespace\(names.count == 1 ? "" : "s") \(names.listed)",
+        "otherNamespaces",
+        "is restricted to namespace\(names.count == 1 ? "" : "s") \(names.listed)",
         .editPool
       )
     case .otherLabels:
-      ("otherLabels", "none of its service selectors matches the service's labels", .editPool)
+      ("otherLabels", "its serviceSelectors do not match the Service's labels", .editPool)
     case .lacksFamilies(let families):
       ("lacksFamilies", "has no \(families.listed) addresses", .editPool)
     case .full(_, let count):
       (
-        "full", count == 1 ? "its one address is in use" : "all \(count) addresses are in use",
+        "full", count == 1 ? "its only address is in use" : "all \(count) addresses are in use",
         .addAddresses
       )
     case .onlyAvoidedLeft:
@@ -65,9 +66,9 @@ package enum PoolRefusal: Sendable, Hashable {
         .addAddresses
       )
     case .onlyQuarantinedLeft:
-      ("onlyQuarantinedLeft", "all free addresses are used by other hosts", .addAddresses)
+      ("onlyQuarantinedLeft", "all free addresses are in use by other hosts", .addAddresses)
     case .held(let address, let holder, let conflict):
-      ("held", "\(address) is held by \(holder), \(conflict)", .addAddresses)
+      ("held", "\(address) is already assigned to \(holder), \(conflict)", .addAddresses)
     }
   }
 }
@@ -123,7 +124,7 @@ extension Allocator {
         ? .onlyAvoidedLeft : .full(families, count: table.capacity(of: pool, families))
     // The other errors concern requested addresses or several pools.
     default:
-      assertionFailure("\(error) is not about one pool")
+      assertionFailure("\(error) does not refer to a single pool")
       return .full(wanted, count: table.capacity(of: pool, wanted))
     }
   }

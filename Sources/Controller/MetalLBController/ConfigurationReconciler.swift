@@ -48,7 +48,7 @@ final class ConfigurationReconciler: Sendable {
     let assessment = step.assessment
     if step.isNew {
       logger.info(
-        "configuration in force",
+        "configuration applied",
         metadata: ["pools": "\(assessment.configuration.pools.map(\.name))"])
       apply(assessment)
     }
@@ -70,7 +70,7 @@ final class ConfigurationReconciler: Sendable {
         .warning, reason: problem.fault.reason.rawValue, "\(problem)", on: problem.object.reference)
     }
     for warning in due {
-      logger.warning("likely a mistake in the configuration", metadata: ["warning": "\(warning)"])
+      logger.warning("possible configuration mistake", metadata: ["warning": "\(warning)"])
       recorder.record(
         .warning, reason: warning.reason.rawValue, "\(warning)", on: warning.object.reference)
     }

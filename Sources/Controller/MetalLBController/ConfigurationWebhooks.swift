@@ -81,7 +81,8 @@ package struct ConfigurationWebhooks: Sendable {
       let disruptions = try await disruptions(from: before, to: after)
       return .allowed(warnings: disruptions + admission.warnings)
     } catch {
-      return .failed("cannot read the configuration that the object joins: \(error.plainText)")
+      return .failed(
+        "cannot read the existing configuration to validate this resource: \(error.plainText)")
     }
   }
 
@@ -105,13 +106,13 @@ package struct ConfigurationWebhooks: Sendable {
     do {
       peers = try await client.list(BGPPeer.self, namespace: options.namespace).items
     } catch {
-      return .failed("cannot read the peers: \(error.plainText)")
+      return .failed("cannot list BGPPeers: \(error.plainText)")
     }
     let users = peers.filter { $0.spec.bfdProfile == request.name && !request.name.isEmpty }
       .map(\.metadata.name).sorted()
     guard !users.isEmpty else { return .allowed() }
     return .denied(
-      "failed to delete BFDProfile \(request.name): used by BGPPeer \(users.joined(separator: ", ")); remove spec.bfdProfile there first"
+      "failed to delete BFDProfile \(request.name): used by BGPPeer \(users.joined(separator: ", ")); remove spec.bfdProfile from each listed peer first"
     )
   }
 }

@@ -28,7 +28,7 @@ struct Leader: ServiceLifecycle.Service {
     } catch is CancellationError {
       return
     }
-    readiness("reading the cluster")
+    readiness("loading the cluster state")
     try await ServiceGroup(parts: services(), logger: logger).run()
   }
 

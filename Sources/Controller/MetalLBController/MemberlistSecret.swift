@@ -31,7 +31,8 @@ struct MemberlistSecret: Sendable {
   private func create(_ name: String) async throws {
     guard let owners = try await owners() else {
       // The Secret was deleted by an uninstallation.
-      logger.info("no Secret is created, because the controller's Deployment is gone")
+      logger.info(
+        "not creating the memberlist Secret because the controller Deployment does not exist")
       return
     }
     var secret = Secret(metadata: ObjectMeta(name: name, namespace: options.namespace))
@@ -40,7 +41,7 @@ struct MemberlistSecret: Sendable {
     secret.data = [Self.dataKey: Data(Self.newKey().utf8).base64EncodedString()]
     do {
       _ = try await client.create(secret)
-      logger.info("created the secret of the speakers' gossip", metadata: ["secret": "\(name)"])
+      logger.info("created the memberlist Secret", metadata: ["secret": "\(name)"])
     } catch let error as KubernetesError where error.isAlreadyExists {
       return
     }

@@ -79,7 +79,7 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
         return try await stand(as: identity, leaseOwner: owner)
       } catch LeaderElectionError.lost(let lease) {
         logger.warning(
-          "lost leadership; standing for election again", metadata: ["lease": "\(lease)"])
+          "lost leadership; rejoining the leader election", metadata: ["lease": "\(lease)"])
       }
     }
   }

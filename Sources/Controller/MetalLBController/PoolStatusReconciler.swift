@@ -93,7 +93,7 @@ final class PoolStatusReconciler: Sendable {
     } catch let error as KubernetesError where error.isForbidden {
       isForbidden.withLock { $0 = true }
       logger.warning(
-        "pool status cannot be written; the counters are only in the metrics",
+        "not permitted to update pool status; address counts are available only as metrics",
         metadata: ["error": "\(error)"])
     }
   }

@@ -78,7 +78,7 @@ final class QuarantineReporter: Sendable {
     } catch let error as KubernetesError where error.isForbidden {
       state.withLock { $0.isForbidden = true }
       logger.warning(
-        "cannot write the addresses in quarantine; they are only in the log",
+        "not permitted to record quarantined addresses; they are only logged",
         metadata: ["error": "\(error)"])
     }
     return .done

@@ -26,7 +26,7 @@ enum ServiceKeyOrWaiters: Hashable, Sendable, CustomStringConvertible {
     case .service(let name): "\(name)"
     case .waiters: "waiting services"
     case .endOfQuarantine(let address): "quarantine of \(address)"
-    case .nodes: "addresses of nodes"
+    case .nodes: "node addresses"
     }
   }
 }
@@ -111,7 +111,8 @@ final class ServiceReconciler: Sendable {
     }
     if !losses.isEmpty {
       logger.info(
-        "services lose addresses to a change of pools", metadata: ["count": "\(losses.count)"])
+        "Services are losing their addresses because of a pool change",
+        metadata: ["count": "\(losses.count)"])
     }
     // The Services are read after the first configuration is in force, as earlier changes did not queue them.
     let order = services.snapshot.values.map {
@@ -165,7 +166,7 @@ final class ServiceReconciler: Sendable {
       }
       guard !losers.isEmpty else { continue }
       logger.warning(
-        "another host has an address that was given out; no service gets it for now",
+        "an assigned address is in use by another host; quarantining the address",
         metadata: [
           "service": "\(service)", "ip": "\(address)", "mac": "\(conflict.hardwareAddress)",
         ])
@@ -275,7 +276,8 @@ final class ServiceReconciler: Sendable {
       guard let refusal = error as? KubernetesError, refusal.isConflict || refusal.isNotFound else {
         throw error
       }
-      logger.debug("the service changed meanwhile", metadata: ["service": "\(name)"])
+      logger.debug(
+        "the Service was modified or deleted during the update", metadata: ["service": "\(name)"])
       return false
     }
   }
@@ -301,11 +303,12 @@ final class ServiceReconciler: Sendable {
         ])
     case .kept(let addresses):
       logger.warning(
-        "no valid pool has the service's address; it stays while a pool is at fault",
+        "the Service's address is not in any valid pool; keeping the address while a pool is invalid",
         metadata: ["service": name, "ip": .list(addresses)])
     case .failed(let failure):
       guard !decision.events.isEmpty else { break }
-      logger.warning("no address", metadata: ["service": name, "reason": "\(failure)"])
+      logger.warning(
+        "failed to allocate an address", metadata: ["service": name, "reason": "\(failure)"])
     }
   }
 }

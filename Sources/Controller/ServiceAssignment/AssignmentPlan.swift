@@ -48,10 +48,13 @@ package struct AssignmentPlan: Sendable, Hashable {
     if newClass != loadBalancerClass {
       let settled = services.map { old[$0.namespacedName] ?? $0 }
       simulation = AssignmentSimulation(settled, loadBalancerClass: newClass)
-      let reason = newClass.isEmpty ? "only Services without a class" : "only class \(newClass)"
+      let reason =
+        newClass.isEmpty
+        ? "only Services without a loadBalancerClass"
+        : "only Services with loadBalancerClass \(newClass)"
       changes = old.values.filter { simulation.services[$0.namespacedName] == nil }.compactMap {
         Change(
-          $0, $0, reason: "\(reason) would be served", before: before.configuration, after: nil)
+          $0, $0, reason: "\(reason) would be handled", before: before.configuration, after: nil)
       }
     }
     let incoming = simulation.services
@@ -99,7 +102,7 @@ package struct AssignmentPlan: Sendable, Hashable {
   package func warnings(limit: Int = 10) -> [String] {
     let lines = changes.filter { $0.kind != .gains }.map(\.description)
     guard lines.count > limit else { return lines }
-    return lines.prefix(limit) + ["and \(lines.count - limit) more services"]
+    return lines.prefix(limit) + ["and \(lines.count - limit) more Services"]
   }
 }
 
@@ -136,10 +139,10 @@ extension AssignmentPlan.Change: CustomStringConvertible {
       switch kind {
       case .loses: "would lose its address \(old)"
       case .changes: "would change its address from \(old) to \(new)"
-      case .notAnnounced: "would keep its address \(old), and no node would announce it"
-      case .gains: "would get the address \(new)"
+      case .notAnnounced: "would keep its address \(old), but no node would announce it"
+      case .gains: "would be assigned the address \(new)"
       }
-    return "service \(service) \(what)\(reason.isEmpty ? "" : ": \(reason)")"
+    return "Service \(service) \(what)\(reason.isEmpty ? "" : ": \(reason)")"
   }
 }
 

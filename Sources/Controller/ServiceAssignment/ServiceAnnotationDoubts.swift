@@ -15,14 +15,14 @@ extension ObjectMeta {
       let known = ServiceAnnotation(rawValue: name)
       guard known?.key != key, known == nil || known?.deprecatedKey == nil else { return nil }
       let remedy =
-        (known ?? ServiceAnnotation(meant: name)).map { "write \($0.key) instead" } ?? "remove it"
-      return "annotation \(key) means nothing: \(remedy)"
+        (known ?? ServiceAnnotation(meant: name)).map { "use \($0.key) instead" } ?? "remove it"
+      return "annotation \(key) is not recognized and has no effect: \(remedy)"
     }
     let misplaced = labels.keys.filter(ServiceAnnotation.mayBeOurs).sorted().compactMap {
       key -> String? in
       guard let name = name(key) else { return nil }
       let annotation = ServiceAnnotation(rawValue: name) ?? ServiceAnnotation(meant: name)
-      return annotation.map { "label \(key) means nothing: write the annotation \($0.key) instead" }
+      return annotation.map { "label \(key) has no effect: use the annotation \($0.key) instead" }
     }
     return unknown + misplaced
   }

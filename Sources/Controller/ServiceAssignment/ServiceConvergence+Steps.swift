@@ -34,7 +34,7 @@ extension ServiceConvergence {
       let entries = pass.view.foreignEntries.map { "\"\($0)\"" }.joined(separator: ", ")
       tell(
         .foreignIngress,
-        "status.loadBalancer.ingress also has \(entries), which no pool has: they are left alone and not announced; if nothing gives addresses beside MetalLB any more, remove them: \(cleaning(key, assignment.addresses))",
+        "status.loadBalancer.ingress also contains \(entries), which MetalLB neither manages nor announces because no pool matches; if no other load balancer controller is in use, clean up the status with: \(cleaning(key, assignment.addresses))",
         &pass)
     }
     var decision = ServiceDecision(outcome: outcome, events: pass.events, evicted: pass.evicted)
@@ -45,7 +45,8 @@ extension ServiceConvergence {
       let outdated = pass.view.outdatedAddresses.map { "\"\($0)\"" }.joined(separator: " ")
       if decision.update != nil, !outdated.isEmpty {
         decision.events.append(
-          ServiceEvent(.clearAssignment, "current IP [\(outdated)] is given up: no pool has it"))
+          ServiceEvent(
+            .clearAssignment, "releasing current IP [\(outdated)] because it is not in any pool"))
       }
     case .released:
       decision.update = pass.view.cleared()
@@ -62,7 +63,7 @@ extension ServiceConvergence {
       decision.events += service.metadata.deprecatedAnnotationKeys.map {
         ServiceEvent(
           .deprecatedAnnotation,
-          "annotation \($0) is deprecated: write metallb.io instead of \(ServiceAnnotation.deprecatedPrefix)"
+          "annotation \($0) is deprecated: use the prefix metallb.io instead of \(ServiceAnnotation.deprecatedPrefix)"
         )
       }
     }
@@ -75,7 +76,7 @@ extension ServiceConvergence {
     else { return }
     tell(
       .addressOfNode,
-      "\(address) is an address of node \"\(node)\": no other node announces it, and the Service takes the node's clients on its ports; ask for another address, unless you want that",
+      "\(address) belongs to node \"\(node)\": no other node will announce it, and the Service captures traffic to the node on the Service's ports; request a different address unless this is intended",
       &pass)
   }
 
@@ -177,7 +178,7 @@ extension ServiceConvergence {
       addresses = held
     case .nonsense(let texts):
       pass.events.append(
-        ServiceEvent(.noLBIPsIPFamily, "the addresses \(texts) in the status make no sense"))
+        ServiceEvent(.noLBIPsIPFamily, "the addresses \(texts) in the Service status are invalid"))
       return []
     case .unclear:
       return []
@@ -272,7 +273,7 @@ extension ServiceConvergence {
       let outcome = assigned(grown, isNew: isNew || grown != assignment, &pass)
       tell(
         .additionalAssignFailed,
-        "Failed to assign \(count) IPs, \(grown.addresses.count) are there: \(error)", &pass)
+        "Failed to assign \(count) IPs, assigned only \(grown.addresses.count): \(error)", &pass)
       waiting[pass.key] = request
       return outcome
     }

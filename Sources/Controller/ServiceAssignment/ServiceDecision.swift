@@ -84,7 +84,7 @@ extension ServiceDecision.Failure: CustomStringConvertible {
     case .internalError:
       (
         .internalError, .controllerSilent,
-        "the allocator does not know the pool of an assigned address"
+        "internal error: an assigned address does not belong to any known pool"
       )
     }
   }

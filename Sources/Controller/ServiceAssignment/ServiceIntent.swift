@@ -181,11 +181,11 @@ extension Substring {
 extension ServiceIntent.FamilyFault: CustomStringConvertible {
   package var description: String {
     switch self {
-    case .noClusterIP: "the service has no cluster IP"
+    case .noClusterIP: "the Service has no cluster IP"
     case .unusableClusterIPs(let texts):
-      "the cluster IPs \(texts) are neither one address nor two of different families"
+      "the cluster IPs \(texts) are invalid: expected one address, or one IPv4 and one IPv6 address"
     case .notDualStack:
-      "ipFamilyPolicy is RequireDualStack, and the service has fewer than two cluster IPs"
+      "ipFamilyPolicy is RequireDualStack, but the Service has fewer than two cluster IPs"
     }
   }
 }
@@ -194,18 +194,18 @@ extension ServiceIntent.RequestFault: CustomStringConvertible {
   package var description: String {
     switch self {
     case .bothFieldAndAnnotation:
-      "both spec.loadBalancerIP and the annotation \(ServiceAnnotation.loadBalancerIPs.key) ask for an address: remove one of them"
-    case .notAnAddress(let text): "\"\(text)\" is not an IP address\(text.strayCharacterHint)"
+      "spec.loadBalancerIP and the annotation \(ServiceAnnotation.loadBalancerIPs.key) are mutually exclusive: remove one of them"
+    case .notAnAddress(let text): "\"\(text)\" is not a valid IP address\(text.strayCharacterHint)"
     case .tooManyAddresses(let texts):
-      "\(texts.count) addresses are asked for: a service has one, or two of different families"
+      "\(texts.count) addresses were requested: request one address, or one IPv4 and one IPv6 address"
     case .sameFamily(let first, let second):
-      "\(first) and \(second) are of the same family: a service has one address of each"
+      "\(first) and \(second) are in the same IP family: request at most one address per family"
     case .notACount(let text):
-      "the annotation \(ServiceAnnotation.addressCount.key) is \"\(text)\": write a number from 1 to \(ServiceIntent.mostAddresses)"
+      "the annotation \(ServiceAnnotation.addressCount.key) has the invalid value \"\(text)\": must be a number between 1 and \(ServiceIntent.mostAddresses)"
     case .severalAndShared:
-      "a service with several addresses cannot share them: remove the annotation \(ServiceAnnotation.addressCount.key) or \(ServiceAnnotation.allowSharedIP.key)"
+      "a Service with multiple addresses cannot share them: remove either the annotation \(ServiceAnnotation.addressCount.key) or \(ServiceAnnotation.allowSharedIP.key)"
     case .severalAndRequested:
-      "a service gets either certain addresses or several: remove the annotation \(ServiceAnnotation.addressCount.key), or the request for addresses"
+      "a Service cannot request both specific addresses and an address count: remove either the annotation \(ServiceAnnotation.addressCount.key) or the requested addresses"
     }
   }
 }

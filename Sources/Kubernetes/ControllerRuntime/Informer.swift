@@ -137,7 +137,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
         defer { state.unavailable = nil }
         return state.unavailable != nil
       }
-      if wasUnavailable { logger.info("the kind is available now") }
+      if wasUnavailable { logger.info("the resource type is now available") }
       synced.open()
     case .unavailable(let error):
       let isNews = state.withLock { state in
@@ -148,7 +148,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
         // A missing optional kind is no fault.
         logger.log(
           level: isOptional && error.isNotFound ? .info : .warning,
-          "the kind cannot be read; trying again now and then", metadata: ["error": "\(error)"])
+          "cannot read the resource type; retrying periodically", metadata: ["error": "\(error)"])
       }
       if isOptional { synced.open() }
     }

@@ -16,8 +16,8 @@ package enum LeaderElectionError: Error, Sendable, Hashable, CustomStringConvert
   package var description: String {
     switch self {
     case .lost(let lease): "lost the lease \(lease)"
-    case .notLeading(let lease): "does not hold the lease \(lease)"
-    case .forbidden(let lease, let error): "may not use the lease \(lease): \(error)"
+    case .notLeading(let lease): "this process does not hold the lease \(lease)"
+    case .forbidden(let lease, let error): "not permitted to use the lease \(lease): \(error)"
     }
   }
 }
@@ -122,14 +122,15 @@ package final class LeaderElector: ServiceLifecycle.Service {
           logger.info("became the leader", metadata: ["identity": "\(identity)"])
           return
         }
-        logger.debug("another process leads", metadata: ["holder": "\(holder ?? "")"])
+        logger.debug("another process is the leader", metadata: ["holder": "\(holder ?? "")"])
       } catch let error as KubernetesError where error.isForbidden {
         guard try await mayRunUnelected() else {
           throw LeaderElectionError.forbidden(lease: lease, error)
         }
         state.withLock { $0.isUnelected = true }
         logger.warning(
-          "leader election is forbidden; leading without it", metadata: ["error": "\(error)"])
+          "not permitted to use Leases; running without leader election",
+          metadata: ["error": "\(error)"])
         return
       } catch let error as KubernetesError {
         logger.warning("cannot acquire the lease", metadata: ["error": "\(error)"])
@@ -232,7 +233,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
     switch outcome {
     case .success: logger.info("released the lease")
     case .failure(let error):
-      logger.info("could not release the lease", metadata: ["error": "\(error)"])
+      logger.info("cannot release the lease", metadata: ["error": "\(error)"])
     }
   }
 }

@@ -68,7 +68,7 @@ actor Reflector<R: KubernetesResource> {
         try await time.sleep(for: delay)
         operation = perform(step(.waited))
       case .renewCredentials, .replace, .upsert, .remove, .report, nil:
-        assertionFailure("a step without a next operation")
+        assertionFailure("the step has no next operation")
         return
       }
     }
@@ -230,7 +230,7 @@ actor Reflector<R: KubernetesResource> {
       let (key, version) = value.identity
       let reason = error.plainText
       logger.warning(
-        "an object does not have the shape of its kind and is left at its last readable version",
+        "cannot decode an object; keeping its last valid version, if any",
         metadata: ["object": "\(key)", "reason": "\(reason)"])
       return .unreadable(key, version: version)
     }

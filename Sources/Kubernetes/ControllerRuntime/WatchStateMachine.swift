@@ -138,7 +138,7 @@ struct WatchStateMachine<R: KubernetesResource> {
     case (.streaming, .failed(let error)): return streamFailed(error, &generator)
     case (.streaming, .watchEnded), (.streaming, .watchSilent):
       let error = KubernetesError(
-        .connection, detail: "the watch ended before all objects had arrived")
+        .connection, detail: "the watch closed before all initial objects were received")
       return streamFailed(error, &generator)
 
     case (.watching(var watching), .watchOpened):
@@ -157,7 +157,7 @@ struct WatchStateMachine<R: KubernetesResource> {
 
     case (.idle, _), (.listing, _), (.streaming, _), (.watching, _), (.waitingToList, _),
       (.waitingToWatch, _):
-      assertionFailure("a watch event that does not fit the state")
+      assertionFailure("the watch event is not valid in the current state")
       return []
     }
   }
@@ -276,7 +276,7 @@ struct WatchStateMachine<R: KubernetesResource> {
       failures = 0
       return [watch(from: watching.version, &generator)]
     }
-    let error = KubernetesError(.connection, detail: "the server closed the watch at once")
+    let error = KubernetesError(.connection, detail: "the server closed the watch immediately")
     return failed(error, version: watching.version, &generator)
   }
 

@@ -142,7 +142,7 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
     switch phases[key] {
     case .processing: phases[key] = nil
     case .processingAgain(let priority): enqueue(key, priority: priority)
-    case .queued, nil: assertionFailure("done(_:) for a key that is not processed")
+    case .queued, nil: assertionFailure("done(_:) was called for a key that is not being processed")
     }
     // Thousands of keys come once at a start, and their room is megabytes.
     if phases.isEmpty, phases.capacity > Self.keptCapacity { (phases, ready) = ([:], []) }

@@ -56,7 +56,7 @@ package struct CertificateError: Error, CustomStringConvertible {
   package var cause: any Error
 
   package var description: String {
-    "no usable tls.crt and tls.key in \(place): \(cause.plainText)"
+    "cannot load tls.crt and tls.key from \(place): \(cause.plainText)"
   }
 }
 
@@ -116,7 +116,8 @@ final class LatestCertificate: Sendable {
       latest.withLock { $0 = current }
       return current
     } catch {
-      logger.warning("Keeping the earlier serving certificate", error: error)
+      logger.warning(
+        "cannot reload the serving certificate; keeping the previous one", error: error)
       return certificate
     }
   }

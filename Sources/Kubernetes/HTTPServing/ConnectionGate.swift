@@ -51,7 +51,7 @@ package final class ConnectionGate: ChannelDuplexHandler {
       try await installed.get()
     } catch {
       // The socket is already closed.
-      logger.debug("Connections cannot be limited", error: error)
+      logger.debug("cannot apply the connection limit", error: error)
     }
   }
 
@@ -67,7 +67,7 @@ package final class ConnectionGate: ChannelDuplexHandler {
     if let surplus, let old = channels[surplus] {
       if !isFull {
         logger.warning(
-          "Too many connections: the oldest ones are closed",
+          "too many connections; closing the oldest ones",
           metadata: ["client": "\(client)"])
       }
       isFull = true
@@ -102,7 +102,7 @@ private final class ConnectionErrors: ChannelInboundHandler {
   init(logger: Logger) { self.logger = logger }
 
   func errorCaught(context: ChannelHandlerContext, error: any Error) {
-    logger.debug("A connection could not be set up", error: error)
+    logger.debug("cannot set up a connection", error: error)
   }
 }
 

@@ -29,7 +29,7 @@ package struct LastingServer: Sendable {
     var failures = 0
     while true {
       let listened = Mutex(false)
-      var reason = "it ended"
+      var reason = "the server stopped unexpectedly"
       do {
         try await serve { listened.withLock { $0 = true } }
       } catch {
@@ -41,7 +41,7 @@ package struct LastingServer: Sendable {
       failures = listened.withLock { $0 } ? 1 : failures + 1
       if failures == 1 {
         logger.warning(
-          "restarting a server that failed",
+          "restarting a failed server",
           metadata: ["server": "\(name)", "reason": "\(reason)"])
       }
       let delay = Self.backoff.delay(afterFailures: failures, using: &generator)

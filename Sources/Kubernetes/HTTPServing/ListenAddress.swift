@@ -47,7 +47,7 @@ package struct ListenError: Error, CustomStringConvertible {
 
   package var description: String {
     isTaken
-      ? "port \(address.port) is taken by another process: end it, or choose another port"
+      ? "port \(address.port) is in use by another process: stop that process, or choose a different port"
       : "cannot listen on \(address.host) port \(address.port): \(cause.plainText)"
   }
 }

@@ -93,7 +93,9 @@ package struct MetricsEndpoint: Service {
     case .unauthenticated: return .text(.unauthorized, "Unauthorized")
     case .denied: return .text(.forbidden, "Forbidden")
     case .failed(let error):
-      logger.warning("Could not ask the API server whether a client may read metrics", error: error)
+      logger.warning(
+        "cannot check with the API server whether the client is authorized to read metrics",
+        error: error)
       return .text(.internalServerError, "Authorization failed")
     }
   }
@@ -111,7 +113,7 @@ package struct MetricsEndpoint: Service {
     do {
       return .text(.ok, try await makePage(), type: PrometheusRegistry.contentType)
     } catch {
-      logger.warning("Could not make the page of metrics", error: error)
+      logger.warning("cannot render the metrics", error: error)
       return .text(.internalServerError, error.plainText)
     }
   }

@@ -16,7 +16,7 @@ package final class Readiness: Sendable {
 
   /// - Parameter checks: the names of all checks; each starts as failing.
   package init(_ checks: [String]) {
-    failures = Mutex(Dictionary(checks.map { ($0, "not yet") }) { first, _ in first })
+    failures = Mutex(Dictionary(checks.map { ($0, "not ready yet") }) { first, _ in first })
   }
 
   package func markReady(_ check: String) {

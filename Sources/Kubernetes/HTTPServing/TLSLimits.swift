@@ -142,15 +142,15 @@ extension TLSLimitsError: CustomStringConvertible {
   package var description: String {
     switch self {
     case .unknownVersion(let text):
-      "\(flag): \"\(text)\" is not a version: write VersionTLS12 or VersionTLS13"
+      "\(flag): unsupported TLS version \"\(text)\": must be VersionTLS12 or VersionTLS13"
     case .unknownCipherSuite(let name):
-      "\(flag): \"\(name)\" is no cipher suite known here"
+      "\(flag): unsupported cipher suite \"\(name)\""
     case .cipherSuitesNeedTLS12:
       "\(flag) has no effect on TLS 1.3: remove it, or set --tls-min-version=VersionTLS12"
     case .unknownCurve(let text):
-      "\(flag): \"\(text)\" is not the number of a curve known here"
+      "\(flag): unsupported curve ID \"\(text)\""
     case .duplicateCurve(let number):
-      "\(flag): \(number) stands twice"
+      "\(flag): \(number) is listed twice"
     }
   }
 }

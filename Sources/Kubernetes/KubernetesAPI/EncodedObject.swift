@@ -14,9 +14,9 @@ package enum EncodedObject: Sendable {
 
     package var description: String {
       switch self {
-      case .unexpectedProtobuf: "it is Protobuf, although JSON was requested"
-      case .missing(let member): "it has no \(member)"
-      case .unknownEventType(let type): "its type \"\(type)\" is unknown"
+      case .unexpectedProtobuf: "received Protobuf, but requested JSON"
+      case .missing(let member): "the \(member) is missing"
+      case .unknownEventType(let type): "unknown event type \"\(type)\""
       }
     }
   }

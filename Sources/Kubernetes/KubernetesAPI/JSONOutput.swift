@@ -7,7 +7,10 @@ extension JSONValue: Encodable {
   package func encode(to encoder: any Encoder) throws {
     guard let output = encoder as? JSONOutput else {
       throw EncodingError.invalidValue(
-        self, .init(codingPath: encoder.codingPath, debugDescription: "JSONValue encodes to JSON"))
+        self,
+        .init(
+          codingPath: encoder.codingPath, debugDescription: "JSONValue can only be encoded as JSON")
+      )
     }
     write(to: &output.bytes)
   }
@@ -93,7 +96,8 @@ extension JSONOutput: SingleValueEncodingContainer {
   private func encodeInteger(_ value: some FixedWidthInteger) throws {
     guard let integer = Int64(exactly: value) else {
       throw EncodingError.invalidValue(
-        value, .init(codingPath: [], debugDescription: "\(value) exceeds 64 signed bits"))
+        value,
+        .init(codingPath: [], debugDescription: "\(value) does not fit in a signed 64-bit integer"))
     }
     JSONValue.integer(integer).write(to: &bytes)
   }
@@ -136,5 +140,5 @@ private struct JSONUnkeyedEncoding: UnkeyedEncodingContainer {
 }
 
 private func refuseNesting() -> Never {
-  preconditionFailure("no Kubernetes type nests containers or encoders by hand")
+  preconditionFailure("manually nested containers and encoders are not supported")
 }

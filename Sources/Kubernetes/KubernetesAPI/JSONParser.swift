@@ -27,7 +27,7 @@ package struct JSONParsingError: Error, Hashable, Sendable, CustomStringConverti
       case .controlCharacter: "invalid control character in string literal"
       case .tooDeep(let limit): "exceeded max depth of \(limit)"
       case .trailingBytes: "invalid character after top-level value"
-      case .tooLong: "JSON input of 2 GiB or more"
+      case .tooLong: "JSON input must be smaller than 2 GiB"
       }
     return "\(text) (byte \(offset))"
   }

@@ -16,7 +16,9 @@ extension JSONValue: Decodable {
   package init(from decoder: any Decoder) throws {
     guard let decoder = decoder as? JSONTextDecoder else {
       throw DecodingError.dataCorrupted(
-        .init(codingPath: decoder.codingPath, debugDescription: "JSONValue decodes from JSON"))
+        .init(
+          codingPath: decoder.codingPath,
+          debugDescription: "JSONValue can only be decoded from JSON"))
     }
     self = decoder.text.value
   }
@@ -263,7 +265,7 @@ private struct JSONUnkeyedDecoding: UnkeyedDecodingContainer {
     guard let element = rest.next() else {
       let path = codingPath + [JSONCodingKey(intValue: currentIndex)]
       throw DecodingError.valueNotFound(
-        JSONValue.self, .init(codingPath: path, debugDescription: "end of list"))
+        JSONValue.self, .init(codingPath: path, debugDescription: "unexpected end of list"))
     }
     currentIndex += 1
     return array.decoder(of: element)

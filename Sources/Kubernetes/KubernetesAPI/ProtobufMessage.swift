@@ -8,7 +8,7 @@ package enum ProtobufError: Error, Hashable, Sendable, CustomStringConvertible {
 
   package var description: String {
     switch self {
-    case .truncated: "the Protobuf message ends within a field"
+    case .truncated: "the Protobuf message is truncated"
     case .varintTooLong: "a Protobuf varint has more than 10 bytes"
     case .unknownWireType(let type): "unknown Protobuf wire type \(type)"
     case .wrongWireType(let field): "Protobuf field \(field) has the wrong wire type"

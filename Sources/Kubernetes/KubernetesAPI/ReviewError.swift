@@ -10,7 +10,7 @@ package enum ReviewError: Error, Hashable, Sendable {
 extension ReviewError: CustomStringConvertible {
   package var description: String {
     switch self {
-    case .notJSON(let error): "the body is not JSON: \(error)"
+    case .notJSON(let error): "the request body is not valid JSON: \(error)"
     case .wrongKind(let expected, let actual): "expected \(expected), got \(actual)"
     case .malformed(let field): "\(field) is missing or malformed"
     }

@@ -141,7 +141,7 @@ extension Timestamp: Codable {
     let text = try container.decode(String.self)
     guard let time = Timestamp(text) else {
       throw DecodingError.dataCorruptedError(
-        in: container, debugDescription: "\"\(text)\" is no RFC 3339 time")
+        in: container, debugDescription: "\"\(text)\" is not a valid RFC 3339 timestamp")
     }
     self = time
   }

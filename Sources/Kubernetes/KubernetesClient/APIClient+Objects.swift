@@ -177,7 +177,8 @@ extension APIRequest {
       request.addQuery("force", force)
       guard options.fieldManager != nil else {
         throw KubernetesError(
-          .invalidRequest, request: request.summary, detail: "apply needs a field manager")
+          .invalidRequest, request: request.summary,
+          detail: "server-side apply requires a field manager")
       }
     }
     return request
@@ -200,7 +201,8 @@ extension ResourceKind {
     namespace: String?, name: String, subresource: String? = nil
   ) throws(KubernetesError) -> String {
     guard !name.isEmpty, !name.utf8.contains(UInt8(ascii: "/")), name != ".", name != ".." else {
-      throw KubernetesError(.invalidRequest, detail: "\(self): \"\(name)\" is no object name")
+      throw KubernetesError(
+        .invalidRequest, detail: "\(self): \"\(name)\" is not a valid object name")
     }
     return path(
       namespace: try encoded(namespace), name: name.percentEncoded, subresource: subresource)
@@ -212,7 +214,7 @@ extension ResourceKind {
 
   private func encoded(_ namespace: String?) throws(KubernetesError) -> String? {
     if isNamespaced, (namespace ?? "").isEmpty {
-      throw KubernetesError(.invalidRequest, detail: "\(self) is namespaced: name a namespace")
+      throw KubernetesError(.invalidRequest, detail: "\(self) is namespaced: specify a namespace")
     }
     return namespace?.percentEncoded
   }

@@ -139,7 +139,7 @@ extension APIClient {
     } catch {
       let reason = error.plainText
       throw KubernetesError(
-        .malformedResponse, detail: "an object of \(R.resource) does not decode: \(reason)",
+        .malformedResponse, detail: "cannot decode an object of type \(R.resource): \(reason)",
         cause: error)
     }
   }

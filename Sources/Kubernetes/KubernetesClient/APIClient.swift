@@ -69,7 +69,7 @@ package struct APIClient: Sendable {
     } catch {
       throw KubernetesError(
         .malformedResponse, request: request.summary, code: response.code,
-        detail: "the answer is malformed: \(error.plainText)", cause: error)
+        detail: "malformed response: \(error.plainText)", cause: error)
     }
   }
 
@@ -93,7 +93,7 @@ package struct APIClient: Sendable {
     }
     guard let response else {
       throw KubernetesError(
-        .timeout, request: request.summary, detail: "no answer within \(requestTimeout)")
+        .timeout, request: request.summary, detail: "no response within \(requestTimeout)")
     }
     return response
   }

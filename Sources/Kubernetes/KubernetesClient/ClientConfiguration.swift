@@ -72,16 +72,17 @@ extension ConfigurationError: CustomStringConvertible {
   package var description: String {
     switch self {
     case .notFound(let searched):
-      "no Kubernetes configuration: looked for \(searched.joined(separator: ", "))"
+      "no Kubernetes configuration found (searched \(searched.joined(separator: ", ")))"
     case .unreadable(let path, let reason): "cannot read \(path): \(reason)"
-    case .malformed(let path, let reason): "\(path) is no kubeconfig: \(reason)"
+    case .malformed(let path, let reason): "invalid kubeconfig (\(path)): \(reason)"
     case .missingContext(let name):
       name.isEmpty
-        ? "the kubeconfig has no current-context; name one"
+        ? "the kubeconfig has no current-context: specify a context"
         : "the kubeconfig has no context \"\(name)\""
     case .missingCluster(let name): "the kubeconfig has no cluster \"\(name)\""
     case .missingUser(let name): "the kubeconfig has no user \"\(name)\""
-    case .unsupported(let field, let fix): "the kubeconfig uses \(field): \(fix)"
+    case .unsupported(let field, let fix):
+      "the kubeconfig uses \(field), which is not supported: \(fix)"
     case .notInCluster(let missing): "not running in a Pod: \(missing) is missing"
     }
   }

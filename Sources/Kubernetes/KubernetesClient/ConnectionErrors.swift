@@ -12,14 +12,14 @@ extension NIOSSLError: ErrorInWords {
   var words: String {
     switch self {
     case .handshakeFailed(let error): "the TLS handshake failed: \(error.words)"
-    case .shutdownFailed(let error): "the TLS connection broke: \(error.words)"
+    case .shutdownFailed(let error): "the TLS connection failed: \(error.words)"
     case .noSuchFilesystemObject: "no such file or directory"
-    case .failedToLoadCertificate: "no certificate can be read from it"
-    case .failedToLoadPrivateKey: "no private key can be read from it"
-    case .noCertificateToValidate: "the other side showed no certificate"
+    case .failedToLoadCertificate: "cannot load the certificate"
+    case .failedToLoadPrivateKey: "cannot load the private key"
+    case .noCertificateToValidate: "the peer did not present a certificate"
     case .unableToValidateCertificate:
-      "the other side's certificate is not for this host, or not trusted"
-    case .uncleanShutdown: "the other side ended the TLS connection without a farewell"
+      "the peer's certificate is not trusted or does not match the hostname"
+    case .uncleanShutdown: "the peer closed the connection without a TLS close_notify alert"
     default: "\(self)".camelCaseWords
     }
   }
@@ -36,9 +36,9 @@ extension BoringSSLError: ErrorInWords {
         let words = error.description.split(separator: ":").last?.split(separator: " ").first
         return words?.lowercased().replacing("_", with: " ")
       }
-      return reasons.isEmpty ? "no reason given" : reasons.joined(separator: ", ")
-    case .syscallError: return "the connection broke"
-    case .zeroReturn: return "the other side closed the connection"
+      return reasons.isEmpty ? "unknown error" : reasons.joined(separator: ", ")
+    case .syscallError: return "the connection was interrupted"
+    case .zeroReturn: return "the peer closed the connection"
     default: return "\(self)".camelCaseWords
     }
   }

@@ -55,7 +55,7 @@ actor CredentialProvider {
       throw KubernetesError(.credentials, detail: "\(error.plainText)", cause: error)
     } catch let error as NIOSSLError {
       throw KubernetesError(
-        .credentials, detail: "certificate or key: \(error.plainText)", cause: error)
+        .credentials, detail: "invalid certificate or key: \(error.plainText)", cause: error)
     }
   }
 

@@ -36,20 +36,20 @@ extension ExecPlugin {
         output: .string(limit: outputLimit), error: .discarded)
       guard result.terminationStatus.isSuccess else {
         switch result.terminationStatus {
-        case .exited(let code): throw plugin.failure("it ended with status \(code)")
-        case .signaled(let signal): throw plugin.failure("signal \(signal) ended it")
+        case .exited(let code): throw plugin.failure("exited with status \(code)")
+        case .signaled(let signal): throw plugin.failure("terminated by signal \(signal)")
         }
       }
       output = result.standardOutput
     } catch let error as SubprocessError {
-      throw plugin.failure("it did not run: \(error)")
+      throw plugin.failure("failed to start: \(error)")
     }
     return try plugin.parse(output)
   }
 
   func failure(_ reason: String) -> KubernetesError {
     let hint = installHint.map { "\n\($0)" } ?? ""
-    return KubernetesError(.credentials, detail: "exec plug-in \(command): \(reason)\(hint)")
+    return KubernetesError(.credentials, detail: "exec plugin \(command): \(reason)\(hint)")
   }
 
   /// The `ExecCredential` that describes the request for the plug-in.
@@ -69,10 +69,12 @@ extension ExecPlugin {
 
   func parse(_ output: String) throws -> ExecCredential {
     // No part of the output may appear in an error: it holds the credentials.
-    guard let value = try? JSONValue(parsing: output) else { throw failure("it printed no JSON") }
+    guard let value = try? JSONValue(parsing: output) else {
+      throw failure("the output is not valid JSON")
+    }
     guard value["kind"]?.stringValue == "ExecCredential",
       value["apiVersion"]?.stringValue == apiVersion
-    else { throw failure("it printed no ExecCredential of \(apiVersion)") }
+    else { throw failure("the output is not an ExecCredential with apiVersion \(apiVersion)") }
     let status = value["status"]
     var credential = ExecCredential()
     credential.token = status?["token"]?.stringValue.map { SecretBytes($0) }
@@ -82,10 +84,10 @@ extension ExecPlugin {
     credential.clientKey = status?["clientKeyData"]?.stringValue.map { SecretBytes($0) }
     credential.expiration = status?["expirationTimestamp"]?.stringValue.flatMap { Timestamp($0) }
     if (credential.clientCertificate == nil) != (credential.clientKey == nil) {
-      throw failure("it gave a certificate without its key, or a key without its certificate")
+      throw failure("the output must contain both a client certificate and its key")
     }
     if credential.token == nil, credential.clientCertificate == nil {
-      throw failure("it gave neither a token nor a certificate")
+      throw failure("the output contains neither a token nor a certificate")
     }
     return credential
   }

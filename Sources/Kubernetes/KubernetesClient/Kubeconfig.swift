@@ -167,11 +167,11 @@ extension Kubeconfig {
       let cluster = named.value
     else { throw .missingCluster(name: context.cluster ?? "") }
     guard let server = cluster.server, !server.isEmpty else {
-      throw .malformed(path: "cluster \"\(named.name)\"", reason: "it names no server")
+      throw .malformed(path: "cluster \"\(named.name)\"", reason: "no server is specified")
     }
     guard (cluster.proxyURL ?? "").isEmpty else {
       throw .unsupported(
-        field: "proxy-url", fix: "connect to the API server directly and remove it")
+        field: "proxy-url", fix: "remove the field and connect to the API server directly")
     }
     return ClientConfiguration(
       server: server.hasSuffix("/") ? String(server.dropLast()) : server,
@@ -195,12 +195,12 @@ extension Kubeconfig {
     guard let user = named.value else { return .none }
     if !(user.username ?? "").isEmpty {
       throw .unsupported(
-        field: "username and password",
-        fix: "API servers dropped them in 1.19; use a token or a certificate")
+        field: "basic authentication (username and password)",
+        fix: "use a token or a client certificate")
     }
     if user.authProvider != nil {
       throw .unsupported(
-        field: "auth-provider", fix: "kubectl dropped them in 1.26; use an exec plug-in")
+        field: "auth-provider", fix: "use an exec plugin instead")
     }
     if let exec = user.exec { return .exec(try Self.plugin(exec, folder: named.folder)) }
     if let file = user.tokenFile, !file.isEmpty {
@@ -219,7 +219,7 @@ extension Kubeconfig {
       return .clientCertificate(certificate: certificate, key: key)
     case (nil, _), (_, nil):
       throw .malformed(
-        path: "user \"\(name)\"", reason: "client-certificate and client-key belong together")
+        path: "user \"\(name)\"", reason: "client-certificate and client-key must be set together")
     }
   }
 
@@ -236,8 +236,8 @@ extension Kubeconfig {
     }
     if exec.interactiveMode == "Always" {
       throw .unsupported(
-        field: "an exec plug-in that asks on a terminal",
-        fix: "use one whose interactiveMode is IfAvailable or Never")
+        field: "an interactive exec plugin",
+        fix: "use a plugin with interactiveMode IfAvailable or Never")
     }
     // A command with a slash is a path, relative to the kubeconfig; without one PATH is searched.
     return ExecPlugin(
@@ -254,7 +254,7 @@ extension Kubeconfig {
   ) throws(ConfigurationError) -> ClientConfiguration.Source? {
     if let data, !data.isEmpty {
       guard let bytes = decodeBase64(data) else {
-        throw .malformed(path: field, reason: "it is not base64")
+        throw .malformed(path: field, reason: "the value is not valid base64")
       }
       return .data(SecretBytes(bytes))
     }

@@ -123,7 +123,7 @@ final class Transport: Sendable {
     } catch let error as ResponseAccumulator.ResponseTooBigError {
       throw KubernetesError(
         .malformedResponse, request: request.summary,
-        detail: "the answer is larger than \(Self.bodyLimit) bytes", cause: error)
+        detail: "the response is larger than \(Self.bodyLimit) bytes", cause: error)
     } catch {
       throw try Self.connectionError(error, request)
     }
@@ -186,7 +186,7 @@ final class Transport: Sendable {
     if error is CancellationError || Task.isCancelled { throw CancellationError() }
     if let error = error as? HTTPClientError, error == .connectTimeout {
       return KubernetesError(
-        .connection, request: request.summary, detail: "no connection within 10 s", cause: error)
+        .connection, request: request.summary, detail: "could not connect within 10s", cause: error)
     }
     return KubernetesError(
       .connection, request: request.summary, detail: error.plainText, cause: error)

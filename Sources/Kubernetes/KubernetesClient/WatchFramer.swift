@@ -18,7 +18,7 @@ struct WatchFramer {
 
   struct EventTooLong: Error, Hashable, CustomStringConvertible {
     var limit: Int
-    var description: String { "it is longer than \(limit) bytes" }
+    var description: String { "the event is longer than \(limit) bytes" }
   }
 
   let framing: Framing

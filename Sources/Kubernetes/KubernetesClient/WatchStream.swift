@@ -121,7 +121,7 @@ package struct EncodedWatchEvents: AsyncSequence {
         } catch {
           throw KubernetesError(
             .malformedResponse, request: request.summary,
-            detail: "an event of the watch is malformed: \(error.plainText)", cause: error)
+            detail: "malformed watch event: \(error.plainText)", cause: error)
         }
         do {
           guard let chunk = try await base.next(isolation: actor) else { return nil }
@@ -157,7 +157,7 @@ extension APIClient {
     }
     guard let (response, pool) = response else {
       throw KubernetesError(
-        .timeout, request: request.summary, detail: "no answer within \(requestTimeout)")
+        .timeout, request: request.summary, detail: "no response within \(requestTimeout)")
     }
     return WatchStream(
       encoded: EncodedWatchEvents(request: request, response: response, pool: pool))

@@ -52,7 +52,7 @@ private final class YAMLComposer {
     sizeLimit = text.count + 100_000
     parser = .allocate(capacity: 1)
     guard yaml_parser_initialize(parser) == 1 else {
-      throw YAMLReadingError(message: "no memory is left")
+      throw YAMLReadingError(message: "out of memory")
     }
     yaml_parser_set_encoding(parser, YAML_UTF8_ENCODING)
     yaml_parser_set_input_string(parser, text.baseAddress, text.count)
@@ -122,7 +122,7 @@ private final class YAMLComposer {
       let key = try compose(event, depth: depth + 1)
       if let name = key.node.text, let line = lines.updateValue(event.line, forKey: name) {
         throw YAMLReadingError(
-          message: "key \"\(name)\" stands twice", line: line, fault: .duplicateKey(name))
+          message: "duplicate key \"\(name)\"", line: line, fault: .duplicateKey(name))
       }
       let value = try compose(next(), depth: depth + 1)
       total.add(key)
@@ -189,7 +189,7 @@ private struct Event {
 
 extension YAMLReadingError {
   fileprivate init(_ parser: yaml_parser_t) {
-    let problem = parser.problem.map { String(cString: $0) } ?? "no memory is left"
+    let problem = parser.problem.map { String(cString: $0) } ?? "out of memory"
     let line = Int(parser.problem_mark.line) + 1
     switch parser.error {
     case YAML_SCANNER_ERROR: self.init(message: problem, line: line, fault: .scanner)

@@ -47,6 +47,7 @@ package struct YAMLReadingError: Error, Hashable, Sendable, CustomStringConverti
 
 extension YAMLReadingError {
   static let aliasing = YAMLReadingError(
-    message: "the aliases (*name) of its anchors (&name) stand for too much: write it out",
+    message:
+      "excessive aliasing: replace the aliases (*name) with the values of their anchors (&name)",
     fault: .aliasing)
 }

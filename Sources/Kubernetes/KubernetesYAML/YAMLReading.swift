@@ -7,7 +7,7 @@ extension JSONValue {
   package init(yaml text: String) throws {
     let documents = try JSONValue.documents(yaml: text)
     guard documents.count <= 1 else {
-      throw YAMLReadingError(message: "expected one document, not \(documents.count)")
+      throw YAMLReadingError(message: "expected one document, found \(documents.count)")
     }
     self = documents.first ?? .null
   }

@@ -32,7 +32,7 @@ private final class YAMLEmitter {
   init() throws {
     emitter = .allocate(capacity: 1)
     guard yaml_emitter_initialize(emitter) == 1 else {
-      throw YAMLReadingError(message: "no memory is left")
+      throw YAMLReadingError(message: "out of memory")
     }
     yaml_emitter_set_encoding(emitter, YAML_UTF8_ENCODING)
     yaml_emitter_set_unicode(emitter, 1)

@@ -17,7 +17,7 @@ extension AdmissionRequest {
       decoded = try object.decode(R.self)
     } catch {
       let reason = error.plainText
-      return .undecodable("\(kind) does not decode: \(reason)")
+      return .undecodable("cannot decode \(kind): \(reason)")
     }
     guard decoded.metadata.deletionTimestamp == nil else { return .allowed() }
     return await judge(decoded)

@@ -101,7 +101,7 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
     let queue = queue
     secrets.enqueue(into: queue) { _ in Key() }
     for (_, informer) in targets { informer.enqueue(into: queue) { _ in Key() } }
-    readiness("has no certificate yet")
+    readiness("waiting for a certificate")
     let controller = Controller(
       name: "certificates", queue: queue, logger: logger,
       ready: {
@@ -150,7 +150,7 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
       return !state.isOff
     }
     guard isNews else { return }
-    logger.warning("serving no webhooks", metadata: ["reason": "\(error)"])
+    logger.warning("not serving webhooks", metadata: ["reason": "\(error)"])
     if served.certificates == nil { onSwitchedOff() }
   }
 
@@ -223,7 +223,7 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
         state.paces[target, default: InjectionPace()].repaired(at: now)
       }
       logger.info(
-        "wrote the certificate authority for the API servers", metadata: ["object": "\(target)"])
+        "injected the CA bundle", metadata: ["object": "\(target)"])
     }
     return wait
   }
@@ -237,10 +237,7 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
     let text =
       names.isEmpty
       ? ""
-      : """
-      may not change \(names.joined(separator: ", ")), so API servers do not know the authority: a role has to name it. With \
-      kustomize, build upon the folder of the manifest instead of the file, so that roles are changed, too
-      """
+      : "not permitted to update \(names.joined(separator: ", ")), so the API server does not trust the webhook's CA: add the name to the resourceNames of the RBAC role. With kustomize, use the manifest's directory as the base instead of the file, so that the roles are updated as well"
     let isNews = state.withLock { state in
       defer { state.complaint = text }
       return state.complaint != text
@@ -272,7 +269,7 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
     if present?.chain != certificates.chain {
       if !isUsable || (trustedFor ?? .zero) >= Self.propagationTime {
         try served.replace(certificates)
-        logger.info("serving another certificate")
+        logger.info("serving a new certificate")
       } else if let trustedFor {
         wait = Self.propagationTime - trustedFor
       }
@@ -297,7 +294,8 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
     } else if !state.withLock({ $0.isReady }) {
       let names = waiting.map(\.description).joined(separator: ", ")
       readiness(
-        names.isEmpty ? "has no certificate yet" : "\(names) does not know the authority yet")
+        names.isEmpty
+          ? "waiting for a certificate" : "waiting for the CA bundle to be injected into \(names)")
     }
   }
 }

@@ -34,14 +34,14 @@ struct CertificatePlanner: Sendable {
     do throws(CertificateFault) {
       present = try stored.usable(names: names, at: now)
     } catch {
-      let reason = data == nil ? "there is no Secret" : error.description
+      let reason = data == nil ? "the Secret does not exist" : error.description
       return .write(try renewed(stored, served: served, now: now), reason: reason)
     }
     guard let leaf = present.chain.first, let authority = present.authorities.first,
       now < renewal(of: leaf), now < renewal(of: authority)
     else {
       return .write(
-        try renewed(stored, served: served, now: now), reason: "the certificates end soon")
+        try renewed(stored, served: served, now: now), reason: "the certificates expire soon")
     }
     var nextLook = min(now + Self.longestWait, renewal(of: leaf), renewal(of: authority))
     if present.authorities.count > 1, stored.canSign {
@@ -50,7 +50,7 @@ struct CertificatePlanner: Sendable {
       if now >= end, present.chain.last.map({ $0.isSigned(by: authority) }) ?? false {
         var trimmed = present
         trimmed.authorities = [authority]
-        return .write(trimmed, reason: "an earlier authority is not needed any more")
+        return .write(trimmed, reason: "a previous CA is no longer needed")
       }
       if end > now { nextLook = min(nextLook, end) }
     }

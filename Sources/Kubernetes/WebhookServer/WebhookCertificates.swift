@@ -105,27 +105,27 @@ struct StoredCertificates: Sendable {
   /// since 1970.
   func usable(names: [String], at now: Int64) throws(CertificateFault) -> WebhookCertificates {
     guard let leaf = chain.first, let key else {
-      throw CertificateFault("the Secret has no server certificate with its key")
+      throw CertificateFault("the Secret does not contain a server certificate and key")
     }
     guard let authority = authorities.first else {
-      throw CertificateFault("the Secret has no authority")
+      throw CertificateFault("the Secret does not contain a CA certificate")
     }
     guard authority.validity.contains(now) else {
-      throw CertificateFault("the authority is not valid now")
+      throw CertificateFault("the CA certificate has expired or is not yet valid")
     }
     guard leaf.validity.contains(now) else {
-      throw CertificateFault("the server certificate is not valid now")
+      throw CertificateFault("the server certificate has expired or is not yet valid")
     }
     guard (try? PrivateKey(pem: key.bytes))?.publicKey == leaf.publicKey else {
-      throw CertificateFault("the server's key does not belong to its certificate")
+      throw CertificateFault("the server key does not match the server certificate")
     }
     let covered = leaf.dnsNames
     if let missing = names.first(where: { !covered.contains($0) }) {
-      throw CertificateFault("the server certificate is not for \(missing)")
+      throw CertificateFault("the server certificate is not valid for \(missing)")
     }
     let isChained = zip(chain, chain.dropFirst()).allSatisfy { $0.isSigned(by: $1) }
     guard isChained, let last = chain.last, authorities.contains(where: { last.isSigned(by: $0) })
-    else { throw CertificateFault("the server certificate is signed by none of the authorities") }
+    else { throw CertificateFault("the server certificate is not signed by any CA in the Secret") }
     return WebhookCertificates(
       authorities: authorities, authorityKey: authorityKey, chain: chain, key: key)
   }

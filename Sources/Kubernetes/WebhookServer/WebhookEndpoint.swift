@@ -144,7 +144,8 @@ package struct WebhookEndpoint: ServiceLifecycle.Service {
       return .json(try await handler.answer(body.bytes.readableBytesView))
     } catch {
       logger.warning(
-        "not a review", metadata: ["path": "\(request.uri.path)", "error": "\(error)"])
+        "received an invalid review request",
+        metadata: ["path": "\(request.uri.path)", "error": "\(error)"])
       return .text(.badRequest, "\(error)")
     }
   }
@@ -159,10 +160,10 @@ package struct WebhookEndpoint: ServiceLifecycle.Service {
 
     var response: Response {
       switch self {
-      case .tooLarge: .text(.contentTooLarge, "the body is too large")
-      case .busy: .text(.serviceUnavailable, "too much is being read already")
-      case .tooSlow: .text(.requestTimeout, "the body did not come in time")
-      case .broken: .text(.badRequest, "the body broke off")
+      case .tooLarge: .text(.contentTooLarge, "the request body is too large")
+      case .busy: .text(.serviceUnavailable, "too many requests are in progress")
+      case .tooSlow: .text(.requestTimeout, "timed out reading the request body")
+      case .broken: .text(.badRequest, "the request body is incomplete")
       }
     }
   }

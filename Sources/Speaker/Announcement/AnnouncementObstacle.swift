@@ -29,7 +29,7 @@ package struct AnnouncementObstacle: Sendable, Hashable, CustomStringConvertible
     guard !layer2.isEmpty || !bgp.isEmpty else {
       description =
         Self.lackOfAdvertisement(service.pool)
-        ?? "the serviceSelectors of every advertisement of its pool \(service.pool.name) leave it out"
+        ?? "the Service does not match the serviceSelectors of any advertisement for pool \(service.pool.name)"
       return
     }
     guard situation.endpoints.exist else {
@@ -61,18 +61,18 @@ package struct AnnouncementObstacle: Sendable, Hashable, CustomStringConvertible
   /// Why no node announces the addresses of a pool; nil where an advertisement selects it.
   package static func lackOfAdvertisement(_ pool: ConfiguredPool) -> String? {
     guard pool.l2Advertisements.isEmpty, pool.bgpAdvertisements.isEmpty else { return nil }
-    return "no L2Advertisement or BGPAdvertisement selects its pool \(pool.name)"
+    return "no L2Advertisement or BGPAdvertisement selects pool \(pool.name)"
   }
 
   /// `worker-1, worker-2 may not (…); worker-3 may not (…)`
   private static func text(_ reasons: [String: String]) -> String {
-    guard !reasons.isEmpty else { return "the cluster has no node with a speaker" }
+    guard !reasons.isEmpty else { return "no node in the cluster runs a speaker" }
     let groups = Dictionary(grouping: reasons.keys.sorted()) { reasons[$0, default: ""] }
       .sorted { ($0.value.count, $1.value[0]) > ($1.value.count, $0.value[0]) }
     let shown = groups.prefix(3).map { reason, nodes in
       let names = nodes.prefix(3).joined(separator: ", ")
       let others = nodes.count > 3 ? " and \(nodes.count - 3) more" : ""
-      return "\(names)\(others) may not (\(reason))"
+      return "\(names)\(others) \(nodes.count == 1 ? "is" : "are") not eligible (\(reason))"
     }
     return shown.joined(separator: "; ")
   }

@@ -68,20 +68,22 @@ extension BGPWithholdReason: CustomStringConvertible {
     switch self {
     case .ineligible(let reason): reason.row
     case .notOwner:
-      ReasonRow("notOwner", "no BGPAdvertisement of its pool selects the node", .editAdvertisement)
+      ReasonRow("notOwner", "no BGPAdvertisement for the pool selects the node", .editAdvertisement)
     case .noMatchingAdvertisement:
       ReasonRow(
-        "noMatchingAdvertisement", "no BGPAdvertisement selects it on the node", .editAdvertisement)
+        "noMatchingAdvertisement", "no BGPAdvertisement selects both the Service and the node",
+        .editAdvertisement)
     case .conflictingAdvertisements:
       ReasonRow(
         "conflictingAdvertisements",
-        "two BGPAdvertisements ask for different attributes of one route: make localPref and the extensions equal, or their peers, nodes or aggregation lengths different",
+        "two BGPAdvertisements set different attributes on the same route: use the same localPref and extensions, or use different peers, nodes or aggregation lengths",
         .editAdvertisement, weight: .fault)
     case .node(let refusal): refusal.row.forBGP
-    case .noEndpoints: ReasonRow("noEndpoints", "no endpoint is ready")
+    case .noEndpoints: ReasonRow("noEndpoints", "the Service has no ready endpoints")
     case .notServedYet: WithholdReason.notServedYet.row
     case .enoughNextHops:
-      ReasonRow("enoughNextHops", "as many other nodes as maxNextHops allows announce it")
+      ReasonRow(
+        "enoughNextHops", "other nodes already advertise the address, up to the maxNextHops limit")
     }
   }
 

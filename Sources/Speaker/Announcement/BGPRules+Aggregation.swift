@@ -29,11 +29,12 @@ extension DeclinedAggregate {
     let reason =
       switch reason {
       case .localPolicy:
-        "with externalTrafficPolicy Local, routers would send clients of \(prefix) also to nodes without an endpoint"
+        "with externalTrafficPolicy Local, routers would also send traffic for \(prefix) to nodes that have no endpoint"
       case .holdsNodes:
-        "\(prefix) holds addresses of nodes, which routers would no longer reach directly"
+        "\(prefix) contains node addresses, which routers could no longer reach directly"
       }
-    return "\(reason): single addresses are announced instead of spec.\(field) of \(advertisement)"
+    return
+      "\(reason): ignoring spec.\(field) of \(advertisement) and advertising host routes instead"
   }
 }
 

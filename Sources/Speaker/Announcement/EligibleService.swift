@@ -62,15 +62,17 @@ package enum Ineligibility: Error, Hashable {
 extension Ineligibility: CustomStringConvertible {
   package var row: ReasonRow {
     switch self {
-    case .serviceDeleted: ReasonRow("serviceDeleted", "it is gone", weight: .wanted)
+    case .serviceDeleted: ReasonRow("serviceDeleted", "the Service was deleted", weight: .wanted)
     case .notLoadBalancer:
-      ReasonRow("notLoadBalancer", "its type is not LoadBalancer any more", weight: .wanted)
+      ReasonRow("notLoadBalancer", "the Service is no longer of type LoadBalancer", weight: .wanted)
     case .otherLoadBalancerClass:
-      ReasonRow("otherLoadBalancerClass", "its class is another one now", weight: .wanted)
-    case .noIPAllocated: ReasonRow("noIPAllocated", "it has no address any more", weight: .wanted)
-    case .invalidIP: ReasonRow("invalidIP", "its status has no IP address")
+      ReasonRow(
+        "otherLoadBalancerClass", "the Service has a different loadBalancerClass", weight: .wanted)
+    case .noIPAllocated:
+      ReasonRow("noIPAllocated", "the Service has no assigned address", weight: .wanted)
+    case .invalidIP: ReasonRow("invalidIP", "the Service status has no valid IP address")
     case .ipNotAllowed:
-      ReasonRow("ipNotAllowed", "no pool has its addresses, or several pools have them")
+      ReasonRow("ipNotAllowed", "the Service's addresses do not belong to exactly one pool")
     }
   }
 

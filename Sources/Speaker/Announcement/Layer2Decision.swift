@@ -57,30 +57,33 @@ extension WithholdReason: CustomStringConvertible {
   package var row: ReasonRow {
     switch self {
     case .ineligible(let reason): reason.row
-    case .noUsableEndpoint: ReasonRow("noUsableEndpoint", "no endpoint is ready")
+    case .noUsableEndpoint: ReasonRow("noUsableEndpoint", "the Service has no ready endpoints")
     case .sharedIPWithServiceSelector:
       ReasonRow(
         "sharedIPWithServiceSelector",
-        "it shares its address, and an L2Advertisement selects it by serviceSelectors, so that Services with one address might end up on different nodes: advertise its pool without serviceSelectors"
+        "the Service shares its address and is selected by the serviceSelectors of an L2Advertisement, so different nodes could announce the same address: advertise the pool without serviceSelectors"
       )
     case .noMatchingAdvertisement:
       ReasonRow(
-        "noMatchingAdvertisement", "no L2Advertisement selects it on a node that could announce it")
+        "noMatchingAdvertisement",
+        "no L2Advertisement selects both the Service and an eligible node")
     case .noCandidate:
       ReasonRow(
         "noCandidate",
-        "no node that an L2Advertisement selects is alive and available (and has an endpoint, with externalTrafficPolicy Local)"
+        "none of the nodes selected by an L2Advertisement is available (with externalTrafficPolicy Local, a node also needs a ready endpoint)"
       )
     case .addressOfNode(let node):
       ReasonRow(
         "addressOfNode",
-        "node \"\(node)\" has the address itself and does not announce it, so that no other node may"
+        "the address belongs to node \"\(node)\", which is not announcing it, and no other node can take it over"
       )
-    case .otherNodeLeads(let leader): ReasonRow("notOwner", "node \"\(leader)\" announces it")
+    case .otherNodeLeads(let leader):
+      ReasonRow("notOwner", "node \"\(leader)\" announces the address")
     case .ownerUnsettled:
-      ReasonRow("ownerUnsettled", "which node announces it is decided in a moment")
+      ReasonRow("ownerUnsettled", "the election of the announcing node is in progress")
     case .notServedYet:
-      ReasonRow("kubeProxyPending", "kube-proxy on the node has no rules for it yet")
+      ReasonRow(
+        "kubeProxyPending", "kube-proxy on the node has not programmed rules for the Service yet")
     }
   }
 

@@ -42,7 +42,8 @@ package struct Layer2Ownership: Sendable {
       case .withheld(let reason): reason.row
       case .interfacesMissing(let shortage): shortage.row
       case .yielded(_, let leader):
-        ReasonRow(Self.splitBrain, "node \"\(leader)\" answers for it and comes first")
+        ReasonRow(
+          Self.splitBrain, "node \"\(leader)\" also announces the address and takes precedence")
       }
     }
 

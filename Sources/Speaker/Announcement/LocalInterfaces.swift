@@ -72,16 +72,16 @@ package enum InterfaceObstacle: Sendable, Hashable {
 extension InterfaceObstacle: CustomStringConvertible {
   package var description: String {
     switch self {
-    case .missing(let name): "it has no interface \(name)"
+    case .missing(let name): "the node has no interface \(name)"
     case .unusable(let name, let reason, let master):
       switch reason {
       case .isDown: "\(name) is down"
-      case .hasMaster: "\(name) is a port of \(master ?? "another interface")"
-      case .hasNoAddressResolution: "\(name) has no address resolution (NOARP)"
-      case .hasNoHardwareAddress: "\(name) has no hardware address"
-      case .answersNoFamily: "\(name) has neither broadcast nor a link-local IPv6 address"
+      case .hasMaster: "\(name) is a member port of \(master ?? "another interface")"
+      case .hasNoAddressResolution: "\(name) has ARP disabled (NOARP)"
+      case .hasNoHardwareAddress: "\(name) has no MAC address"
+      case .answersNoFamily: "\(name) does not support broadcast and has no link-local IPv6 address"
       }
-    case .lacksFamily(let name, .ipv4): "\(name) has no broadcast, which ARP needs"
+    case .lacksFamily(let name, .ipv4): "\(name) does not support broadcast, which ARP requires"
     case .lacksFamily(let name, .ipv6): "\(name) has no link-local IPv6 address"
     }
   }
@@ -118,22 +118,22 @@ extension InterfaceShortage: CustomStringConvertible {
       // Some interface works for the other family.
       return family == .ipv6
         ? "no interface has a link-local IPv6 address"
-        : "no interface has broadcast, which ARP needs"
+        : "no interface supports broadcast, which ARP requires"
     }
     if !isNamed {
       return obstacles.isEmpty
-        ? "it has no interface to announce on" : "no interface can be used: \(list)"
+        ? "the node has no interface to announce on" : "no interface is usable: \(list)"
     }
     let missing = obstacles.compactMap { obstacle -> String? in
       guard case .missing(let name) = obstacle else { return nil }
       return name
     }
     return missing.count == obstacles.count && missing.count > 1
-      ? "it has none of the interfaces \(missing.joined(separator: ", "))" : list
+      ? "the node has none of the interfaces \(missing.joined(separator: ", "))" : list
   }
 
   private var list: String {
     let shown = obstacles.prefix(Self.limit).map(\.description).joined(separator: ", ")
-    return obstacles.count > Self.limit ? "\(shown), and so on" : shown
+    return obstacles.count > Self.limit ? "\(shown), and others" : shown
   }
 }

@@ -27,27 +27,32 @@ package enum NodeRefusal: Sendable, Hashable, CaseIterable {
 
   package var row: ReasonRow {
     switch self {
-    case .noSpeaker: ReasonRow("noSpeaker", "no speaker is alive there", .repairSpeaker)
+    case .noSpeaker: ReasonRow("noSpeaker", "no speaker is running on the node", .repairSpeaker)
     case .notSelected:
-      ReasonRow("notSelected", "no advertisement of the pool selects it", .editAdvertisement)
+      ReasonRow("notSelected", "no advertisement for the pool selects the node", .editAdvertisement)
     case .networkUnavailable:
       ReasonRow(
-        "networkUnavailable", bgp: "nodeNetworkUnavailable", "its network is unavailable",
+        "networkUnavailable", bgp: "nodeNetworkUnavailable", "the node's network is unavailable",
         .repairNode, weight: .fault, sign: .init(name: "NetworkUnavailable"))
     case .excluded:
       ReasonRow(
-        "excluded", bgp: "nodeLabeledExcludeBalancers", "label \(NodeFacts.exclusionLabel)",
+        "excluded", bgp: "nodeLabeledExcludeBalancers",
+        "the node has the label \(NodeFacts.exclusionLabel)",
         .removeExclusionLabel, sign: .init(isLabel: true, name: NodeFacts.exclusionLabel))
     case .noLocalEndpoint:
       ReasonRow(
         "noLocalEndpoint", bgp: "noLocalEndpoints",
-        "no ready endpoint there (externalTrafficPolicy: Local)", .useAllNodes)
-    case .noInterface: ReasonRow("noInterface", "no interface to announce on", .repairNode)
+        "the node has no ready endpoint and externalTrafficPolicy is Local", .useAllNodes)
+    case .noInterface:
+      ReasonRow("noInterface", "the node has no interface to announce on", .repairNode)
     case .someFamiliesOnly:
-      ReasonRow("someFamiliesOnly", "no interface for all of the addresses", .repairNode)
-    case .draining: ReasonRow("draining", bgp: "nodeDraining", "being drained", .endDrain)
+      ReasonRow(
+        "someFamiliesOnly", "the node cannot announce all of the Service's IP families", .repairNode
+      )
+    case .draining:
+      ReasonRow("draining", bgp: "nodeDraining", "the node is being drained", .endDrain)
     case .addressOfOtherNode:
-      ReasonRow("addressOfOtherNode", "another node has the address itself", .editPool)
+      ReasonRow("addressOfOtherNode", "the address belongs to another node", .editPool)
     }
   }
 

@@ -30,7 +30,7 @@ struct BFDObserver {
     case .statuses(let statuses, let dropped): follow(statuses, dropped)
     case .missingRight(let error):
       logger.warning(
-        "BFD runs without real-time priority", metadata: [LogKey.error: "\(error)"])
+        "BFD is running without real-time priority", metadata: [LogKey.error: "\(error)"])
     }
   }
 
@@ -54,7 +54,7 @@ struct BFDObserver {
       problems[status.key] = status.problem
       if let problem = status.problem {
         logger.warning(
-          "BFD cannot use its sockets",
+          "cannot use the BFD sockets",
           metadata: [LogKey.peer: "\(status.key.peer)", LogKey.error: "\(problem)"])
       }
     }

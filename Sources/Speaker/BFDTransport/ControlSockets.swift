@@ -122,7 +122,7 @@ struct ControlSockets {
     guard let error = obstacles[key]?.error else { return faults }
     if error.isAddressInUse {
       faults.takenPort = kind.port
-      faults.problem = "another program on this node has UDP port \(kind.port)"
+      faults.problem = "UDP port \(kind.port) is in use by another process"
     } else {
       faults.problem = faults.problem ?? "\(error)"
     }

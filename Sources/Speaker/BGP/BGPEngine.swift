@@ -305,8 +305,8 @@ extension BGPShutdown {
   /// A text for the operators of the router (RFC 9003).
   fileprivate var text: String {
     switch self {
-    case .restart: "the speaker restarts"
-    case .drain: "the node goes away"
+    case .restart: "the speaker is restarting"
+    case .drain: "the node is being taken out of service"
     case .goodbye: "the speaker was removed"
     }
   }

@@ -47,26 +47,28 @@ extension SessionFailure: CustomStringConvertible {
     switch self {
     case .notConnected(let error): error.description
     case .rejected:
-      "the peer accepts connections and closes them at once: it does not know this node's address, has put this node off after an error, or still holds the session before this one"
+      "the peer accepts connections and closes them immediately: it has no neighbor configured for this node's address, is backing off after an error, or still holds the previous session"
     case .rejectedSince(let message):
-      "the peer closes every connection since it said \(message): the session is still switched off there, or the neighbour statement for this node is gone"
+      "the peer has closed every connection since it sent \(message): the session is still shut down on the peer, or this node was removed from its neighbors"
     case .noOpen:
-      "the peer accepted the connection and sent nothing: packets are lost on the way, or spec.extensions.ttlSecurityHops is set and the peer has no TTL security"
+      "the peer accepted the connection but sent no OPEN message: packets are being dropped, or spec.extensions.ttlSecurityHops is set but TTL security is not enabled on the peer"
     case .noAnswer:
-      "the peer fell silent after its first messages: it went down, or drops the packets of this node, as TTL security (GTSM) does that spec.extensions.ttlSecurityHops does not switch on here, too"
-    case .connectionLost: "the connection ended without a NOTIFICATION"
-    case .notification(let message): "the peer ended the session: \(message)\(Self.advice(message))"
+      "the peer stopped responding after its first messages: it went down or is dropping this node's packets; if the peer uses TTL security (GTSM), set spec.extensions.ttlSecurityHops"
+    case .connectionLost: "the connection was closed without a NOTIFICATION"
+    case .notification(let message):
+      "the peer closed the session: \(message)\(Self.advice(message))"
     case .invalidMessage(let answer): "the peer sent an invalid message: \(answer)"
     case .unexpectedAS(let number):
-      "the peer is in AS \(number), which spec.peerASN or spec.dynamicASN does not allow: correct it"
+      "the peer is in AS \(number), which does not match spec.peerASN or spec.dynamicASN: correct the BGPPeer"
     case .sameIdentifier(let identifier):
-      "the peer has the router ID \(identifier), too: set another one in spec.routerID"
-    case .holdTimerExpired: "nothing came from the peer during the hold time"
-    case .sendHoldTimerExpired: "the peer stopped reading"
+      "the peer also uses router ID \(identifier): set a different ID in spec.routerID"
+    case .holdTimerExpired: "the hold timer expired without a message from the peer"
+    case .sendHoldTimerExpired:
+      "the send hold timer expired because the peer stopped reading messages"
     case .bfdDown: "the BFD session went down"
-    case .replacedByPeer: "the peer began a new session"
+    case .replacedByPeer: "the peer opened a new session"
     case .settingsChanged: "the configuration changed"
-    case .ended: "this speaker ended the session"
+    case .ended: "this speaker closed the session"
     case .reported(let text): text
     }
   }
@@ -74,11 +76,11 @@ extension SessionFailure: CustomStringConvertible {
   /// The advice to the user about a NOTIFICATION in answer to our OPEN or routes.
   private static func advice(_ message: NotificationMessage) -> String {
     switch (message.code, message.subcode) {
-    case (2, 2): "; it expects another AS than spec.myASN or spec.localASN"
-    case (2, 3): "; it has this router ID, too: set another one in spec.routerID"
-    case (2, 7): "; it does not carry the address families of this peer"
+    case (2, 2): "; the peer expects a different ASN: check spec.myASN and spec.localASN"
+    case (2, 3): "; the peer uses the same router ID: set a different ID in spec.routerID"
+    case (2, 7): "; the required address families are not enabled on the peer"
     case (6, 1):
-      "; it takes fewer routes than there are, and may need a restart of the session there"
+      "; the peer's prefix limit is too low, and the session may have to be reset on the peer"
     default: ""
     }
   }
@@ -87,13 +89,13 @@ extension SessionFailure: CustomStringConvertible {
 extension SessionFailure.ConnectionError: CustomStringConvertible {
   package var description: String {
     switch self {
-    case .refused: "the peer refuses connections: no BGP speaker listens at that address and port"
+    case .refused: "connection refused: no BGP daemon is listening on the peer's address and port"
     case .timedOut:
-      "the peer does not answer: it is down, a firewall is in the way, or the passwords differ, as they do when only one side has one"
+      "the connection timed out: the peer is down, a firewall is blocking the connection, or the passwords do not match (or only one side has a password)"
     case .unreachable: "there is no route to the peer"
-    case .noNeighbor: "no router sends router advertisements on the interface"
+    case .noNeighbor: "no router advertisements were received on the interface"
     case .noSourceAddress(let address):
-      "the node does not have the address \(address) of spec.sourceAddress"
+      "the address \(address) in spec.sourceAddress is not assigned to the node"
     case .noDevice(let name): "the node has no interface or VRF \"\(name)\""
     case .system(let text): text
     }

@@ -26,12 +26,13 @@ struct BGPLog {
     case .failed(let failure):
       facts[Key.event] = "sessionFailed"
       facts[Key.reason] = "\(failure)"
-      logger.warning("no BGP session: trying again", metadata: facts)
+      logger.warning("failed to establish the BGP session; retrying", metadata: facts)
     case .noNextHop(let family):
       facts[Key.event] = "noNextHop"
       facts[Key.family] = "\(family)"
       logger.warning(
-        "routes are not announced: this node has no address for them as next hop", metadata: facts)
+        "cannot advertise routes: this node has no next-hop address in their IP family",
+        metadata: facts)
     case .synchronized: logger.debug("BGP peer is up to date", metadata: facts)
     // ``cannotListen(on:_:)`` logs it once for all peers.
     case .cannotAccept: break
@@ -42,7 +43,9 @@ struct BGPLog {
   func cannotListen(on device: String?, _ reason: String) {
     var facts: Logger.Metadata = [Key.reason: "\(reason)"]
     facts[Key.vrf] = device.map { "\($0)" }
-    logger.warning("cannot listen for BGP peers, so this speaker only dials", metadata: facts)
+    logger.warning(
+      "cannot listen for BGP connections; this speaker will only initiate connections",
+      metadata: facts)
   }
 
   func note(_ message: Logger.Message, _ error: (any Error)? = nil) {

@@ -20,7 +20,7 @@ extension BGPLoop {
         do {
           try await watch.run()
         } catch {
-          log.note("cannot follow the addresses of this node", error)
+          log.note("cannot watch the node's addresses", error)
         }
       }
       for await interfaces in watch.changes { chooseNextHops(interfaces) }

@@ -27,7 +27,7 @@ extension BGPLoop {
       do {
         guard let lock = try NamespaceLock(name) else {
           if waiting == nil {
-            log.note("another speaker on this node holds the BGP sessions: waiting for its end")
+            log.note("another speaker on this node holds the BGP sessions; waiting for it to exit")
           }
           waiting?.cancel()
           waiting = eventLoop.scheduleTask(in: Self.lockInterval) {
@@ -37,7 +37,7 @@ extension BGPLoop {
         }
         self.lock = consume lock
       } catch {
-        log.note("cannot tell whether another speaker on this node holds BGP sessions", error)
+        log.note("cannot determine whether another speaker on this node holds BGP sessions", error)
       }
     }
     isLooking = true
@@ -124,7 +124,7 @@ extension BGPLoop {
     listeners[device]?.close()
     let isTaken = (error as? IOError)?.errnoCode == EADDRINUSE
     let problem =
-      isTaken ? "another program on this node has TCP port \(port)" : error.plainText
+      isTaken ? "TCP port \(port) is in use by another process" : error.plainText
     listeners[device]?.problem = problem
     log.cannotListen(on: device, problem)
     report(
@@ -139,7 +139,7 @@ extension BGPLoop {
   }
 
   private static let keyMessage: Logger.Message =
-    "a BGP peer with a password cannot connect to this speaker"
+    "cannot accept connections from a password-protected BGP peer"
 
   /// The passwords or neighbours changed.
   func updateKeys() {
@@ -164,7 +164,7 @@ extension BGPLoop {
         do {
           try await discovery.run()
         } catch {
-          log.note("cannot look for routers on unnumbered links", error)
+          log.note("cannot discover routers on unnumbered links", error)
         }
       }
       for await links in discovery.changes {

@@ -30,19 +30,21 @@ extension ConfiguredPeer {
     if isInternal {
       return ConfigurationFault(
         .invalidASN, field: "spec.localASN",
-        "the peer has our own AS number, and FRR shows another one to others only: remove it")
+        "the peer is in the local AS, but FRR supports localASN only for eBGP sessions: remove localASN"
+      )
     }
     guard peerASN == .number(localASN) else { return nil }
     return ConfigurationFault(
       .invalidASN, field: "spec.localASN",
-      "FRR does not show the peer its own AS number \(localASN): write another one, or remove it")
+      "FRR does not allow localASN \(localASN) because it is the peer's ASN: use a different value, or remove localASN"
+    )
   }
 
   private var profileFault: ConfigurationFault? {
     guard let name = bfdProfile?.name, name.utf8.count > 63 || !name.isWord else { return nil }
     return ConfigurationFault(
       .invalidBFDProfile, field: "spec.bfdProfile",
-      "FRR does not take \"\(name)\" as the name of a profile: choose one without spaces, of up to 63 characters"
+      "FRR does not accept the profile name \"\(name)\": use at most 63 characters and no spaces"
     )
   }
 
@@ -51,19 +53,21 @@ extension ConfiguredPeer {
     for other in others where other.vrf == vrf {
       if other.endpoint == endpoint {
         return conflict(
-          "spec.peerAddress", "\(frrName) is the router of \(other.source), too: remove one of them"
+          "spec.peerAddress",
+          "\(other.source) already connects to \(frrName): remove one of the peers"
         )
       }
       if other.myASN != myASN {
         return conflict(
           "spec.myASN",
-          "\(myASN) differs from \(other.myASN) of \(other.source): FRR has one for each node and VRF"
+          "\(myASN) differs from \(other.myASN) in \(other.source), but FRR supports only one ASN per node and VRF: use the same value"
         )
       }
       if let id = routerID, let otherID = other.routerID, id != otherID {
         return conflict(
           "spec.routerID",
-          "\(id) differs from \(otherID) of \(other.source): FRR has one for each node and VRF")
+          "\(id) differs from \(otherID) in \(other.source), but FRR supports only one router ID per node and VRF: use the same value"
+        )
       }
     }
     return nil

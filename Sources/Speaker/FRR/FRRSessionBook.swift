@@ -112,7 +112,7 @@ extension SessionFailure {
       case "Waiting for Peer IPv6 LLA": .notConnected(.noNeighbor)
       case "BFD down received": .bfdDown
       case "Peer closed the session": .connectionLost
-      default: .reported("FRR says: \(reset)")
+      default: .reported("FRR reported: \(reset)")
       }
   }
 }

@@ -84,13 +84,14 @@ extension ConfiguredPeer {
     if port > 16_384 {
       return ConfigurationFault(
         .invalidPeerAddress, field: "spec.peerPort",
-        "\(port) is above 16384, which frr-k8s does not take: have the router listen on another port"
+        "frr-k8s does not support port \(port): configure the router to listen on a port no higher than 16384"
       )
     }
     guard let hold = timers.hold, hold > .zero, timers.keepalive == hold else { return nil }
     return ConfigurationFault(
       .invalidTimer, field: "spec.keepaliveTime",
-      "it equals the hold time, and frr-k8s takes shorter ones only: write a third of it")
+      "frr-k8s requires a keepalive time that is shorter than the hold time: use one third of the hold time"
+    )
   }
 
   fileprivate func frrK8sNeighbor(_ passwords: FRRK8sPasswords) -> FRRConfiguration.Neighbor {

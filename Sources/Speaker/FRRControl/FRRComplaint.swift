@@ -4,7 +4,7 @@ package struct FRRComplaint: Error, Hashable, CustomStringConvertible {
   package let description: String
 
   /// No daemon of FRR answers, so none has refused the configuration.
-  static let notRunning = "FRR does not run: see the log of the container frr"
+  static let notRunning = "FRR is not running: check the logs of the frr container"
 
   package init(output: String) {
     guard !output.contains("failed to connect to any daemons") else {

@@ -54,7 +54,7 @@ package struct FRRHandover: Sendable {
         throw CancellationError()
       }
     }
-    return .unheard("the reloader has not answered for \(timeout.components.seconds) s")
+    return .unheard("the reloader did not respond within \(timeout.components.seconds)s")
   }
 
   private var outcome: Outcome {
@@ -63,7 +63,7 @@ package struct FRRHandover: Sendable {
     let problem = try? String(contentsOf: URL(filePath: directory + "/.problem"), encoding: .utf8)
     guard problem != FRRComplaint.notRunning else { return .unheard(FRRComplaint.notRunning) }
     return .refused(
-      problem.flatMap { $0.isEmpty ? nil : $0 } ?? "see the log of the container reloader")
+      problem.flatMap { $0.isEmpty ? nil : $0 } ?? "check the logs of the reloader container")
   }
 
   private func signalReloader() throws {
@@ -79,5 +79,5 @@ package struct FRRHandover: Sendable {
 }
 
 private struct NoReloader: Error, CustomStringConvertible {
-  var description: String { "no reloader runs beside FRR" }
+  var description: String { "the FRR reloader is not running" }
 }

@@ -8,7 +8,7 @@ package struct InterfaceExclusion {
     package let reason: String
 
     package var description: String {
-      "invalid regular expression \"\(pattern)\" for interfaces to exclude: \(reason)"
+      "invalid regular expression \"\(pattern)\" in the interface exclusion list: \(reason)"
     }
   }
 

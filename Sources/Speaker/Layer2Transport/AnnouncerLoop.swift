@@ -87,7 +87,7 @@ final class AnnouncerLoop {
     do throws(LinuxError) {
       try body()
     } catch {
-      note(error, "Cannot follow the interfaces")
+      note(error, "cannot watch network interfaces")
       // A failed socket may stay readable forever.
       poller.remove(monitor.descriptor)
       isFollowingInterfaces = false
@@ -180,7 +180,7 @@ final class AnnouncerLoop {
     let old = publish(nil, at: index)
     for family in AddressFamily.allCases { close(SocketKey(interface: index, family: family)) }
     guard let old else { return false }
-    logger.info("Interface is gone", metadata: [LogKey.interface: "\(old.name)"])
+    logger.info("interface was removed", metadata: [LogKey.interface: "\(old.name)"])
     return true
   }
 
@@ -199,7 +199,7 @@ final class AnnouncerLoop {
     switch status.usability {
     case .usable(let interface):
       logger.info(
-        "Interface is usable",
+        "interface is usable",
         metadata: [
           LogKey.interface: "\(interface.name)", LogKey.mac: "\(interface.hardwareAddress)",
           LogKey.carrier: "\(interface.hasCarrier)", LogKey.arp: "\(interface.answersARP)",
@@ -207,7 +207,7 @@ final class AnnouncerLoop {
         ])
     case .unusable(let reason):
       logger.info(
-        "Interface is not usable",
+        "interface is not usable",
         metadata: [LogKey.interface: "\(status.name)", LogKey.reason: "\(reason.rawValue)"])
     }
   }
@@ -231,7 +231,7 @@ final class AnnouncerLoop {
       } catch {
         guard isRunning || !error.isPermissionDenied else { throw error }
         note(
-          error, "Cannot listen on interface",
+          error, "cannot listen on interface",
           [LogKey.interface: "\(interface.name)", LogKey.family: "\(family)"])
       }
     }
@@ -268,7 +268,7 @@ final class AnnouncerLoop {
       unjoinedGroups.remove(group)
     } catch {
       unjoinedGroups.insert(group)
-      note(error, "Cannot join multicast group")
+      note(error, "cannot join multicast group")
     }
   }
 
@@ -284,7 +284,7 @@ final class AnnouncerLoop {
       } catch {
         // ENETDOWN: the socket reports it once when the interface goes down. Netlink reports the change, too.
         logger.debug(
-          "Cannot receive",
+          "cannot receive frames",
           metadata: [LogKey.interface: "\(box.interfaceName)", LogKey.error: "\(error)"])
         return
       }
@@ -347,7 +347,7 @@ final class AnnouncerLoop {
           metadata: [LogKey.interface: "\(box.interfaceName)", LogKey.ip: "\(address)"])
       case .ignored(let reason):
         logger.trace(
-          "Ignored frame",
+          "ignored frame",
           metadata: [
             LogKey.interface: "\(box.interfaceName)", LogKey.reason: "\(reason.rawValue)",
           ])
@@ -425,7 +425,7 @@ final class AnnouncerLoop {
         }
       }
     } catch {
-      logger.debug("Cannot read neighbours", metadata: [LogKey.error: "\(error)"])
+      logger.debug("cannot read the neighbor table", metadata: [LogKey.error: "\(error)"])
     }
   }
 
@@ -435,7 +435,7 @@ final class AnnouncerLoop {
       return try box.socket.send(frames)
     } catch {
       logger.debug(
-        "Cannot send",
+        "cannot send frames",
         metadata: [LogKey.interface: "\(box.interfaceName)", LogKey.error: "\(error)"])
       return 0
     }

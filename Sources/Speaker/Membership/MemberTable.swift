@@ -30,7 +30,7 @@ struct MemberTable: Sendable {
 
   /// Adds a member at a random place, so that a new one is probed after half a round on average.
   mutating func insert(_ record: Record, using generator: inout some RandomNumberGenerator) {
-    assert(records[record.member.name] == nil, "each member has one record")
+    assert(records[record.member.name] == nil, "a member must have only one record")
     records[record.member.name] = record
     order.append(record.member.name)
     order.swapAt(.random(in: order.indices, using: &generator), order.count - 1)

@@ -24,13 +24,13 @@ package enum WireError: Error, Hashable, Sendable {
 extension WireError: CustomStringConvertible {
   package var description: String {
     switch self {
-    case .truncated: "the message ends too early"
+    case .truncated: "the message is truncated"
     case .malformed: "the message is malformed"
-    case .unexpectedType(let type): "message type \(type) is not expected here"
+    case .unexpectedType(let type): "unexpected message type \(type)"
     case .tooLarge(let limit): "the message is longer than \(limit) bytes"
-    case .nestedTooDeep: "messages are nested too deep"
-    case .checksumMismatch: "the checksum does not fit"
-    case .labelMismatch: "the label is not ours"
+    case .nestedTooDeep: "the message is nested too deeply"
+    case .checksumMismatch: "the checksum does not match"
+    case .labelMismatch: "the memberlist label does not match"
     case .notDecryptable: "no installed key could decrypt the message"
     case .notEncrypted: "encryption is configured but the message is not encrypted"
     case .noKey: "the message is encrypted and encryption is not configured"

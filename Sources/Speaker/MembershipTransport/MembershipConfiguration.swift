@@ -56,11 +56,11 @@ extension MembershipError: CustomStringConvertible {
   package var description: String {
     switch self {
     case .bindFailed(let address, let port, let cause):
-      "gossip cannot listen on \(address) port \(port) (UDP and TCP): \(cause.plainText)"
+      "memberlist cannot listen on \(address) port \(port) (UDP and TCP): \(cause.plainText)"
     case .noAddressToAdvertise:
-      "gossip has no address to tell others: bind it to an address instead of all of them"
-    case .badConfiguration(let error): "gossip cannot begin: \(error)"
-    case .tooManyStreams: "gossip has too many open connections"
+      "memberlist has no address to advertise: bind it to a specific address instead of the wildcard address"
+    case .badConfiguration(let error): "cannot start memberlist: \(error)"
+    case .tooManyStreams: "memberlist has too many open connections"
     }
   }
 }

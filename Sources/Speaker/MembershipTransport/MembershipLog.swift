@@ -23,18 +23,19 @@ struct MembershipLog {
   }
 
   func began(at address: MemberAddress) {
-    logger.info("gossip began", metadata: [Key.address: "\(address)"])
+    logger.info("memberlist started", metadata: [Key.address: "\(address)"])
   }
 
   mutating func lostSockets(now: ContinuousClock.Instant) {
     write(
-      .warning, "the sockets of gossip were lost; they are opened again", [:], key: "sockets",
+      .warning, "the memberlist sockets were closed unexpectedly; reopening them", [:],
+      key: "sockets",
       now: now)
   }
 
   mutating func cannotListen(_ error: MembershipError, now: ContinuousClock.Instant) {
     write(
-      .warning, "the sockets of gossip cannot be opened; trying again",
+      .warning, "cannot open the memberlist sockets; retrying",
       [Key.reason: "\(error)"], key: "listen", now: now)
   }
 
@@ -42,14 +43,14 @@ struct MembershipLog {
     to address: MemberAddress, _ error: LinuxError, now: ContinuousClock.Instant
   ) {
     write(
-      .warning, "a datagram of gossip cannot be sent",
+      .warning, "cannot send a memberlist packet",
       [Key.address: "\(address)", Key.reason: "\(error)"], key: "send \(error.code)",
       now: now)
   }
 
   func outOfReach(_ peers: Set<MemberAddress>) {
     logger.warning(
-      "gossip cannot reach speakers at addresses of the other IP family; whether they are ready counts instead, which is slower",
+      "memberlist cannot reach speakers in the other IP family; using their Pod readiness instead, which slows down failover",
       metadata: [Key.address: "\(peers.map(\.description).sorted())"])
   }
 
@@ -61,50 +62,56 @@ struct MembershipLog {
       logger.info(
         member.state == .left ? "member left" : "member is dead", metadata: Self.facts(member))
     case .updated(let member):
-      logger.debug("member changed", metadata: Self.facts(member))
+      logger.debug("member updated", metadata: Self.facts(member))
     case .suspected(let member, let accuser):
       var facts = Self.facts(member)
       facts[Key.by] = "\(accuser)"
-      logger.debug("member is suspected", metadata: facts)
+      logger.debug("member is suspected of having failed", metadata: facts)
     case .judged(let member, let verdict): note(verdict, of: member)
     case .conflict(let member, let claimed):
       var facts = Self.facts(member)
       facts[Key.claimed] = "\(claimed)"
       write(
-        .warning, "two members have one name", facts, key: "conflict \(member.name)", now: now)
+        .warning, "two members have the same name", facts, key: "conflict \(member.name)", now: now)
     case .refuted(let incarnation):
       write(
-        .info, "others took this member for suspect or dead; it objected",
+        .info, "refuted a report that this member is suspect or dead",
         [Key.incarnation: "\(incarnation)"], key: "refuted", now: now)
     case .answersOnlyStreams(let member):
       write(
-        .warning, "a member answers over TCP and not over UDP: is UDP let through?",
+        .warning,
+        "a member responds over TCP but not UDP; check that the firewall allows UDP on the memberlist port",
         Self.facts(member), key: "streams \(member.name)", now: now)
     case .paused(let duration):
       write(
-        .warning, "this process stood still", [Key.duration: "\(duration)"], key: "paused",
+        .warning, "this process stalled", [Key.duration: "\(duration)"], key: "paused",
         now: now)
     case .peerJoined(let address):
-      logger.debug("exchanged tables", metadata: [Key.address: "\(address)"])
+      logger.debug(
+        "synchronized the member list with a peer", metadata: [Key.address: "\(address)"])
     case .peerFailed(let address, let failure):
       noteFailure(address, failure, now: now)
     case .ignored(let reason, let sender):
       var facts: Logger.Metadata = [Key.reason: "\(reason.text)"]
       facts[Key.address] = sender.map { "\($0)" }
       write(
-        reason.isOrdinary ? .debug : .warning, "ignored what a peer sent", facts,
+        reason.isOrdinary ? .debug : .warning, "ignored a message from a peer", facts,
         key: "ignored \(reason.label)", now: now)
-    case .hasLeft: logger.info("left the gossip")
+    case .hasLeft: logger.info("left the memberlist cluster")
     }
   }
 
   private func note(_ verdict: NodeVerdict?, of member: Member) {
     let facts = Self.facts(member)
     switch verdict {
-    case .speakerAway: logger.info("a speaker is away, and its node lives", metadata: facts)
-    case .speakerGone: logger.info("a speaker does not come back", metadata: facts)
-    case .dead: logger.warning("a node is dead: its kernel is silent", metadata: facts)
-    case nil: logger.info("gossip alone decides about a speaker again", metadata: facts)
+    case .speakerAway:
+      logger.info("a speaker is down, but its node is still reachable", metadata: facts)
+    case .speakerGone: logger.info("a speaker did not return in time", metadata: facts)
+    case .dead:
+      logger.warning(
+        "a node is considered dead because it does not respond to probes", metadata: facts)
+    case nil:
+      logger.info("stopped probing a speaker's node; relying on memberlist again", metadata: facts)
     }
   }
 
@@ -115,10 +122,11 @@ struct MembershipLog {
     switch failure {
     // The speaker there does not run, or has not started yet.
     case .closed, .timedOut:
-      logger.debug("a speaker does not answer", metadata: facts)
+      logger.debug("cannot join a speaker: no response", metadata: facts)
     case .refused, .unreadable, .unexpectedMessage, .incompatible:
       write(
-        .warning, "a speaker does not let this one join: do both have the same key?", facts,
+        .warning, "cannot join a speaker; check that both speakers use the same memberlist key",
+        facts,
         key: "join \(address)", now: now)
     }
   }
@@ -161,13 +169,13 @@ extension Memberlist.IgnoredReason {
   fileprivate var text: String {
     switch self {
     case .unreadable(let error): "\(error)"
-    case .notForUs(let name): "a ping for \(name)"
-    case .impossibleVersions(let name): "\(name) has impossible versions"
-    case .impossibleIncarnation(let name): "\(name) cannot have that incarnation"
-    case .otherFamily(let name): "\(name) has an address of the other IP family"
-    case .tooManyMembers: "there are too many members"
-    case .tooBusy: "too much is going on at once"
-    case .userMessage: "a message of another program"
+    case .notForUs(let name): "the ping was addressed to \(name)"
+    case .impossibleVersions(let name): "\(name) reported invalid protocol versions"
+    case .impossibleIncarnation(let name): "\(name) has an invalid incarnation number"
+    case .otherFamily(let name): "\(name) has an address in the other IP family"
+    case .tooManyMembers: "the member limit was reached"
+    case .tooBusy: "too many operations are in progress"
+    case .userMessage: "user messages are not supported"
     }
   }
 

@@ -60,7 +60,7 @@ package final class MembershipNode: ServiceLifecycle.Service {
   /// Changes the metadata that all members receive. More than ``Limits/metadata`` bytes are refused.
   package func setMetadata(_ metadata: [UInt8]) {
     guard metadata.count <= Limits.metadata else {
-      return assertionFailure("metadata must keep to the limit")
+      return assertionFailure("metadata must not exceed the size limit")
     }
     wish { $0.metadata = metadata }
   }

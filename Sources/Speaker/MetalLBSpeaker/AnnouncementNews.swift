@@ -41,11 +41,11 @@ struct AnnouncementNews: Sendable {
   ) {
     let list = entries.map { "\"\($0)\"" }.joined(separator: ", ")
     logger.warning(
-      "entries of the status are not announced",
+      "not announcing ingress entries that are outside all pools",
       metadata: [LogKey.service: "\(key)", LogKey.entries: "\(list)"])
     record(
       .warning, "foreignIngress",
-      "node \"\(node)\" does not announce \(list) of status.loadBalancer.ingress: no pool has them",
+      "node \"\(node)\" is not announcing \(list) from status.loadBalancer.ingress: not in any pool",
       on: service)
   }
 
@@ -64,7 +64,7 @@ struct AnnouncementNews: Sendable {
   /// Logs that other nodes take over the Service, which this node still announces for a moment.
   func noteLeaving(_ key: NamespacedName, _ addresses: [IPAddress], reason: String) {
     logger.info(
-      "leaving a service to other nodes",
+      "handing over the Service to other nodes",
       metadata: [
         LogKey.event: "serviceLeaving", LogKey.service: "\(key)", LogKey.reason: "\(reason)",
         LogKey.ips: "\(addresses)", LogKey.protocolName: "\(protocolName)",

@@ -74,8 +74,8 @@ final class ConfigurationCheck: Sendable {
     for warning in due {
       logger.warning(
         warning.reason == .portTaken
-          ? "another program has a port that a BGPPeer needs"
-          : "an advertisement names interfaces on which this node cannot announce",
+          ? "a port that a BGPPeer requires is in use by another process"
+          : "an advertisement lists interfaces that this node cannot announce on",
         metadata: [LogKey.problem: "\(warning)"])
       guard [.noInterface, .portTaken].contains(warning.reason) else { continue }
       recorder.record(
@@ -92,7 +92,7 @@ final class ConfigurationCheck: Sendable {
     }
     for problem in news {
       logger.error(
-        "some of the configuration is not in force", metadata: [LogKey.problem: "\(problem)"])
+        "part of the configuration was not applied", metadata: [LogKey.problem: "\(problem)"])
       recorder.record(
         .warning, reason: problem.fault.reason.rawValue, "node \"\(node)\": \(problem)",
         on: problem.object.reference)

@@ -65,7 +65,7 @@ final class DeadNodeReport: ServiceLifecycle.Service {
       return .done
     }
     logger.info(
-      "told the controller which nodes are dead",
+      "reported failed nodes to the controller",
       metadata: ["nodes": "\(nodes.joined(separator: ","))"])
     return .done
   }

@@ -42,7 +42,7 @@ enum MemberlistTuning {
   ) throws -> MemberlistParameters {
     let object = try JSONValue(parsing: text)
     guard object.objectValue != nil else {
-      throw Invalid(path: "", reason: "is not a JSON object")
+      throw Invalid(path: "", reason: "expected a JSON object")
     }
     let reader = Reader(object: object)
     var parameters = base
@@ -77,7 +77,9 @@ enum MemberlistTuning {
         throw Invalid(path: "", reason: "\(name) must be a duration such as 500ms")
       }
       guard let duration = Duration(goText: text), duration >= .zero else {
-        throw Invalid(path: "", reason: "\(name) is \(text), which is no duration such as 500ms")
+        throw Invalid(
+          path: "",
+          reason: "\(name) has the invalid value \(text): must be a duration such as 500ms")
       }
       return duration
     }
@@ -86,7 +88,7 @@ enum MemberlistTuning {
       guard let value = object[name], !value.isNull else { return 0 }
       // No field has a sensible value outside of this range.
       guard let number = value.integerValue, 0...1_000_000 ~= number else {
-        throw Invalid(path: "", reason: "\(name) is no whole number from 0 to 1000000")
+        throw Invalid(path: "", reason: "\(name) must be an integer between 0 and 1000000")
       }
       return Int(number)
     }
@@ -94,7 +96,7 @@ enum MemberlistTuning {
     func truth(_ name: String) throws(Invalid) -> Bool {
       guard let value = object[name], !value.isNull else { return false }
       guard let truth = value.boolValue else {
-        throw Invalid(path: "", reason: "\(name) is neither true nor false")
+        throw Invalid(path: "", reason: "\(name) must be true or false")
       }
       return truth
     }

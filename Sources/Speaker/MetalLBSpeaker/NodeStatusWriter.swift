@@ -141,7 +141,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
       isUnavailable.withLock { $0 = true }
       source.noteRefusal()
       logger.warning(
-        "\(Object.resource.kind)es cannot be written; the announcements are only in the log",
+        "not permitted to write \(Object.resource.kind) resources; announcements are still logged",
         metadata: [LogKey.error: "\(error)"])
       return .done
     }

@@ -31,7 +31,7 @@ struct ProxyStart: Sendable {
 
   func wait() async throws {
     guard let uptime, uptime < Self.bootTime, !isRunning else { return }
-    logger.info("the node has just started: waiting for kube-proxy")
+    logger.info("the node booted recently; waiting for kube-proxy")
     let end = time.now + Self.timeout
     while !isRunning {
       guard time.now < end else { return }

@@ -59,7 +59,8 @@ final class ProxyWatch: Sendable {
       (state.waits.take(report, now: now, time: wall), state.handlers, state.waits.isEmpty)
     }
     for service in served {
-      logger.debug("kube-proxy has rules", metadata: [LogKey.service: "\(service)"])
+      logger.debug(
+        "kube-proxy has programmed rules for the Service", metadata: [LogKey.service: "\(service)"])
       for handler in handlers { handler(service) }
     }
     return isOver ? .done : .requeue(after: Self.interval)

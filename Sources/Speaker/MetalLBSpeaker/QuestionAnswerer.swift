@@ -55,7 +55,7 @@ final class QuestionAnswerer: Sendable {
     } catch let error as KubernetesError where error.isForbidden {
       state.withLock { $0.isForbidden = true }
       logger.warning(
-        "questions to this speaker cannot be answered", metadata: [LogKey.error: "\(error)"])
+        "not permitted to respond to diagnostic queries", metadata: [LogKey.error: "\(error)"])
       return .done
     } catch let error as KubernetesError where error.isNotFound {
       // The object was deleted, and its question with it.

@@ -170,7 +170,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     configuration.metadata = state.withLock { $0.metadata.encoded }
     if keys.isEmpty {
       logger.warning(
-        "no key is configured: gossip with the other speakers is neither encrypted nor authenticated"
+        "no memberlist key is configured; gossip between speakers is not encrypted or authenticated"
       )
     }
     let node = MembershipNode(configuration, metrics: metrics, logger: logger) { view, events in
@@ -206,7 +206,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   private func firstKeys(_ source: GossipKeys.Source) async throws -> [GossipKey]? {
     if let keys = GossipKeys.read(source) { return keys }
     logger.warning(
-      "the secret of the gossip is missing; until it is there, ready Pods count as speakers",
+      "the memberlist key is missing; using Pod readiness to track speakers until the key is available",
       metadata: [LogKey.path: "\(options?.secretDirectory ?? "")"])
     state.withLock { $0.isJoining = false }
     known.open()
@@ -234,7 +234,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
       keyring.update(read, now: time.now)
       let keys = keyring.keys
       guard keys != last else { continue }
-      logger.info("the keys of the gossip changed", metadata: [LogKey.count: "\(keys.count)"])
+      logger.info("memberlist keys changed", metadata: [LogKey.count: "\(keys.count)"])
       state.withLock { $0.node }?.setKeys(keys)
     }
   }

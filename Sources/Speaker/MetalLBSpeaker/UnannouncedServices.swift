@@ -54,10 +54,11 @@ final class UnannouncedServices: Sendable {
     }
     if isDue, let obstacle, let service = informers.services.store[key] {
       logger.warning(
-        "no node announces the service",
+        "no node is announcing the Service",
         metadata: [LogKey.service: "\(key)", LogKey.reason: "\(obstacle)"])
       recorder.record(
-        .warning, reason: Self.reason, "no node announces the Service: \(obstacle)", on: service)
+        .warning, reason: Self.reason, "no node is announcing the Service: \(obstacle)", on: service
+      )
     }
     return next
   }

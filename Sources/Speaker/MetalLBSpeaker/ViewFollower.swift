@@ -128,7 +128,7 @@ final class ViewFollower: Sendable {
       // The view of the cluster depends on the configuration.
       queue.add(.cluster)
       logger.info(
-        "configuration in force",
+        "configuration applied",
         metadata: [LogKey.pools: "\(assessment.configuration.pools.map(\.name))"])
     }
     return (step.isNew, step.isWaiting)
@@ -183,13 +183,13 @@ final class ViewFollower: Sendable {
     if let nextProof { queue.add(.cluster, after: nextProof - now) }
     if view.nodes[node] == nil, old == nil || old?.nodes[node] != nil {
       logger.warning(
-        "there is no Node of this name: nothing is announced from here",
+        "no Node resource matches this speaker's node name; not announcing any addresses",
         metadata: [LogKey.node: "\(node)"])
     }
     let before = old?.members ?? []
     if old == nil || before != view.members {
       logger.info(
-        "speakers alive",
+        "speaker membership changed",
         metadata: [
           LogKey.count: "\(view.members.count)",
           LogKey.joined: "\(view.members.subtracting(before).sorted())",

@@ -15,7 +15,7 @@ package struct NetfilterSocket: ~Copyable, Sendable {
   package func commit(_ transaction: NetfilterTransaction) throws(LinuxError) {
     guard !transaction.isEmpty else { return }
     var isAnswered = false
-    for message in try exchange(transaction.encode(), "change nftables", isDump: false) {
+    for message in try exchange(transaction.encode(), "update nftables", isDump: false) {
       guard case .answer(let code) = message.body else { continue }
       isAnswered = true
       guard code != 0 else { continue }
@@ -24,7 +24,7 @@ package struct NetfilterSocket: ~Copyable, Sendable {
       throw LinuxError(
         "nftables: \(purposes.indices.contains(index) ? purposes[index] : "commit")", code: code)
     }
-    guard isAnswered else { throw LinuxError("change nftables", code: EBADMSG) }
+    guard isAnswered else { throw LinuxError("update nftables", code: EBADMSG) }
   }
 
   /// The number of transactions so far, of all programs. While it is the same, no rule has changed.
@@ -106,9 +106,9 @@ package struct NetfilterSocket: ~Copyable, Sendable {
         $0.value(CTA_ID, connection.identifier)
         if let zone = connection.zone { $0.value(CTA_ZONE, zone) }
       }
-      for message in try exchange(writer.bytes, "forget a connection", isDump: false) {
+      for message in try exchange(writer.bytes, "delete conntrack entry", isDump: false) {
         guard case .answer(let code) = message.body, code != 0, code != ENOENT else { continue }
-        throw LinuxError("forget a connection", code: code)
+        throw LinuxError("delete conntrack entry", code: code)
       }
     }
   }

@@ -20,7 +20,7 @@ enum AddressPoolAdvertisements {
       {
         throw ConfigurationFault(
           .invalidAdvertisement, field: field,
-          "says the same as spec.bgpAdvertisements[\(first)]: remove one of them")
+          "duplicates spec.bgpAdvertisements[\(first)]: remove one of them")
       }
       for (family, shortest) in shortest {
         try check(entry.length(for: family), family, shortest: shortest, field: field)
@@ -36,12 +36,13 @@ enum AddressPoolAdvertisements {
     guard 0...family.bitWidth ~= Int(length) else {
       throw ConfigurationFault(
         .invalidAdvertisement, field: field,
-        "\(length) is not a prefix length for \(family): write a number up to \(family.bitWidth)")
+        "\(length) is not a valid \(family) prefix length: must be at most \(family.bitWidth)")
     }
     if let shortest, length < shortest {
       throw ConfigurationFault(
         .invalidAdvertisement, field: field,
-        "\(length) covers more than the pool's addresses: write at least \(shortest)")
+        "a prefix of length \(length) includes addresses outside the pool: must be at least \(shortest)"
+      )
     }
   }
 
@@ -54,12 +55,12 @@ enum AddressPoolAdvertisements {
       guard parts.count == 2, parts.allSatisfy({ UInt16($0) != nil }) else {
         throw ConfigurationFault(
           .invalidAdvertisement, field: "\(field)[\(index)]",
-          "\"\(text)\" is not a community: write two numbers up to 65535, as in 64512:7")
+          "\"\(text)\" is not a valid community: use two numbers from 0 to 65535, such as 64512:7")
       }
       guard !communities[..<index].contains(text) else {
         throw ConfigurationFault(
           .invalidAdvertisement, field: "\(field)[\(index)]",
-          "\"\(text)\" stands there twice: remove one of them")
+          "\"\(text)\" is listed twice: remove the duplicate")
       }
     }
   }

@@ -41,6 +41,6 @@ extension ConfiguredBFDProfile {
     guard let value, !range.contains(value) else { return }
     throw ConfigurationFault(
       .invalidBFDProfile, field: field,
-      "\(value) is out of range: write a number from \(range.lowerBound) to \(range.upperBound)")
+      "\(value) is out of range: must be between \(range.lowerBound) and \(range.upperBound)")
   }
 }

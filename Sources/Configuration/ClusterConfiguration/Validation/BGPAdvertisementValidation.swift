@@ -54,7 +54,7 @@ struct ParsedBGPAdvertisement: Sendable, Hashable {
       } catch .format where !text.contains(":") {
         throw ConfigurationFault(
           .unknownCommunity, field: "\(field)[\(index)]",
-          "\"\(text)\" is neither a community nor a name of one: correct it, or add the name to a Community object"
+          "\"\(text)\" is not a community value or a known community name: correct it, or define the name in a Community resource"
         )
       } catch {
         throw ConfigurationFault(
@@ -71,7 +71,7 @@ struct ParsedBGPAdvertisement: Sendable, Hashable {
     for (index, item) in items.enumerated() where !seen.insert(item).inserted {
       throw ConfigurationFault(
         .duplicateEntry, field: "\(field)[\(index)]",
-        "duplicate definition of \(what) \"\(item)\": remove one of them")
+        "duplicate definition of \(what) \"\(item)\": remove the duplicate")
     }
   }
 }
@@ -87,7 +87,7 @@ extension ConfiguredBGPAdvertisement {
       guard 1...10 ~= count else {
         throw ConfigurationFault(
           .invalidExtension, field: "\(field).asPathPrepend",
-          "\(count) is out of range: write a number from 1 to 10")
+          "\(count) is out of range: must be between 1 and 10")
       }
       attributes.asPathPrepend = Int(count)
     }
@@ -98,7 +98,7 @@ extension ConfiguredBGPAdvertisement {
       guard count > 0 else {
         throw ConfigurationFault(
           .invalidExtension, field: "\(field).maxNextHops",
-          "\(count) is out of range: write a number from 1 on")
+          "\(count) is out of range: must be at least 1")
       }
       maxNextHops = Int(count)
     }
@@ -145,7 +145,7 @@ package struct PoolSelection: Sendable, Hashable {
     for (index, name) in names.enumerated() where !seen.insert(name).inserted {
       throw ConfigurationFault(
         .duplicatePool, field: "spec.ipAddressPools[\(index)]",
-        "duplicate definition of pool \"\(name)\": remove one of them")
+        "duplicate definition of pool \"\(name)\": remove the duplicate")
     }
     try SelectorValidation.check(selectors, field: "spec.ipAddressPoolSelectors")
     self.names = names
@@ -168,7 +168,7 @@ enum AggregationLength {
     guard 1...family.bitWidth ~= Int(length) else {
       throw ConfigurationFault(
         .invalidAggregationLength, field: field,
-        "invalid aggregation length \(length) for \(family): write a number from 1 to \(family.bitWidth)"
+        "invalid aggregation length \(length) for \(family): must be between 1 and \(family.bitWidth)"
       )
     }
   }
@@ -189,7 +189,7 @@ enum AggregationLength {
       return ConfigurationFault(
         .invalidAggregationLength,
         field: range.family == .ipv4 ? "spec.aggregationLength" : "spec.aggregationLengthV6",
-        "invalid aggregation length \(length): prefix \(shortest) of \(notation) in pool \"\(pool.name)\" is longer: write at least \(shortest)"
+        "invalid aggregation length \(length): prefix \(shortest) of \(notation) in pool \"\(pool.name)\" is more specific: use a length of at least \(shortest)"
       )
     }
     return nil

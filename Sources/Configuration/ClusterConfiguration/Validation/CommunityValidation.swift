@@ -33,7 +33,7 @@ struct CommunityNames: Sendable, Hashable {
       } catch {
         throw ConfigurationFault(
           .invalidCommunity, field: field(index),
-          "\"\(entry.value)\" of \"\(entry.name)\": \(error)")
+          "community \"\(entry.name)\" has the value \"\(entry.value)\": \(error)")
       }
       guard values.updateValue(value, forKey: entry.name) == nil else {
         throw Self.duplicate(entry.name, field: field(index), of: "")

@@ -15,7 +15,7 @@ extension ParsedPool {
 
   /// Blocks of the IANA special-purpose registries that no router forwards to a node.
   private static let unreachable: [(block: AddressRange, name: String)] = [
-    ("0.0.0.0/8", "addresses of \"this network\""), ("127.0.0.0/8", "loopback addresses"),
+    ("0.0.0.0/8", "\"this network\" addresses"), ("127.0.0.0/8", "loopback addresses"),
     ("169.254.0.0/16", "link-local addresses"), ("224.0.0.0/4", "multicast addresses"),
     ("255.255.255.255/32", "the broadcast address"), ("::/127", "the loopback address"),
     ("fe80::/10", "link-local addresses"), ("ff00::/8", "multicast addresses"),
@@ -26,9 +26,8 @@ extension ParsedPool {
       return nil
     }
     let isInside = block.contains(range.first) && block.contains(range.last)
-    return """
-      \(isInside ? "means" : "contains") \(name), which clients cannot reach: write free addresses of your network
-      """
+    return
+      "\(isInside ? "consists of" : "contains") \(name), which clients cannot reach: use unused addresses from your network"
   }
 
   /// A prefix means its whole block, even if it is written with the address of a host.
@@ -37,9 +36,7 @@ extension ParsedPool {
       written != range.first
     else { return nil }
     let length = notation[slash...]
-    return """
-      means all of \(range.first)-\(range.last): write \(range.first)\(length) for that, or a range such as \
-      \(written)-\(range.last)
-      """
+    return
+      "the prefix has host bits set and covers all of \(range.first)-\(range.last): use \(range.first)\(length) if that is intended, or a range such as \(written)-\(range.last)"
   }
 }

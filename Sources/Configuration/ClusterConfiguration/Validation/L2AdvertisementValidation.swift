@@ -43,7 +43,7 @@ package struct ParsedL2Advertisement: Sendable, Hashable {
       guard 1...100 ~= preferred.weight else {
         throw ConfigurationFault(
           .invalidWeight, field: "\(field).weight",
-          "\(preferred.weight) is not a weight: write a number from 1 to 100")
+          "\(preferred.weight) is out of range: must be between 1 and 100")
       }
       try SelectorValidation.check(preferred.preference, field: "\(field).preference")
       preferredNodes.append(.init(weight: Int(preferred.weight), selector: preferred.preference))
@@ -51,7 +51,7 @@ package struct ParsedL2Advertisement: Sendable, Hashable {
     if let hook, !hook.hasUsableURL {
       throw ConfigurationFault(
         .invalidExtension, field: "spec.extensions.floatingIPHook.url",
-        "\"\(hook.url)\" cannot be called: write https://, a host, and a path, without a user or a password"
+        "\"\(hook.url)\" is not a valid hook URL: use an https:// URL with a host and a path, and without a username or password"
       )
     }
   }

@@ -19,13 +19,13 @@ extension BGPPassword {
     guard word.allSatisfy(\.isInWord), let text = String(validating: word, as: UTF8.self) else {
       throw ConfigurationFault(
         .invalidPassword, field: field,
-        "the password has a space, a line break or a byte that is no text in it, which not all backends and routers take: choose another one, at the router too"
+        "the password contains a space, a line break or a non-printable byte, which some backends and routers reject: choose a different password and set it on the router as well"
       )
     }
     guard word.count <= Self.limit else {
       throw ConfigurationFault(
         .invalidPassword, field: field,
-        "the password has \(word.count) bytes, and TCP MD5 takes up to \(Self.limit): choose a shorter one, at the router too"
+        "the password is \(word.count) bytes long, but TCP MD5 allows at most \(Self.limit): choose a shorter password and set it on the router as well"
       )
     }
     self.init(text)

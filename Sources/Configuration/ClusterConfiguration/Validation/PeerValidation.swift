@@ -19,14 +19,15 @@ extension ConfiguredPeer {
     source = ConfigurationObject(peer)
     guard spec.myASN > 0 else {
       throw ConfigurationFault(
-        .invalidASN, field: "spec.myASN", "the local AS number is missing: write one from 1 on")
+        .invalidASN, field: "spec.myASN", "the local ASN is required: set it to 1 or higher")
     }
     myASN = spec.myASN
     peerASN = try Self.peerASN(of: spec)
     if peerASN == .number(spec.myASN), spec.ebgpMultiHop == true {
       throw ConfigurationFault(
         .invalidASN, field: "spec.ebgpMultiHop",
-        "the peer has our own AS number, and ebgpMultiHop is for others: remove it")
+        "ebgpMultiHop applies only to eBGP sessions, but the peer is in the local AS: remove ebgpMultiHop"
+      )
     }
     localASN = spec.localASN
     endpoint = try Self.endpoint(of: spec)
@@ -37,7 +38,7 @@ extension ConfiguredPeer {
       guard case .v4(let id)? = IPAddress(text) else {
         throw ConfigurationFault(
           .invalidRouterID, field: "spec.routerID",
-          "invalid router ID \"\(text)\": write an IPv4 address\(text.strayCharacterHint)")
+          "invalid router ID \"\(text)\": must be an IPv4 address\(text.strayCharacterHint)")
       }
       routerID = id
     }
@@ -46,7 +47,7 @@ extension ConfiguredPeer {
       guard let address = IPAddress(text) else {
         throw ConfigurationFault(
           .invalidPeerAddress, field: "spec.sourceAddress",
-          "invalid source address \"\(text)\": write an IP address\(text.strayCharacterHint)")
+          "invalid source address \"\(text)\": must be an IP address\(text.strayCharacterHint)")
       }
       sourceAddress = address.unmapped
     }
@@ -59,7 +60,7 @@ extension ConfiguredPeer {
       guard let profile = references.profiles[name] else {
         throw ConfigurationFault(
           .unknownBFDProfile, field: "spec.bfdProfile",
-          "there is no BFDProfile \"\(name)\": correct the name, or create it")
+          "BFDProfile \"\(name)\" does not exist: correct the name, or create the profile")
       }
       bfdProfile = profile
     }
@@ -91,19 +92,19 @@ extension ConfiguredPeer {
       guard number > 0 else {
         throw ConfigurationFault(
           .invalidASN, field: "spec.peerASN",
-          "the peer's AS number is missing: write peerASN or dynamicASN")
+          "the peer's ASN is required: set peerASN or dynamicASN")
       }
       return .number(number)
     case let word where number > 0:
       throw ConfigurationFault(
         .invalidASN, field: "spec.dynamicASN",
-        "peerASN \(number) and dynamicASN \"\(word)\" exclude each other: remove one of them")
+        "peerASN \(number) and dynamicASN \"\(word)\" are mutually exclusive: remove one of them")
     case "internal": return .internal
     case "external": return .external
     case let word:
       throw ConfigurationFault(
         .invalidASN, field: "spec.dynamicASN",
-        "\"\(word)\" is no kind of AS number: write internal or external")
+        "unsupported value \"\(word)\": must be internal or external")
     }
   }
 
@@ -112,14 +113,14 @@ extension ConfiguredPeer {
     case ("", ""):
       throw ConfigurationFault(
         .invalidPeerAddress, field: "spec.peerAddress",
-        "invalid BGPPeer address: it is missing: write peerAddress, or interface for an unnumbered session"
+        "invalid BGPPeer address: no address is specified: set peerAddress, or set interface for an unnumbered session"
       )
     case ("", let interface): return .interface(interface)
     case (let text, ""):
       guard let address = IPAddress(text) else {
         throw ConfigurationFault(
           .invalidPeerAddress, field: "spec.peerAddress",
-          "invalid BGPPeer address \"\(text)\": write an IP address, names are not looked up\(text.strayCharacterHint)"
+          "invalid BGPPeer address \"\(text)\": must be an IP address, not a hostname\(text.strayCharacterHint)"
         )
       }
       // An IPv4-mapped address means the same router.
@@ -127,7 +128,8 @@ extension ConfiguredPeer {
     case (_, _):
       throw ConfigurationFault(
         .invalidPeerAddress, field: "spec.interface",
-        "invalid BGPPeer address: peerAddress and interface exclude each other: remove one of them")
+        "invalid BGPPeer address: peerAddress and interface are mutually exclusive: remove one of them"
+      )
     }
   }
 
@@ -136,19 +138,20 @@ extension ConfiguredPeer {
     if case .interface(let name) = endpoint, !name.isInterfaceName {
       throw ConfigurationFault(
         .invalidPeerAddress, field: "spec.interface",
-        "\"\(name)\" cannot be the name of an interface: write one as ip link shows it")
+        "\"\(name)\" is not a valid interface name: use a name from the output of ip link")
     }
     if !vrf.isEmpty, !vrf.isInterfaceName {
       throw ConfigurationFault(
         .invalidPeerAddress, field: "spec.vrf",
-        "\"\(vrf)\" cannot be the name of a VRF: write one as ip link shows it")
+        "\"\(vrf)\" is not a valid VRF name: use a name from the output of ip link")
     }
     if case .address(let address) = endpoint, let sourceAddress,
       sourceAddress.family != address.family
     {
       throw ConfigurationFault(
         .invalidPeerAddress, field: "spec.sourceAddress",
-        "\(sourceAddress) cannot reach \(address): write an address of the same family")
+        "source address \(sourceAddress) and peer address \(address) are in different IP families: use addresses of the same family"
+      )
     }
   }
 
@@ -157,12 +160,12 @@ extension ConfiguredPeer {
     let field = "spec.extensions.ttlSecurityHops"
     guard 1...254 ~= hops else {
       throw ConfigurationFault(
-        .invalidExtension, field: field, "\(hops) is out of range: write a number from 1 to 254")
+        .invalidExtension, field: field, "\(hops) is out of range: must be between 1 and 254")
     }
     guard hops > 1 || spec.ebgpMultiHop != true else {
       throw ConfigurationFault(
         .invalidExtension, field: field,
-        "1 means a peer on the same link, and ebgpMultiHop one behind routers: write at least 2, or remove ebgpMultiHop"
+        "a value of 1 requires a directly connected peer, which conflicts with ebgpMultiHop: use at least 2, or remove ebgpMultiHop"
       )
     }
     return Int(hops)
@@ -178,24 +181,26 @@ extension ConfiguredPeer {
     guard inline == nil else {
       throw ConfigurationFault(
         .invalidPassword, field: field,
-        "password and passwordSecret exclude each other: remove one of them")
+        "password and passwordSecret are mutually exclusive: remove one of them")
     }
     guard let secrets else { return (nil, name) }
     guard let secret = secrets[name] else {
       throw ConfigurationFault(
         .secretNotFound, field: field,
-        "there is no Secret \"\(name)\" in MetalLB's namespace: correct the name, or create it")
+        "Secret \"\(name)\" does not exist in the MetalLB namespace: correct the name, or create the Secret"
+      )
     }
     guard secret.type == "kubernetes.io/basic-auth" else {
       throw ConfigurationFault(
         .invalidSecret, field: field,
-        "Secret \"\(name)\" is of type \(secret.type ?? "Opaque"): create one of type kubernetes.io/basic-auth"
+        "Secret \"\(name)\" has type \(secret.type ?? "Opaque"): recreate it with type kubernetes.io/basic-auth"
       )
     }
     guard let password = try BGPPassword(reading: secret.value("password"), field: field) else {
       throw ConfigurationFault(
         .invalidSecret, field: field,
-        "Secret \"\(name)\" lacks the key password, or has nothing in it: add it")
+        "the password key of Secret \"\(name)\" is missing or empty: add the password under that key"
+      )
     }
     return (password, name)
   }
@@ -209,12 +214,12 @@ extension ConfiguredPeer.Timers {
     if let hold, hold != .zero, !(.seconds(3) ... .seconds(65_535) ~= hold) {
       throw ConfigurationFault(
         .invalidTimer, field: "spec.holdTime",
-        "invalid hold time \(hold.goText): write 0s, or 3s to 65535s")
+        "invalid hold time \(hold.goText): must be 0s or between 3s and 65535s")
     }
     if let hold, let keepalive, keepalive > hold {
       throw ConfigurationFault(
         .invalidTimer, field: "spec.keepaliveTime",
-        "invalid keepalive time \(keepalive.goText): it must be at most the hold time, \(hold.goText)"
+        "invalid keepalive time \(keepalive.goText): must not exceed the hold time of \(hold.goText)"
       )
     }
     if let hold, keepalive == nil { keepalive = .seconds(hold.components.seconds / 3) }
@@ -222,7 +227,7 @@ extension ConfiguredPeer.Timers {
       guard keepalive <= .seconds(21_845) else {
         throw ConfigurationFault(
           .invalidTimer, field: "spec.keepaliveTime",
-          "invalid keepalive time \(keepalive.goText): write at most 21845s")
+          "invalid keepalive time \(keepalive.goText): must be at most 21845s")
       }
       hold = keepalive * 3
     }
@@ -236,7 +241,7 @@ extension ConfiguredPeer.Timers {
     else {
       throw ConfigurationFault(
         .invalidTimer, field: "spec.connectTime",
-        "invalid connect time \"\(text)\": write whole seconds, 1s to 65535s")
+        "invalid connect time \"\(text)\": must be a whole number of seconds between 1s and 65535s")
     }
     return duration
   }
@@ -248,7 +253,7 @@ extension ConfiguredPeer.Timers {
     guard let text, !text.isEmpty else { return nil }
     guard let duration = Duration(goText: text), duration >= .zero else {
       throw ConfigurationFault(
-        .invalidTimer, field: field, "\"\(text)\" is not a duration: write one such as 90s")
+        .invalidTimer, field: field, "\"\(text)\" is not a valid duration: use a value such as 90s")
     }
     return .seconds(duration.components.seconds)
   }

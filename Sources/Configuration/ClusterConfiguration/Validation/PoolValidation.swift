@@ -18,12 +18,12 @@ package struct ParsedPool: Sendable, Hashable {
   package init(_ pool: IPAddressPool) throws(ConfigurationFault) {
     guard !pool.metadata.name.isEmpty else {
       throw ConfigurationFault(
-        .missingName, field: "metadata.name", "the pool has no name: add one")
+        .missingName, field: "metadata.name", "the pool has no name: specify a name")
     }
     guard !pool.spec.addresses.isEmpty else {
       throw ConfigurationFault(
         .noAddresses, field: "spec.addresses",
-        "the pool has no addresses: add a CIDR such as 192.0.2.0/24, or a range")
+        "the pool has no addresses: add a CIDR such as 192.0.2.0/24, or an address range")
     }
     name = pool.metadata.name
     labels = pool.metadata.labels
@@ -65,7 +65,7 @@ package struct ParsedPool: Sendable, Hashable {
       guard namespaces.insert(namespace).inserted else {
         throw ConfigurationFault(
           .duplicateNamespace, field: "\(field).namespaces[\(index)]",
-          "duplicate definition of namespace \"\(namespace)\": remove one of them")
+          "duplicate definition of namespace \"\(namespace)\": remove the duplicate")
       }
     }
     try SelectorValidation.check(

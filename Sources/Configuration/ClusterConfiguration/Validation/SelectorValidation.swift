@@ -14,7 +14,7 @@ enum SelectorValidation {
       guard seen.insert(selector.normalized).inserted else {
         throw ConfigurationFault(
           .duplicateSelector, field: place,
-          "duplicate definition of the label selector: remove one of them")
+          "duplicate definition of the label selector: remove the duplicate")
       }
     }
   }
@@ -31,7 +31,7 @@ enum SelectorValidation {
       guard seen.insert(requirement.normalized).inserted else {
         throw ConfigurationFault(
           .duplicateSelector, field: place,
-          "duplicate definition of the match expression for \"\(requirement.key)\": remove one of them"
+          "duplicate definition of the match expression for \"\(requirement.key)\": remove the duplicate"
         )
       }
     }
@@ -47,18 +47,19 @@ enum SelectorValidation {
       guard !values.isEmpty else {
         throw ConfigurationFault(
           .invalidSelector, field: "\(field).values",
-          "operator \(requirement.operator) needs values: add at least one")
+          "operator \(requirement.operator) requires values: add at least one value")
       }
     case "Exists", "DoesNotExist":
       guard values.isEmpty else {
         throw ConfigurationFault(
           .invalidSelector, field: "\(field).values",
-          "operator \(requirement.operator) takes no values: remove them")
+          "operator \(requirement.operator) does not accept values: remove them")
       }
     default:
       throw ConfigurationFault(
         .invalidSelector, field: "\(field).operator",
-        "\"\(requirement.operator)\" is not an operator: write In, NotIn, Exists or DoesNotExist")
+        "unsupported operator \"\(requirement.operator)\": must be In, NotIn, Exists or DoesNotExist"
+      )
     }
     for (index, value) in values.enumerated() {
       try checkValue(value, field: "\(field).values[\(index)]")
@@ -66,7 +67,7 @@ enum SelectorValidation {
     guard Set(values).count == values.count else {
       throw ConfigurationFault(
         .duplicateSelector, field: "\(field).values",
-        "duplicate definition of a value for \"\(requirement.key)\": remove one of them")
+        "duplicate definition of a value for \"\(requirement.key)\": remove the duplicate")
     }
   }
 
@@ -82,7 +83,7 @@ enum SelectorValidation {
     guard isValid else {
       throw ConfigurationFault(
         .invalidSelector, field: field,
-        "\"\(key)\" is not a label key: write up to 63 letters, digits, - _ or . that begin and end with a letter or digit, after an optional DNS prefix and a slash"
+        "\"\(key)\" is not a valid label key: must be at most 63 letters, digits, '-', '_' or '.', starting and ending with a letter or digit, optionally preceded by a DNS prefix and '/'"
       )
     }
   }
@@ -91,7 +92,7 @@ enum SelectorValidation {
     guard value.isEmpty || isName(value[...]) else {
       throw ConfigurationFault(
         .invalidSelector, field: field,
-        "\"\(value)\" is not a label value: write up to 63 letters, digits, - _ or . that begin and end with a letter or digit"
+        "\"\(value)\" is not a valid label value: must be at most 63 letters, digits, '-', '_' or '.', starting and ending with a letter or digit"
       )
     }
   }

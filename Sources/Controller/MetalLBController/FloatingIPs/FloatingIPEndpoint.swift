@@ -76,7 +76,7 @@ final class FloatingIPEndpoint: FloatingIPCalling {
     case 200..<300: return .accepted
     case 409:
       return .outdated(last: (try? JSONDecoder().decode(Refusal.self, from: Data(body)))?.number)
-    default: return .failed("the endpoint answered \(code)")
+    default: return .failed("the hook endpoint returned HTTP status \(code)")
     }
   }
 }

@@ -195,7 +195,7 @@ final class FloatingIPReconciler: Sendable {
       }
     } catch let error as KubernetesError where error.isForbidden {
       // The call can go on, as numbers also grow with the time.
-      logger.debug("the status of the advertisement cannot be written")
+      logger.debug("not permitted to update the L2Advertisement status")
     }
     state.withLock { $0.known[address] = entry }
   }
@@ -215,16 +215,17 @@ final class FloatingIPReconciler: Sendable {
       guard let service else { return }
       recorder.record(
         .normal, reason: "floatingIPMoved",
-        "the endpoint of \(assignment.advertisement.name) moved \(entry.address) to node \"\(entry.node)\"",
+        "the floating IP hook of L2Advertisement \(assignment.advertisement.name) moved \(entry.address) to node \"\(entry.node)\"",
         on: service)
     case .outdated, .failed:
       let reason = entry.after(answer).message ?? ""
       logger.warning(
-        "floating IP not moved", metadata: metadata.merging(["reason": "\(reason)"]) { $1 })
+        "failed to move the floating IP", metadata: metadata.merging(["reason": "\(reason)"]) { $1 }
+      )
       guard let service, isNews else { return }
       recorder.record(
         .warning, reason: "floatingIPFailed",
-        "\(entry.address) is not at node \"\(entry.node)\" yet, and is tried again: \(reason)",
+        "failed to move \(entry.address) to node \"\(entry.node)\", will retry: \(reason)",
         on: service)
     }
   }

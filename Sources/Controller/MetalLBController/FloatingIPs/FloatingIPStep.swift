@@ -53,7 +53,7 @@ extension L2Advertisement.FloatingIP {
     case .accepted: (next.state, next.message) = (FloatingIPStep.accepted, nil)
     case .outdated(let last):
       next.number = max(number, last ?? number) + 1
-      next.message = "the endpoint knows a higher number than \(number)"
+      next.message = "the hook endpoint rejected request number \(number) as outdated"
     case .failed(let reason): next.message = reason
     }
     return next

@@ -93,7 +93,7 @@ final class PodMarker: ServiceLifecycle.Service {
     let (before, decision, leaving) = decide()
     if decision.isWide, !before.isWide {
       logger.warning(
-        "speakers miss more than a third of all nodes: the Pods there stay endpoints",
+        "speakers report more than a third of the nodes as failed; not removing their Pods from endpoints",
         metadata: ["nodes": "\(decision.missed.sorted().joined(separator: ","))"])
     }
     if !leaving.isEmpty { try await mark(leaving) }
@@ -112,7 +112,8 @@ final class PodMarker: ServiceLifecycle.Service {
       if !before.missed.isEmpty || !vote.isQuiet { slices = endpointSlices.store.values }
       for node in state.signs.note(slices, dead: before.missed) {
         vote.noteLife(of: node, now: now)
-        logger.info("a node lives that speakers miss", metadata: ["node": "\(node)"])
+        logger.info(
+          "a node that speakers reported as failed is still alive", metadata: ["node": "\(node)"])
       }
       let decision = vote.decide(now: now)
       (state.vote, state.decision) = (vote, decision)
@@ -160,7 +161,7 @@ final class PodMarker: ServiceLifecycle.Service {
     let condition: JSONValue = [
       "type": "Ready", "status": "False", "lastTransitionTime": .string(time.wall.rfc3339),
       "reason": "NodeFailure",
-      "message": .string("the speakers of MetalLB take the node \(endpoint.node) for dead"),
+      "message": .string("The MetalLB speakers detected that node \(endpoint.node) has failed"),
     ]
     do {
       // The server refuses the uid of another Pod with this name.
@@ -182,7 +183,7 @@ final class PodMarker: ServiceLifecycle.Service {
     metrics.podsOfDeadNodes.increment(by: endpoints.count)
     for (node, endpoints) in Dictionary(grouping: endpoints, by: \.node) {
       logger.notice(
-        "a node is dead: its Pods are no endpoints any more",
+        "node failed; removing its Pods from Service endpoints",
         metadata: ["node": "\(node)", "pods": "\(endpoints.count)"])
       for service in Set(endpoints.flatMap(\.services)) {
         let pods = endpoints.filter { $0.services.contains(service) }.map(\.pod.name)

@@ -87,17 +87,18 @@ final class BGPSessionReporter: ServiceLifecycle.Service, NodeStatusSource {
     switch report.event {
     case .established:
       (type, reason) = (.normal, "sessionUp")
-      message = "node \"\(node)\" has a BGP session with \(peer.seriesName)"
+      message = "node \"\(node)\" established a BGP session with \(peer.seriesName)"
     case .lost(let failure):
       (type, reason) = (.warning, "sessionDown")
       message = "node \"\(node)\" lost its BGP session with \(peer.seriesName): \(failure)"
     case .failed(let failure):
       (type, reason) = (.warning, "sessionFailed")
-      message = "node \"\(node)\" gets no BGP session with \(peer.seriesName): \(failure)"
+      message =
+        "node \"\(node)\" cannot establish a BGP session with \(peer.seriesName): \(failure)"
     case .noNextHop(let family):
       (type, reason) = (.warning, "noNextHop")
       message =
-        "node \"\(node)\" announces no \(family) addresses to \(peer.seriesName): \(family.noNextHop)"
+        "node \"\(node)\" cannot advertise \(family) addresses to \(peer.seriesName): \(family.noNextHop)"
     // ``ConfigurationCheck`` reports the second one.
     case .synchronized, .cannotAccept: return
     }
@@ -164,7 +165,7 @@ final class BGPSessionReporter: ServiceLifecycle.Service, NodeStatusSource {
 extension AddressFamily {
   /// Why routes of the family are not announced, with the fix.
   var noNextHop: String {
-    "it has no \(self) address that the router could use as next hop: give one to the interface that leads there"
+    "the node has no \(self) address to use as the next hop: add an \(self) address to the interface that connects to the router"
   }
 }
 

@@ -63,7 +63,7 @@ struct BGPTakeover: ServiceLifecycle.Service {
       return false
     } catch {
       logger.warning(
-        "cannot find out whether frr-k8s announces for this node",
+        "cannot determine whether frr-k8s is advertising routes for this node",
         metadata: [LogKey.error: "\(error.plainText)"])
       return false
     }
@@ -85,7 +85,7 @@ struct BGPTakeover: ServiceLifecycle.Service {
       if !isBusy { return }
       try await time.sleep(for: Self.pollInterval)
     }
-    logger.warning("another program of this node has sessions with the same routers")
+    logger.warning("another process on this node has BGP sessions with the same routers")
   }
 }
 

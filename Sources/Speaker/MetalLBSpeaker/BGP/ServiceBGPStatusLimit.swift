@@ -56,7 +56,7 @@ final class ServiceBGPStatusLimit: Sendable {
     }
     if isNews {
       logger.warning(
-        "the cluster has too many ServiceBGPStatuses: this speaker creates no more",
+        "the cluster has too many ServiceBGPStatus resources; this speaker will not create more",
         metadata: [LogKey.count: "\(Self.limit)"])
     }
     return isAllowed

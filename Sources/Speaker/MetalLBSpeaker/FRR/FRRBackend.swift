@@ -228,7 +228,8 @@ final class FRRBackend: RouteAnnouncing {
           object: extrasObject,
           fault: ConfigurationFault(
             .refusedByFRR, field: "data.extras",
-            "frr-k8s takes such lines from spec.raw of an FRRConfiguration: write one of your own"),
+            "extra FRR configuration is not supported with frr-k8s: move it to spec.raw of your own FRRConfiguration"
+          ),
           consequence: .excluded, concernsPools: false))
     }
     set(problems: problems)
@@ -261,11 +262,11 @@ final class FRRBackend: RouteAnnouncing {
       case .refused(let message):
         state.held.refuse(now: now)
         state.silentSince = nil
-        return "FRR refuses the configuration, and keeps the last one: \(message)"
+        return "FRR rejected the configuration and is keeping the previous one: \(message)"
       case .unheard(let message):
         let since = state.silentSince ?? now
         state.silentSince = since
-        return now - since < Self.startTimeout ? nil : "FRR cannot be configured: \(message)"
+        return now - since < Self.startTimeout ? nil : "cannot configure FRR: \(message)"
       }
     }
   }

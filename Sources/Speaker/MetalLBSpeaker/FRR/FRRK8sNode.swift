@@ -123,7 +123,7 @@ final class FRRK8sNode: FRRHost {
     } catch let error as KubernetesError {
       return try Self.outcome(of: error, namespace: name.namespace)
     }
-    return choice.complaint.map { .refused("frr-k8s says: \($0)") } ?? .applied
+    return choice.complaint.map { .refused("frr-k8s reported: \($0)") } ?? .applied
   }
 
   func forget() async throws {
@@ -163,7 +163,7 @@ final class FRRK8sNode: FRRHost {
     case .forbidden, .invalid, .badRequest:
       let isJudgement = error.failure != .forbidden || error.message.contains("admission webhook")
       return isJudgement ? .refused(error.message) : .unheard("\(error)")
-    case .notFound: return .unheard("there is no frr-k8s in namespace \(namespace): \(error)")
+    case .notFound: return .unheard("frr-k8s was not found in namespace \(namespace): \(error)")
     // The informer will deliver the newer version.
     case .conflict, .alreadyExists: return .unheard("\(error)")
     case .unauthorized, .methodNotAllowed, .gone, .tooManyRequests, .serverError, .timeout,

@@ -27,7 +27,9 @@ enum ForeignFilters {
         return chains.sorted() + HostTable.listing(socket)
       }
     } catch {
-      return ["not read, which takes the rights of hostRules: \(error.plainText)"]
+      return [
+        "cannot read the nftables rules (requires the NET_ADMIN capability, which hostRules adds): \(error.plainText)"
+      ]
     }
   }
 

@@ -200,7 +200,8 @@ final class HostRulesKeeper: ServiceLifecycle.Service {
       try socket.forget(late)
     } catch {
       logger.debug(
-        "clients that began too early have to pause", metadata: [LogKey.reason: "\(error)"])
+        "cannot delete stale conntrack entries; clients that connected before the host rules were installed may stall",
+        metadata: [LogKey.reason: "\(error)"])
     }
   }
 
@@ -242,22 +243,24 @@ final class HostRulesKeeper: ServiceLifecycle.Service {
     guard isNew else { return }
     if let obstacle {
       logger.warning(
-        "addresses of this node do not behave like a host", metadata: [LogKey.reason: "\(obstacle)"]
+        "host rules are not fully active on this node", metadata: [LogKey.reason: "\(obstacle)"]
       )
     } else {
-      logger.info("announced addresses answer ping and refuse closed ports")
+      logger.info(
+        "host rules are active: announced addresses respond to ping and reject connections to closed ports"
+      )
     }
     check.schedule()
   }
 
   private func tellLoss() {
-    logger.warning("another program removed the rules of announced addresses; writing them again")
+    logger.warning("another process removed the host rules; restoring them")
     guard let object = informers.nodes.store[NamespacedName(namespace: "", name: node)] else {
       return
     }
     recorder.record(
       .warning, reason: "hostRulesRemoved",
-      "another program on node \"\(node)\" removed rules from the nftables table \"inet \(HostTable.name)\"; the speaker has written them again",
+      "another process on node \"\(node)\" removed rules from the nftables table \"inet \(HostTable.name)\"; the speaker restored them",
       on: object)
   }
 }

@@ -18,13 +18,13 @@ extension HostRulesObstacle: CustomStringConvertible {
   var description: String {
     switch self {
     case .ipvs:
-      "kube-proxy runs in IPVS mode, in which these rules would refuse every connection: set mode to nftables in ConfigMap kube-system/kube-proxy and restart kube-proxy"
+      "kube-proxy is running in IPVS mode, where host rules would reject every connection: set mode to nftables in ConfigMap kube-system/kube-proxy and restart kube-proxy"
     case .unknownProxy:
-      "no kube-proxy says on port 10249 of the node that it runs in nftables or iptables mode, and the rules could refuse connections to Services that another program handles"
-    case .noRight: "the speaker may not change nftables: it needs the capability NET_ADMIN"
+      "kube-proxy does not report nftables or iptables mode on port 10249 of the node, and host rules could reject connections that another service proxy handles"
+    case .noRight: "the speaker is not permitted to modify nftables: add the NET_ADMIN capability"
     case .pingOnly:
-      "addresses answer ping, and do not refuse closed ports, for which the kernel has to be Linux 5.9 or newer"
-    case .kernel(let error): "the kernel refuses the rules (\(error))"
+      "addresses respond to ping, but rejecting connections to closed ports requires Linux 5.9 or later"
+    case .kernel(let error): "the kernel rejected the rules (\(error))"
     }
   }
 }

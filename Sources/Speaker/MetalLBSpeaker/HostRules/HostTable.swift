@@ -74,7 +74,7 @@ package struct HostTable: Sendable {
           let detail =
             kind == .ports && rest.count == 8
             ? " protocol \(rest[0]) port \(Int(rest[4]) << 8 | Int(rest[5]))"
-            : IPAddress(bytes: rest).map { " from the range at \($0)" } ?? ""
+            : IPAddress(bytes: rest).map { " in the range starting at \($0)" } ?? ""
           lines.append("\(kind.name(family)): \(address)\(detail)")
         }
       }

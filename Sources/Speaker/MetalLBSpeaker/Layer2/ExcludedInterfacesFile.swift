@@ -40,7 +40,7 @@ struct ExcludedInterfacesFile: Hashable {
       return
     }
     guard let members = document.objectValue else {
-      throw Invalid(path: "", reason: "no object with the key \(Self.key)")
+      throw Invalid(path: "", reason: "expected a mapping with the key \(Self.key)")
     }
     guard let list = members[Self.key] else {
       doubt = "the key \(Self.key) is missing"
@@ -49,11 +49,11 @@ struct ExcludedInterfacesFile: Hashable {
     // An empty list in YAML is often written as a missing value.
     if list.isNull { return }
     guard let items = list.arrayValue else {
-      throw Invalid(path: "", reason: "\(Self.key) is not a list")
+      throw Invalid(path: "", reason: "\(Self.key) must be a list")
     }
     patterns = try items.map { item in
       guard let pattern = item.stringValue else {
-        throw Invalid(path: "", reason: "\(Self.key) holds something that is no text")
+        throw Invalid(path: "", reason: "\(Self.key) must contain only strings")
       }
       return pattern
     }

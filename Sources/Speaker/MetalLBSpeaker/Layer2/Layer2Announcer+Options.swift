@@ -10,7 +10,7 @@ extension Layer2Announcer {
     let excluded = try ExcludedInterfacesFile(path: options.excludedInterfacesPath)
     if let doubt = excluded.doubt {
       logger.warning(
-        "no interface is excluded from announcing",
+        "no interfaces are excluded from announcements",
         metadata: [
           LogKey.path: "\(options.excludedInterfacesPath)", LogKey.reason: "\(doubt)",
         ])

@@ -38,7 +38,7 @@ final class Layer2News: Sendable {
     tellYielded(change.outcome, of: key)
     if change.missesAnswers {
       news.logger.warning(
-        "the answers for a restarting speaker do not arrive: do switches inspect ARP? Addresses move during restarts for ten minutes; with such switches, set onRestart: Move on the L2Advertisement",
+        "proxy replies for a restarting speaker are not being delivered, possibly because of dynamic ARP inspection; for the next 10 minutes, addresses will move when a speaker restarts. If your switches inspect ARP, set onRestart: Move on the L2Advertisement",
         metadata: [LogKey.service: "\(key)"])
     }
   }
@@ -104,7 +104,7 @@ final class Layer2News: Sendable {
     guard isNews else { return }
     news.record(
       .warning, Layer2Ownership.Outcome.splitBrain,
-      "node \"\(node)\" stopped announcing: node \"\(leader)\", which it takes for dead, announces the same addresses and comes first",
+      "node \"\(node)\" stopped announcing: node \"\(leader)\", which was considered dead, is announcing the same addresses and takes precedence",
       on: services[key])
   }
 
@@ -112,7 +112,7 @@ final class Layer2News: Sendable {
     of key: NamespacedName, _ message: String, _ service: KubernetesAPI.Service?
   ) {
     news.logger.warning(
-      "a shared address is not announced",
+      "not announcing a shared address",
       metadata: [LogKey.service: "\(key)", LogKey.reason: "\(message)"])
     news.record(
       .warning, "announceFailed",
@@ -157,21 +157,21 @@ final class Layer2News: Sendable {
       case .addressInUse(let claim):
         (
           claim, "addressInUse",
-          "\(claim.address) is not announced from node \"\(node)\": \(claim.host) has it already"
+          "node \"\(node)\" is not announcing \(claim.address): the address is already in use by \(claim.host)"
         )
       case .addressConflict(let claim):
         (
           claim, "addressConflict",
-          "\(claim.host) claims \(claim.address), which node \"\(node)\" announces"
+          "\(claim.host) is claiming \(claim.address), which node \"\(node)\" is announcing"
         )
       case .splitBrain(let claim, let other):
         (
           claim, Layer2Ownership.Outcome.splitBrain,
-          "node \"\(other)\", or a host in its name, announces \(claim.address) beside node \"\(node)\""
+          "\(claim.address) is announced by both node \"\(node)\" and node \"\(other)\" (or a host that impersonates it)"
         )
       }
     news.logger.warning(
-      "another host has the address",
+      "another host is using the address",
       metadata: [
         LogKey.event: "\(reason)", LogKey.ips: "\(claim.address)",
         LogKey.mac: "\(claim.hardwareAddress)", LogKey.interface: "\(claim.interface)",
@@ -184,7 +184,8 @@ final class Layer2News: Sendable {
   /// Logs that other speakers take over a number of addresses.
   func tellLeaving(_ count: Int) {
     news.logger.info(
-      "handing over", metadata: [LogKey.event: "handingOver", LogKey.count: "\(count)"])
+      "handing over addresses to other nodes",
+      metadata: [LogKey.event: "handingOver", LogKey.count: "\(count)"])
   }
 
   /// Reports that everything is withdrawn.
@@ -196,16 +197,16 @@ final class Layer2News: Sendable {
       guard isLast else { continue }
       news.record(
         .warning, "serviceWithdrawn",
-        "no longer announced from node \"\(node)\": the speaker there ends, and no other one is alive",
+        "no longer announced from node \"\(node)\": its speaker is shutting down and no other speaker is running",
         on: services[key])
     }
     if !announced.isEmpty {
       news.logger.info(
-        "withdrew everything", metadata: [LogKey.services: "\(announced.count)"])
+        "withdrew all announcements", metadata: [LogKey.services: "\(announced.count)"])
     }
   }
 }
 
 extension AddressClaim {
-  fileprivate var host: String { "the host \(hardwareAddress) on interface \(interface)" }
+  fileprivate var host: String { "host \(hardwareAddress) on interface \(interface)" }
 }

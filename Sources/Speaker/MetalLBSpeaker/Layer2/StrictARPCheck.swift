@@ -41,9 +41,9 @@ final class StrictARPCheck: Sendable {
       let (service, address, exposure) = firstExposure()
     else { return .requeue(after: Self.interval) }
     let message =
-      "node \"\(node)\" answers ARP for \(address) of Service \(service) by itself on \(exposure.link), because \(exposure.holder) has the address and arp_ignore is \(exposure.arpIgnore), so that clients may not reach the node that announces it: run kube-proxy in nftables mode; else set strictARP for its IPVS mode, or net.ipv4.conf.all.arp_ignore to 1"
+      "the kernel of node \"\(node)\" responds to ARP requests for \(address) (Service \(service)) on \(exposure.link) because the address is assigned to \(exposure.holder) and arp_ignore is \(exposure.arpIgnore), so clients may not reach the announcing node: run kube-proxy in nftables mode, enable strictARP in IPVS mode, or set net.ipv4.conf.all.arp_ignore to 1"
     logger.warning(
-      "the kernel answers for addresses of Services",
+      "the kernel is responding to ARP requests for Service addresses",
       metadata: [
         LogKey.service: "\(service)", LogKey.ips: "\(address)",
         LogKey.interface: "\(exposure.holder)",
