@@ -1,0 +1,101 @@
+# The user guide. Build it with `hack/docs build`, or preview it with `hack/docs serve`.
+site_name: MetalLB in Swift
+site_description: A load balancer for bare-metal Kubernetes clusters
+site_url: !ENV [DOCS_SITE_URL, '']
+site_dir: .build/docs/site
+exclude_docs: /requirements.txt
+
+theme:
+  name: material
+  font: false # Use system fonts, so that the site loads nothing from other hosts.
+  icon:
+    logo: material/lan
+  palette:
+  - media: '(prefers-color-scheme: light)'
+    scheme: default
+    primary: indigo
+    toggle: {icon: material/weather-night, name: Switch to dark mode}
+  - media: '(prefers-color-scheme: dark)'
+    scheme: slate
+    primary: indigo
+    toggle: {icon: material/weather-sunny, name: Switch to light mode}
+  features:
+  - content.code.copy
+  - navigation.footer
+  - navigation.tabs
+  - search.highlight
+extra_css:
+- stylesheets/extra.css
+
+markdown_extensions:
+- tables
+- pymdownx.highlight
+- pymdownx.superfences
+- toc:
+    permalink: true
+    toc_depth: 3
+    # Generate the same anchors as GitHub, so that links work in both places.
+    slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}
+
+validation:
+  omitted_files: warn
+  absolute_links: warn
+  unrecognized_links: warn
+  anchors: warn
+
+nav:
+- Getting started:
+  - Overview: index.md
+  - getting-started/requirements.md
+  - getting-started/layer2-tutorial.md
+  - getting-started/bgp-tutorial.md
+- Concepts:
+  - concepts/components.md
+  - concepts/address-allocation.md
+  - concepts/layer2.md
+  - concepts/bgp.md
+  - concepts/traffic-policies.md
+- Installation:
+  - installation/manifest.md
+  - installation/helm.md
+  - installation/openshift.md
+  - installation/olm.md
+  - installation/air-gapped.md
+  - installation/gitops.md
+  - installation/upgrade.md
+  - installation/uninstall.md
+  - installation/migration.md
+- Configuration:
+  - configuration/metallb.md
+  - configuration/pools.md
+  - configuration/addresspool.md
+  - configuration/services.md
+  - configuration/layer2.md
+  - configuration/bgp-peers.md
+  - configuration/bgp-advertisements.md
+  - configuration/bfd.md
+  - configuration/backends.md
+  - configuration/routers.md
+- Operations:
+  - operations/cli-tools.md
+  - operations/monitoring.md
+  - operations/runbooks.md
+  - operations/node-maintenance.md
+  - operations/failover.md
+  - operations/troubleshooting.md
+  - operations/security.md
+- Reference:
+  - reference/crds.md
+  - reference/annotations.md
+  - reference/metrics.md
+  - reference/events.md
+  - reference/cli.md
+  - reference/operator-environment.md
+  - reference/helm-values.md
+  - reference/differences.md
+- Development:
+  - development/code-tour.md
+  - development/testing.md
+  - development/lab.md
+  - development/design.md
+  - development/benchmarks.md
