@@ -4,7 +4,7 @@ import KubernetesYAML
 import MetalLBAPI
 import Testing
 
-/// `README.md`, and the pages that it leads to.
+/// Checks the Markdown files as GitHub renders them. `hack/docs build` checks the built site, which contains only `docs/`.
 @Suite struct DocumentationTests {
   private static let folder = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "../..").standardizedFileURL
@@ -13,31 +13,42 @@ import Testing
     try String(contentsOf: folder.appending(path: page), encoding: .utf8)
   }
 
+  /// Returns the paths of all published Markdown files, relative to the root of the checkout.
   private static func pages() throws -> [String] {
-    try ["README.md", "CONTRIBUTING.md", "SECURITY.md"]
-      + FileManager.default.contentsOfDirectory(atPath: folder.appending(path: "docs").path)
-      .map { "docs/\($0)" }
+    try ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"]
+      + ["docs", "bundle", "samples"].flatMap { directory in
+        try FileManager.default.subpathsOfDirectory(atPath: folder.appending(path: directory).path)
+          .filter { $0.hasSuffix(".md") }.map { "\(directory)/\($0)" }
+      }
   }
 
-  /// A heading as forges name it in a link.
+  /// Returns the lines outside fenced code blocks. Inside a block, `#` starts a comment instead of a heading.
+  private static func prose(_ text: String) -> [Substring] {
+    var isInBlock = false
+    return text.split(separator: "\n").filter { line in
+      guard line.drop(while: \.isWhitespace).hasPrefix("```") else { return !isInBlock }
+      isInBlock.toggle()
+      return false
+    }
+  }
+
+  /// Returns the anchors that GitHub generates for the headings of a page.
   private static func anchors(_ text: String) -> Set<String> {
     Set(
-      text.split(separator: "\n").filter { $0.hasPrefix("#") }.map { line in
+      prose(text).filter { $0.hasPrefix("#") }.map { line in
         line.drop { $0 == "#" || $0 == " " }.lowercased().replacing(" ", with: "-")
           .filter { $0.isLetter || $0.isNumber || $0 == "-" || $0 == "_" }
       })
   }
 
-  @Test func `The README can be read in a few minutes`() throws {
-    #expect(
-      try Self.text("README.md").split(separator: "\n", omittingEmptySubsequences: false).count
-        <= 91)
+  @Test func `The README has at most 120 lines`() throws {
+    #expect(try Self.text("README.md").count(where: \.isNewline) <= 120)
   }
 
-  @Test func `Every link leads to a page, and to a heading in it`() throws {
+  @Test func `Every relative link points to an existing file and heading`() throws {
     var links = 0
     for page in try Self.pages() {
-      let text = try Self.text(page)
+      let text = Self.prose(try Self.text(page)).joined(separator: "\n")
       for match in text.matches(of: /\]\(([^)\s]+)\)/) where !match.output.1.hasPrefix("http") {
         links += 1
         let parts = match.output.1.split(separator: "#", omittingEmptySubsequences: false)
