@@ -18,7 +18,7 @@ spec:
   ipAddressPools: [floating]
   extensions:
     # Every move is a call: addresses stay where they are until there is a reason.
-    ownership: balanced
+    ownership: Balanced
     addressResolution: Disabled
     floatingIPHook:
       url: https://floating-ip.example.com/

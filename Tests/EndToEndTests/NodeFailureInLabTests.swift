@@ -12,7 +12,7 @@ extension SharedLabTests {
         try await shell(
           """
           kubectl -n metallb-system patch metallb metallb --type=merge \
-            -p '{"spec":{"extensions":{"gossipProfile":"fast","nodeFailure":"fast"}}}'
+            -p '{"spec":{"extensions":{"gossipProfile":"Fast","nodeFailure":"Fast"}}}'
           kubectl -n metallb-system rollout status deployment/controller --timeout=2m
           kubectl -n metallb-system rollout status daemonset/speaker --timeout=2m
           """)

@@ -11,7 +11,7 @@ extension SharedLabTests {
         try await shell(
           """
           kubectl -n metallb-system patch l2advertisement default --type=merge \
-            -p '{"spec":{"extensions":{"ownership":"balanced","drainOn":["Cordoned"]}}}'
+            -p '{"spec":{"extensions":{"ownership":"Balanced","drainOn":["Cordoned"]}}}'
           kubectl annotate service web metallb.io/addresses=3
           """)
         let spread = try await shell.addresses(ofService: "web", count: 3)

@@ -9,7 +9,7 @@ package struct RebalanceCommand: AsyncParsableCommand {
     commandName: "rebalance",
     abstract: "Give every node its share of the addresses again.",
     discussion: """
-      For advertisements with ownership: balanced, where an address stays with its node until there is a reason to move it. \
+      For advertisements with ownership: Balanced, where an address stays with its node until there is a reason to move it. \
       Says which addresses move, and moves them with --yes only. The next node announces before the last one stops; \
       connections that are open may break.
 

@@ -87,7 +87,8 @@ struct ControllerCommand: AsyncParsableCommand {
     options.loadBalancerClass = loadBalancerClass
     options.webhookMode = webhookMode
     options.bgpType = environment("METALLB_BGP_TYPE")
-    options.marksPodsOfDeadNodes = environment("METALLB_NODE_FAILURE") == "fast"
+    options.marksPodsOfDeadNodes =
+      MetalLBAPI.MetalLB.NodeFailureMode(anySpelling: environment("METALLB_NODE_FAILURE")) == .fast
     return options
   }
 }

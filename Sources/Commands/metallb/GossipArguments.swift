@@ -43,13 +43,14 @@ struct GossipArguments: ParsableArguments {
         options.bindPort = port
       }
       if !profile.isEmpty {
-        guard let profile = GossipOptions.Profile(rawValue: profile) else {
-          throw ValidationError("--ml-profile (\(profile)) must be upstream or fast.")
+        guard let profile = GossipOptions.Profile(rawValue: profile.lowercased()) else {
+          throw ValidationError("--ml-profile (\(profile)) must be Upstream or Fast.")
         }
         options.profile = profile
       }
       // Distant nodes may answer late.
-      options.watchesNodes = profile != GossipOptions.Profile.upstream.rawValue && !isWAN
+      options.watchesNodes =
+        profile.lowercased() != GossipOptions.Profile.upstream.rawValue && !isWAN
       options.secretDirectory = secretDirectory
       options.secret = environment("METALLB_ML_SECRET_KEY")
       options.isWAN = isWAN

@@ -2,6 +2,7 @@ import ArgumentParser
 import HTTPServing
 import KubernetesClient
 import LegacyConfiguration
+import MetalLBAPI
 import MetalLBSpeaker
 import OperatorRendering
 import PrometheusMetrics
@@ -71,8 +72,11 @@ struct SpeakerCommand: AsyncParsableCommand {
     options.bgpType = try backend.type
     options.frr = try backend.frrOptions(process.logLevel)
     options.bmpCollector = environment("METALLB_BMP_COLLECTOR")
-    options.runsBFDInRealTime = environment("METALLB_BFD_SCHEDULING") == "realtime"
-    options.reportsDeadNodes = environment("METALLB_NODE_FAILURE") == "fast"
+    options.runsBFDInRealTime =
+      MetalLBAPI.MetalLB.BFDScheduling(anySpelling: environment("METALLB_BFD_SCHEDULING"))
+      == .realtime
+    options.reportsDeadNodes =
+      MetalLBAPI.MetalLB.NodeFailureMode(anySpelling: environment("METALLB_NODE_FAILURE")) == .fast
     options.hasHostRules = environment(SpeakerOptions.hostRulesVariable) == "Enabled"
     let registry = PrometheusRegistry.described()
     let readiness = Readiness(MetalLBSpeakerService.Check.allCases.map(\.rawValue))

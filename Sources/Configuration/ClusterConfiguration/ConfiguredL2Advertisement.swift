@@ -20,6 +20,8 @@ package struct ConfiguredL2Advertisement: Sendable, Hashable {
   package var drainTriggers: Set<DrainTrigger> = []
   /// Whether addresses are distributed evenly and stay with their nodes, instead of following upstream's order.
   package var isBalanced = false
+  /// Whether ``isBalanced`` comes from the spelling `Balanced`, which older speakers treat as `Upstream`.
+  package var needsCamelCaseSupport = false
   /// Whether addresses stay with their node while its speaker restarts.
   package var staysOnRestart = true
   /// Whether nodes answer ARP and NDP for the addresses.
@@ -71,6 +73,7 @@ package struct ConfiguredL2Advertisement: Sendable, Hashable {
       && interfaces == other.interfaces && serviceSelectors == other.serviceSelectors
       && detectsDuplicates == other.detectsDuplicates && refreshInterval == other.refreshInterval
       && drainTriggers == other.drainTriggers && isBalanced == other.isBalanced
+      && needsCamelCaseSupport == other.needsCamelCaseSupport
       && staysOnRestart == other.staysOnRestart
       && resolvesAddresses == other.resolvesAddresses && hook == other.hook
   }

@@ -1,19 +1,19 @@
 package import KubernetesAPI
 
 /// Why the addresses of a Service moved to another node.
-package enum MoveCause: String, Sendable, Hashable, CaseIterable {
+package enum MoveCause: String, CamelCaseValue {
   /// The previous node died.
-  case death
+  case death = "Death"
   /// The speaker of the previous node left on purpose.
-  case handover
+  case handover = "Handover"
   /// The previous node was being drained.
-  case drain
+  case drain = "Drain"
   /// Labels, advertisements, endpoints or interfaces changed.
-  case configuration
+  case configuration = "Configuration"
   /// A user rebalanced the addresses.
-  case rebalance
+  case rebalance = "Rebalance"
   /// The speaker of the new node came back, and the address belongs to it.
-  case start
+  case start = "Start"
 }
 
 extension SpeakerAnswer {
@@ -37,7 +37,7 @@ extension SpeakerAnswer {
     package var addresses: [String]
     /// The node that announced it before; absent when none did.
     package var from: String?
-    /// A word of ``MoveCause``.
+    /// A ``MoveCause`` in lowercase, as in the `cause` label of the takeover metric.
     package var cause: String
     package var at: MicroTime
     /// As in ``ServiceL2Status/Previous``.
@@ -50,7 +50,7 @@ extension SpeakerAnswer {
       self.service = "\(service)"
       self.addresses = addresses
       self.from = from
-      self.cause = cause.rawValue
+      self.cause = cause.lowercase
       self.at = MicroTime(at)
       self.gapMilliseconds = gapMilliseconds
     }

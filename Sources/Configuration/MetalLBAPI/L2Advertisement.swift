@@ -34,7 +34,7 @@ package struct L2Advertisement: KubernetesResource {
     /// being drained, and leaves its addresses to other nodes. It takes effect once all speakers of the cluster support
     /// it.
     package var drainOn: [String]?
-    /// `upstream`, also when absent, or `balanced`: addresses are distributed evenly over the nodes, and stay there until
+    /// `Upstream`, also when absent, or `Balanced`: addresses are distributed evenly over the nodes, and stay there until
     /// there is a reason to move one. It takes effect once all speakers of the cluster support it.
     package var ownership: String?
     /// `Keep`, also when absent, or `Move`: whether an address stays with its node while the speaker there restarts, and

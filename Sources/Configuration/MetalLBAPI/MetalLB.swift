@@ -40,14 +40,14 @@ package struct MetalLB: KubernetesResource {
 
   /// Fields that upstream does not have. Without them everything behaves as upstream.
   package struct Extensions: Codable, Sendable, Hashable {
-    /// `upstream`, also when absent, or `fast`: how fast speakers detect a dead node.
+    /// A ``MetalLB/GossipProfile``: how quickly speakers detect a failed node.
     package var gossipProfile: String?
     /// Receives the BGP sessions of all speakers (RFC 7854). For the backend `native`.
     package var bmpCollector: BMPCollector?
-    /// `normal`, also when absent, or `realtime`: then BFD has priority over all ordinary processes of a node. For the
+    /// `Normal`, also when absent, or `Realtime`: then BFD has priority over all ordinary processes of a node. For the
     /// backend `native`.
     package var bfdScheduling: String?
-    /// `fast`: Services stop using the Pods of a dead node at once. Absent: when Kubernetes notices, up to 50 s later.
+    /// `Fast`: Services stop using the Pods of a dead node at once. Absent: when Kubernetes notices, up to 50 s later.
     package var nodeFailure: String?
     /// `Disabled`, also when absent, or `Enabled`: then announced addresses answer ping and refuse closed ports.
     package var hostRules: String?

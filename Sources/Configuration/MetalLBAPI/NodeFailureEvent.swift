@@ -1,4 +1,4 @@
-/// The event on a Service whose Pods on a dead node are no endpoints any more, with `nodeFailure: fast`.
+/// The event on a Service whose Pods on a dead node are no endpoints any more, with `nodeFailure: Fast`.
 package enum NodeFailureEvent {
   package static let reason = "nodeFailure"
 

@@ -49,7 +49,7 @@ package struct ServiceL2Status: KubernetesResource {
     package var conflicts: [Conflict]?
     /// The node that announced the Service before this one. Absent when none did.
     package var previous: Previous?
-    /// The addresses that the node owns, with recorded owners: with `ownership: balanced`, and for a Service with several
+    /// The addresses that the node owns, with recorded owners: with `ownership: Balanced`, and for a Service with several
     /// addresses. Absent: all addresses of the Service.
     package var addresses: [OwnedAddress]?
     /// False if the node keeps the addresses but does not announce them now.
@@ -182,7 +182,7 @@ package struct ConfigurationState: KubernetesResource {
   package struct Extensions: Codable, Sendable, Hashable {
     /// On the controller's object: the addresses in quarantine, which no Service gets.
     package var quarantined: [Quarantine]?
-    /// On a speaker's object: the nodes that the speaker takes for dead, by name. Only with `nodeFailure: fast`.
+    /// On a speaker's object: the nodes that the speaker takes for dead, by name. Only with `nodeFailure: Fast`.
     package var deadNodes: [String]?
 
     package init(quarantined: [Quarantine]? = nil, deadNodes: [String]? = nil) {

@@ -31,7 +31,7 @@ extension Roles {
         ])
   }
 
-  /// Bound to the controller while `nodeFailure: fast` is on (``NodeFailure``).
+  /// Bound to the controller while `nodeFailure: Fast` is on (``NodeFailure``).
   func nodeFailureRole() throws -> RenderedObject {
     try RenderedObject(
       ClusterRole(

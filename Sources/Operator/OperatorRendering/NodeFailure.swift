@@ -1,7 +1,7 @@
 package import KubernetesAPI
 import MetalLBAPI
 
-/// The objects that `spec.extensions.nodeFailure: fast` needs beside the workloads: the controller may change the status of
+/// The objects that `spec.extensions.nodeFailure: Fast` needs beside the workloads: the controller may change the status of
 /// Pods only while the option is on, and an admission policy limits that right to the condition `Ready=False`.
 ///
 /// The ClusterRole comes with the installation and is bound to no account. The operator may bind this one role, so it needs
@@ -17,7 +17,8 @@ package enum NodeFailure {
     isNamespaced: false)
   static let name = "metallb-node-failure"
   /// For controller and speakers.
-  static let variable = EnvVar(name: "METALLB_NODE_FAILURE", value: "fast")
+  static let variable = EnvVar(
+    name: "METALLB_NODE_FAILURE", value: MetalLB.NodeFailureMode.fast.lowercase)
 
   /// The policy comes first, so that the right never exists without its limits.
   static func render(_ input: RenderingInput) throws -> [RenderedObject] {
@@ -137,7 +138,9 @@ extension NodeFailure {
 }
 
 extension RenderingInput {
-  fileprivate var wantsNodeFailure: Bool { spec.extensions?.nodeFailure == "fast" }
+  fileprivate var wantsNodeFailure: Bool {
+    MetalLB.NodeFailureMode(anySpelling: spec.extensions?.nodeFailure) == .fast
+  }
 
   /// Whether Services leave the Pods of dead nodes at once. Upstream's controller cannot do that, and may not run twice.
   var reactsToNodeFailure: Bool {

@@ -110,8 +110,9 @@ enum SpeakerDaemonSet {
 
   /// The default is left out, as this DaemonSet may also run upstream's speaker, which has no such variable.
   private static func gossipProfile(_ input: RenderingInput) -> [EnvVar] {
-    guard let profile = input.spec.extensions?.gossipProfile else { return [] }
-    return [EnvVar(name: "METALLB_ML_PROFILE", value: profile)]
+    guard let profile = MetalLB.GossipProfile(anySpelling: input.spec.extensions?.gossipProfile)
+    else { return [] }
+    return [EnvVar(name: "METALLB_ML_PROFILE", value: profile.lowercase)]
   }
 
   /// Packet sockets need NET_RAW, port 179 of the native BGP engine NET_BIND_SERVICE, real-time BFD SYS_NICE, and nftables
@@ -127,7 +128,7 @@ enum SpeakerDaemonSet {
   }
 
   private static func hasRealTimeBFD(_ input: RenderingInput) -> Bool {
-    input.spec.extensions?.bfdScheduling == "realtime"
+    MetalLB.BFDScheduling(anySpelling: input.spec.extensions?.bfdScheduling) == .realtime
   }
 
   /// Settings of the native engine, without defaults.
@@ -135,7 +136,8 @@ enum SpeakerDaemonSet {
     guard input.backend == .native else { return [] }
     var variables: [EnvVar] = []
     if hasRealTimeBFD(input) {
-      variables.append(EnvVar(name: "METALLB_BFD_SCHEDULING", value: "realtime"))
+      variables.append(
+        EnvVar(name: "METALLB_BFD_SCHEDULING", value: MetalLB.BFDScheduling.realtime.lowercase))
     }
     if let collector = input.spec.extensions?.bmpCollector,
       let address = IPAddress(collector.address)

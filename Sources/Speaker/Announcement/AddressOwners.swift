@@ -2,7 +2,7 @@ import ClusterConfiguration
 package import KubernetesAPI
 package import NetworkAddresses
 
-/// The recorded owner of each address. Owners are recorded, instead of computed from names, with `ownership: balanced` and
+/// The recorded owner of each address. Owners are recorded, instead of computed from names, with `ownership: Balanced` and
 /// for Services with several addresses.
 ///
 /// ```
@@ -106,9 +106,13 @@ package struct AddressOwners: Sendable {
   // MARK: What is known
 
   /// Updates a Service.
-  package mutating func note(_ situation: ServiceSituation) {
+  ///
+  /// - Parameter extensions: The capabilities that all speakers have.
+  package mutating func note(
+    _ situation: ServiceSituation, extensions: SpeakerMetadata.Capabilities
+  ) {
     let service = try? situation.eligibility.get()
-    let new = service.flatMap { $0.remembersOwners ? $0 : nil }.map { service in
+    let new = service.flatMap { $0.remembersOwners(with: extensions) ? $0 : nil }.map { service in
       Entry(parts: service.parts, demand: Demand(service, situation.endpoints))
     }
     let old = entries[situation.key]
@@ -352,10 +356,16 @@ package struct AddressOwners: Sendable {
 
 extension EligibleService {
   /// Whether the owners of its addresses are to be recorded, once all speakers support it.
-  var remembersOwners: Bool {
+  ///
+  /// Older speakers treat `Balanced` as `Upstream`. While one of them is a member, all speakers must do the same, or two
+  /// nodes would announce the same address.
+  func remembersOwners(with extensions: SpeakerMetadata.Capabilities) -> Bool {
     let advertisements = l2Advertisements
     guard !advertisements.isEmpty else { return false }
-    return facts.hasSeveralAddresses || advertisements.allSatisfy(\.isBalanced)
+    return facts.hasSeveralAddresses
+      || advertisements.allSatisfy {
+        $0.isBalanced && (!$0.needsCamelCaseSupport || extensions.contains(.camelCaseValues))
+      }
   }
 
   /// The groups of addresses that have one owner, which the first address of a group decides. With one address of each family,

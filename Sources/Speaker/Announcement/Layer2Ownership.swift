@@ -180,7 +180,7 @@ package struct Layer2Ownership: Sendable {
     guard !isStopped else { return nil }
     follow(cluster.members)
     let key = situation.key
-    owners.note(situation)
+    owners.note(situation, extensions: cluster.extensions)
     let before = outcomes[key]
     var outcome = outcome(of: situation, cluster, interfaces, now: now)
     // An announced address stays announced until its next owner is decided.

@@ -31,5 +31,7 @@ package struct ServiceSituation: Sendable {
 
 extension ServiceSituation {
   /// Whether the owners of the Service's addresses are to be recorded, once all speakers support it.
-  package var remembersOwners: Bool { (try? eligibility.get())?.remembersOwners ?? false }
+  package var remembersOwners: Bool {
+    (try? eligibility.get())?.remembersOwners(with: .known) ?? false
+  }
 }

@@ -62,12 +62,14 @@ package struct SpeakerMetadata: Sendable, Hashable {
     package static let nodeQuestions = Capabilities(rawValue: 128)
     /// Answers in the place of speakers that restart.
     package static let gracefulRestart = Capabilities(rawValue: 256)
+    /// Understands `Balanced` as a value of `ownership`, in addition to the lowercase spelling.
+    package static let camelCaseValues = Capabilities(rawValue: 512)
 
     /// The extensions that this version knows.
     package static let known: Capabilities = [
       NodeRefusal.capabilities,
       .interfaceAvailability, .draining, .familyAvailability, .hardwareAddresses,
-      .drainConditions, .balancedOwnership, .nodeQuestions, .gracefulRestart,
+      .drainConditions, .balancedOwnership, .nodeQuestions, .gracefulRestart, .camelCaseValues,
     ]
   }
 

@@ -8,7 +8,7 @@ import MetalLBAPI
 import ServiceLifecycle
 import Timekeeping
 
-/// Writes the nodes that this speaker takes for dead into its `ConfigurationState`, for `nodeFailure: fast`.
+/// Writes the nodes that this speaker takes for dead into its `ConfigurationState`, for `nodeFailure: Fast`.
 ///
 /// It writes only when they change, so a node that dies costs two writes of each speaker: one then, and one after its return.
 /// The controller counts the speakers that agree.

@@ -173,7 +173,7 @@ final class ViewFollower: Sendable {
         view.cutOff = state.lost.proven(now: now).subtracting([node])
       }
       view.nodeAddresses = nodeAddresses
-      // Without `ownership: balanced`, tenures decide nothing, and must not cause a new view.
+      // Without `ownership: Balanced`, tenures decide nothing, and must not cause a new view.
       if !balancesOwners { view.tenures = [:] }
       (state.cluster, state.addresses) = (view, addresses)
       let isNew = oldView != view || oldMemory != state.memory || oldAddresses != addresses
@@ -201,7 +201,7 @@ final class ViewFollower: Sendable {
 }
 
 extension ValidatedConfiguration {
-  /// Whether any advertisement wants `ownership: balanced`.
+  /// Whether any advertisement wants `ownership: Balanced`.
   fileprivate var balancesOwners: Bool {
     pools.contains { $0.l2Advertisements.contains(where: \.isBalanced) }
   }

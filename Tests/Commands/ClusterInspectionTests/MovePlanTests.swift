@@ -16,7 +16,7 @@ import Testing
   private static func balanced(_ triggers: [String]? = nil) -> L2Advertisement {
     ShopCluster.advertisement("gold") {
       $0.extensions = .init()
-      $0.extensions?.ownership = "balanced"
+      $0.extensions?.ownership = "Balanced"
       $0.extensions?.drainOn = triggers
     }
   }
@@ -62,7 +62,7 @@ import Testing
   @Test func `Without owners that are remembered there is nothing to even out`() {
     let shop = ShopCluster()
     let plan = RebalancePlan(services: [shop.service], endpoints: [:], in: shop.cluster)
-    #expect(plan.moves.isEmpty && plan.text.contains("ownership: balanced"))
+    #expect(plan.moves.isEmpty && plan.text.contains("ownership: Balanced"))
   }
 
   @Test func `An even share is said before anything moves`() throws {

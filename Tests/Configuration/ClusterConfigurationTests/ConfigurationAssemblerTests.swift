@@ -384,10 +384,26 @@ struct ValidatedConfigurationTests {
     #expect(parsed.staysOnRestart == stays)
   }
 
+  @Test(arguments: [
+    ("Balanced", true, true), ("balanced", true, false), ("Upstream", false, false),
+    ("upstream", false, false),
+  ])
+  func `Both spellings of ownership are accepted`(
+    value: String, isBalanced: Bool, needsSupport: Bool
+  ) throws {
+    let parsed = try ParsedL2Advertisement(
+      advertisement("a") {
+        $0.extensions = .init()
+        $0.extensions?.ownership = value
+      })
+    #expect(parsed.isBalanced == isBalanced)
+    #expect(parsed.needsCamelCaseSupport == needsSupport)
+  }
+
   @Test func `Advertisements that disagree about owners are named`() {
     let balanced = advertisement("b") {
       $0.extensions = .init()
-      $0.extensions?.ownership = "balanced"
+      $0.extensions?.ownership = "Balanced"
     }
     let assessment = assess(
       ConfigurationSources(
@@ -395,7 +411,7 @@ struct ValidatedConfigurationTests {
         l2Advertisements: [advertisement("a"), balanced]))
     #expect(assessment.problems.isEmpty)
     #expect(assessment.warnings.map(\.reason) == [.differentOwnership])
-    #expect(assessment.warnings.first?.message.contains("ownership: upstream counts") == true)
+    #expect(assessment.warnings.first?.message.contains("ownership: Upstream counts") == true)
     #expect(
       assessment.configuration.pools.first?.l2Advertisements.map(\.isBalanced) == [false, true])
   }

@@ -1,3 +1,4 @@
+import Foundation
 import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
@@ -86,6 +87,84 @@ import Testing
     var schemas = versions.compactMap { $0["schema"]?["openAPIV3Schema"] }
     schemas[1][path: ["properties", "spec", "properties", "name"]] = nil
     #expect(schemas[0] == schemas[1])
+  }
+
+  /// Returns every field of every version, with its path.
+  static func fields(of plural: String) throws -> [(path: String, schema: JSONValue)] {
+    func fields(in schema: JSONValue, at path: String) -> [(path: String, schema: JSONValue)] {
+      ((schema["items"] ?? schema)["properties"]?.objectValue ?? [:]).flatMap { name, field in
+        [("\(path).\(name)", field)] + fields(in: field, at: "\(path).\(name)")
+      }
+    }
+    let versions = try #require(try definition(of: plural)["spec"]?["versions"]?.arrayValue)
+    return try versions.flatMap { version in
+      let name = try #require(version["name"]?.stringValue)
+      let schema = try #require(version["schema"]?["openAPIV3Schema"])
+      // Kubernetes describes metadata itself, and rejects a schema that does.
+      return [(name, schema)]
+        + fields(in: schema, at: name).filter { $0.path != "\(name).metadata" }
+    }
+  }
+
+  @Test(arguments: rows)
+  func `Every field has a description that names its allowed values`(row: Row) throws {
+    for (path, schema) in try Self.fields(of: row.resource.plural) {
+      let description = schema["description"]?.stringValue ?? ""
+      #expect(description.first?.isUppercase == true && description.hasSuffix("."), "\(path)")
+      for value in schema["enum"]?.arrayValue?.compactMap(\.stringValue) ?? [] {
+        #expect(description.lowercased().contains(value.lowercased()), "\(path): \(value)")
+      }
+    }
+  }
+
+  @Test func `Extension fields have CamelCase values and accept the earlier lowercase spellings`()
+    throws
+  {
+    func values<Value: CamelCaseValue>(_: Value.Type) -> [String] {
+      Value.allCases.map(\.rawValue) + Value.allCases.map(\.lowercase)
+    }
+    var withLowercase: [String: [String]] = [:]
+    for row in Self.rows {
+      for (path, schema) in try Self.fields(of: row.resource.plural)
+      where path.contains(".extensions.") {
+        let allowed =
+          (schema["items"] ?? schema)["enum"]?.arrayValue?.compactMap(\.stringValue) ?? []
+        if allowed.contains(where: { $0.first?.isLowercase == true }) {
+          withLowercase[path] = allowed
+        }
+      }
+    }
+    #expect(
+      withLowercase == [
+        "v1beta1.spec.extensions.gossipProfile": values(MetalLB.GossipProfile.self),
+        "v1beta1.spec.extensions.bfdScheduling": values(MetalLB.BFDScheduling.self),
+        "v1beta1.spec.extensions.nodeFailure": values(MetalLB.NodeFailureMode.self),
+        "v1beta1.spec.extensions.ownership": values(L2Advertisement.Ownership.self),
+      ])
+  }
+
+  @Test(arguments: MoveCause.allCases)
+  func `A move cause is read in both spellings`(cause: MoveCause) {
+    #expect(MoveCause(anySpelling: cause.rawValue) == cause)
+    #expect(MoveCause(anySpelling: "\(cause)") == cause)
+    #expect(MoveCause(anySpelling: cause.rawValue.uppercased()) == nil)
+  }
+
+  /// `kubectl apply` without `--server-side` copies the object into an annotation, which is limited to 256 KiB.
+  @Test(arguments: rows)
+  func `A definition is small enough for client-side apply`(row: Row) throws {
+    #expect(try Self.definition(of: row.resource.plural).jsonText.utf8.count < 200 * 1024)
+  }
+
+  @Test func `The embedded definitions are the current files`() throws {
+    let directory = URL(filePath: #filePath).deletingLastPathComponent().appending(
+      path: "../../../crds")
+    for (plural, text) in CustomResourceDefinitions.yaml {
+      let file = try String(
+        contentsOf: directory.appending(path: "\(plural).yaml"), encoding: .utf8)
+      let isCurrent = text == file
+      #expect(isCurrent, "\(plural)")
+    }
   }
 
   @Test func `Every CRD file is embedded`() throws {

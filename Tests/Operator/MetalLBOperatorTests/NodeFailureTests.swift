@@ -78,7 +78,7 @@ import Timekeeping
 
         _ = try await fixture.client.patch(
           MetalLB.self, "metallb", namespace: fixture.namespace,
-          .merge(["spec": ["extensions": ["nodeFailure": "fast"]]]))
+          .merge(["spec": ["extensions": ["nodeFailure": "Fast"]]]))
         try await eventuallyRights(true, fixture)
         let deployment = try await fixture.cluster.eventually(
           Deployment.self, "controller", "there are two"
@@ -137,7 +137,7 @@ import Timekeeping
       try await ShippedInstallationTests().install(.kubernetes, fixture)
       let account = try await ShippedInstallationTests().client(of: "manager-account", fixture)
       try await fixture.withOperator(isElected: true, as: account) {
-        try await fixture.createMetalLB { $0.extensions = .init(nodeFailure: "fast") }
+        try await fixture.createMetalLB { $0.extensions = .init(nodeFailure: "Fast") }
         try await eventuallyRights(true, fixture)
         try await fixture.client.delete(MetalLB.self, "metallb", namespace: fixture.namespace)
         try await eventuallyRights(false, fixture)
@@ -152,7 +152,7 @@ import Timekeeping
         try fixture.cluster.inject(.status(404), ["\(kind.plural).\(kind.group)"])
       }
       try await fixture.withOperator {
-        try await fixture.createMetalLB { $0.extensions = .init(nodeFailure: "fast") }
+        try await fixture.createMetalLB { $0.extensions = .init(nodeFailure: "Fast") }
         let degraded = try await fixture.eventuallyCondition(
           "Degraded", "True", reason: "NodeFailureUnavailable")
         #expect(degraded.message.hasPrefix("spec.extensions.nodeFailure has no effect"))

@@ -274,7 +274,7 @@ struct ShippedInstallationTests {
     try await withOperatorFixture(isAlone: true) { fixture in
       let image = try ImageReference(OperatorFixture.image)
       var spec = MetalLB.Spec()
-      spec.extensions = .init(nodeFailure: "fast")
+      spec.extensions = .init(nodeFailure: "Fast")
       let metalLB = MetalLB(
         metadata: ObjectMeta(name: "metallb", namespace: fixture.namespace), spec: spec)
       var environment = OperatorEnvironment(

@@ -73,15 +73,32 @@ import Testing
       configuration.resources = ["limits": ["cpu": "300m"]]
       spec.speakerConfig = configuration
       spec.extensions = MetalLB.Extensions(
-        gossipProfile: "fast", bmpCollector: .init(address: "2001:db8::1", port: 11_019),
-        bfdScheduling: "realtime", nodeFailure: "fast", hostRules: "Enabled")
+        gossipProfile: "Fast", bmpCollector: .init(address: "2001:db8::1", port: 11_019),
+        bfdScheduling: "Realtime", nodeFailure: "Fast", hostRules: "Enabled")
     }
     try expectGolden(try text(input), "every-field.yaml")
   }
 
+  @Test(arguments: ["Fast", "Upstream"])
+  func `The spelling of enum values does not change the workloads`(profile: String) throws {
+    let camelCase = try Self.input {
+      $0.extensions = .init(gossipProfile: profile, bfdScheduling: "Realtime", nodeFailure: "Fast")
+    }
+    let lowercase = try Self.input {
+      $0.extensions = .init(
+        gossipProfile: profile.lowercased(), bfdScheduling: "realtime", nodeFailure: "fast")
+    }
+    let rendered = try text(camelCase)
+    #expect(try rendered == text(lowercase))
+    // Older speakers understand only the lowercase spelling.
+    for value in [profile.lowercased(), "realtime", "fast"] {
+      #expect(rendered.contains("value: \(value)\n"))
+    }
+  }
+
   @Test func `Without limits for the right to change Pods, their nodes fail slowly`() throws {
     let plain = try Self.input()
-    var input = try Self.input { $0.extensions = .init(nodeFailure: "fast") }
+    var input = try Self.input { $0.extensions = .init(nodeFailure: "Fast") }
     #expect(NodeFailure.obstacle(plain) == nil)
     #expect(NodeFailure.obstacle(input) == nil)
     let kinds = try Workloads.render(input).map(\.resource.kind)

@@ -13,7 +13,7 @@ struct SpeakerMetadataTests {
       interfaces: ["eth1": [.ipv4], "br0": .both],
       hardwareAddresses: [Self.second, Self.first])
     #expect(
-      metadata.encoded == Array("MLB".utf8) + [1, 0, 0, 1, 0xef, 3] + Array("1.0".utf8) + [2, 3]
+      metadata.encoded == Array("MLB".utf8) + [1, 0, 0, 3, 0xef, 3] + Array("1.0".utf8) + [2, 3]
         + Array("br0".utf8) + [4] + Array("eth1".utf8) + [3, 1] + [2] + Self.first.bytes
         + Self.second.bytes + [0] + [0])
   }
@@ -78,7 +78,7 @@ struct SpeakerMetadataTests {
       read.capabilities
         == [
           .draining, .hardwareAddresses, .drainConditions, .balancedOwnership, .nodeQuestions,
-          .gracefulRestart,
+          .gracefulRestart, .camelCaseValues,
         ])
     #expect(read.interfaces == [:])
     #expect(read.version.count == 64)

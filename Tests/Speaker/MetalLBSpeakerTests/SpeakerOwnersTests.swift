@@ -17,7 +17,7 @@ import Testing
   private static let balanced: L2Advertisement.Spec = {
     var spec = L2Advertisement.Spec()
     spec.extensions = .init()
-    spec.extensions?.ownership = "balanced"
+    spec.extensions?.ownership = "Balanced"
     return spec
   }()
 

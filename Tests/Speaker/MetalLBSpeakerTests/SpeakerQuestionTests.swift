@@ -64,7 +64,7 @@ import Testing
         }
         let previous = statuses.compactMap { $0.status?.extensions?.previous }.first
         #expect(previous?.node == scene.nodes[0])
-        #expect(previous?.cause == MoveCause.death.rawValue)
+        #expect(previous?.cause == "Death")
         speaker.announcer.frames.withLock {
           $0 = [LinkFrame(time: .now, interface: "eth0", bytes: [1, 2])]
         }

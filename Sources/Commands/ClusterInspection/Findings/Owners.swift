@@ -119,7 +119,7 @@ extension ClusterKnowledge {
     let statuses = Dictionary(grouping: layer2Statuses.items) { $0.service }
     for service in services {
       let name = service.namespacedName
-      owners.note(situation(of: service, endpoints[name]))
+      owners.note(situation(of: service, endpoints[name]), extensions: view.extensions)
       owners.note((statuses[name] ?? []).compactMap { AddressOwners.Record($0) }, about: name)
     }
     owners.isComplete = true

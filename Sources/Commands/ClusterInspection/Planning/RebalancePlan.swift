@@ -75,7 +75,7 @@ package struct RebalancePlan: Sendable {
   package func text(_ style: TerminalStyle) -> String {
     guard count > 0 else {
       return style.wrapped(
-        "No service has owners that are remembered: write ownership: balanced into spec.extensions of an L2Advertisement."
+        "No service has owners that are remembered: write ownership: Balanced into spec.extensions of an L2Advertisement."
       ) + "\n"
     }
     guard !moves.isEmpty else { return "Every node has its share.\n" }

@@ -173,7 +173,10 @@ package struct ClusterKnowledge: Sendable {
     var view = ClusterView(
       nodes: Dictionary(facts) { first, _ in first }, members: members,
       extensions: parts?.make == .ours && upstreamSpeakers.isEmpty
-        ? [NodeRefusal.capabilities, .draining, .drainConditions, .balancedOwnership] : [])
+        ? [
+          NodeRefusal.capabilities, .draining, .drainConditions, .balancedOwnership,
+          .camelCaseValues,
+        ] : [])
     if parts?.make == .ours { view.nodeAddresses = NodeAddresses(nodes ?? []) }
     return view
   }

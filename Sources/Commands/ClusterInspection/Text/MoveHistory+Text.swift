@@ -63,7 +63,7 @@ extension ServiceL2Status.Previous {
   /// The last move of a Service: `3d ago from worker-1, which died: at most 0.74 s without owner`.
   func text(now: Timestamp) -> String {
     let reason =
-      switch MoveCause(rawValue: cause) {
+      switch MoveCause(anySpelling: cause) {
       case .death: "which died"
       case .handover: "whose speaker ended"
       case .drain: "which was being drained"

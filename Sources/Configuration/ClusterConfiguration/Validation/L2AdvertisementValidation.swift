@@ -12,6 +12,7 @@ package struct ParsedL2Advertisement: Sendable, Hashable {
   package var refreshInterval: Duration?
   package var drainTriggers: Set<DrainTrigger>
   package var isBalanced: Bool
+  package var needsCamelCaseSupport: Bool
   package var staysOnRestart: Bool
   package var resolvesAddresses: Bool
   package var hook: L2Advertisement.FloatingIPHook?
@@ -31,7 +32,8 @@ package struct ParsedL2Advertisement: Sendable, Hashable {
     detectsDuplicates = extensions?.duplicateAddressDetection != "Disabled"
     refreshInterval = extensions?.gratuitousRefreshSeconds.map { .seconds(max(10, Int64($0))) }
     drainTriggers = DrainTrigger.triggers(extensions?.drainOn)
-    isBalanced = extensions?.ownership == "balanced"
+    isBalanced = L2Advertisement.Ownership(anySpelling: extensions?.ownership) == .balanced
+    needsCamelCaseSupport = extensions?.ownership == L2Advertisement.Ownership.balanced.rawValue
     staysOnRestart = extensions?.onRestart != "Move"
     resolvesAddresses = extensions?.addressResolution != "Disabled"
     hook = extensions?.floatingIPHook
@@ -64,6 +66,7 @@ package struct ParsedL2Advertisement: Sendable, Hashable {
     configured.refreshInterval = refreshInterval
     configured.drainTriggers = drainTriggers
     configured.isBalanced = isBalanced
+    configured.needsCamelCaseSupport = needsCamelCaseSupport
     configured.staysOnRestart = staysOnRestart
     configured.resolvesAddresses = resolvesAddresses
     configured.hook = hook

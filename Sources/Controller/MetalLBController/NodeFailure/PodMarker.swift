@@ -9,7 +9,7 @@ import ServiceLifecycle
 import Synchronization
 import Timekeeping
 
-/// Takes the Pods of dead nodes out of their Services, for `nodeFailure: fast`.
+/// Takes the Pods of dead nodes out of their Services, for `nodeFailure: Fast`.
 ///
 /// ```
 ///  ConfigurationStates of speakers ─▶ DeadNodeVote ─▶ DeadEndpoints ─▶ Ready=False in the status of Pods ─▶ EndpointSlices

@@ -57,7 +57,11 @@ extension HelmChart {
     let definition = CustomResourceDefinitions.yaml.first { $0.plural == MetalLB.resource.plural }
     let versions = try JSONValue(yaml: definition?.text ?? "")[path: ["spec", "versions"]]
     let schema = versions?[0]?[path: ["schema", "openAPIV3Schema"]] ?? [:]
-    return SchemaField.all(in: "spec", ofSchema: schema).compactMap { field in
+    // The members of these fields are those of Kubernetes' own types.
+    let fields = SchemaField.all(in: "spec", ofSchema: schema).filter {
+      !$0.path.contains(/(affinity|resources|Tolerations\[0\])\./)
+    }
+    return fields.compactMap { field in
       field.description.map { "| `\(field.path)` | \($0) |" }
     }
   }

@@ -83,7 +83,7 @@ final class MoveRecorder: Sendable {
     for address in move.addresses {
       Counter(
         label: "metallb_layer2_takeovers_total",
-        dimensions: [("ip", "\(address)"), ("cause", move.cause.rawValue)], factory: factory
+        dimensions: [("ip", "\(address)"), ("cause", move.cause.lowercase)], factory: factory
       ).increment()
     }
     if let gap = move.gap { failover.record(duration: gap) }

@@ -1,0 +1,46 @@
+/// An enum value of a MetalLB API field that was spelled in lowercase in earlier versions.
+///
+/// The raw value is the CamelCase spelling. Both spellings are accepted.
+package protocol CamelCaseValue: RawRepresentable<String>, CaseIterable, Sendable, Hashable {}
+
+extension CamelCaseValue {
+  /// Parses either spelling. Returns nil if the text is missing or is not a known value.
+  package init?(anySpelling text: String?) {
+    guard let value = Self.allCases.first(where: { $0.rawValue == text || $0.lowercase == text })
+    else { return nil }
+    self = value
+  }
+
+  /// The spelling that every version understands.
+  ///
+  /// The operator uses it in environment variables, so that changing the spelling in a resource does
+  /// not restart any Pod, and so that older images keep working.
+  package var lowercase: String { rawValue.lowercased() }
+}
+
+extension MetalLB {
+  /// The values of `spec.extensions.gossipProfile`.
+  package enum GossipProfile: String, CamelCaseValue {
+    case upstream = "Upstream"
+    case fast = "Fast"
+  }
+
+  /// The values of `spec.extensions.bfdScheduling`.
+  package enum BFDScheduling: String, CamelCaseValue {
+    case normal = "Normal"
+    case realtime = "Realtime"
+  }
+
+  /// The values of `spec.extensions.nodeFailure`.
+  package enum NodeFailureMode: String, CamelCaseValue {
+    case fast = "Fast"
+  }
+}
+
+extension L2Advertisement {
+  /// The values of `spec.extensions.ownership`.
+  package enum Ownership: String, CamelCaseValue {
+    case upstream = "Upstream"
+    case balanced = "Balanced"
+  }
+}
