@@ -394,8 +394,8 @@ let wings: [[Target]] = [
           "ControllerRuntime",
           "ClusterConfiguration", "OperatorRendering", "LegacyConfiguration",
           "KubernetesTesting", "LabCluster", "PrometheusMetrics", "WebhookServer", "WebhookTesting",
-          logging, serviceLifecycle,
-        ], exclude: ["Scenarios.md"]),
+          "GoldenFiles", logging, serviceLifecycle,
+        ], exclude: ["Golden", "Scenarios.md"]),
     ]),
   wing(
     "Commands",

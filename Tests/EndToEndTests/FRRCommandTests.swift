@@ -20,7 +20,7 @@ import Testing
       try await program.waitForLine("waiting for SIGHUP")
       let pid = try #require(Int32(try String(contentsOfFile: pidFile, encoding: .utf8)))
       #expect(kill(pid, SIGHUP) == 0)
-      try await program.waitForLine("FRR loaded its configuration")
+      try await program.waitForLine("reloaded FRR configuration")
       let status = try String(
         contentsOf: folder.appending(path: ".status"), encoding: .utf8)
       #expect(status.hasSuffix(" success"))

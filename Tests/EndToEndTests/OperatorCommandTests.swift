@@ -53,7 +53,7 @@ import Testing
       let leading = try await withOperator("one", cluster, kubeconfig: kubeconfig) { _ in
         try await self.awaitLeader("one", cluster)
         let end = try await self.withOperator("two", cluster, kubeconfig: kubeconfig) { two in
-          try await two.waitForLine("found cluster")
+          try await two.waitForLine(#""platform":"#)
         }
         waiting.withLock { $0 = end }
       }
@@ -71,7 +71,7 @@ import Testing
       let end = try await withOperator("one", cluster, kubeconfig: kubeconfig) { one in
         try await self.awaitLeader("one", cluster)
         let other = try await self.withOperator("two", cluster, kubeconfig: kubeconfig) { two in
-          try await two.waitForLine("found cluster")
+          try await two.waitForLine(#""platform":"#)
           try one.terminate()
           released.withLock { $0 = .now }
           try await self.awaitLeader("two", cluster)
@@ -96,7 +96,7 @@ import Testing
         // It does not get rid of its Lease.
         try cluster.inject(.latency(.seconds(60)), ["leases.coordination.k8s.io"])
         try program.terminate()
-        try await program.waitForLine("received a signal to end")
+        try await program.waitForLine(#""signal":"#)
       }
       // `withOperator` sent the second one.
       #expect(end.exitCode == 1)
@@ -115,7 +115,7 @@ import Testing
           for await line in program.lines {
             let event = try JSONValue(parsing: line)
             levels.withLock { _ = $0.insert(event["level"]?.stringValue ?? "") }
-            guard event["msg"] == "found cluster" else { continue }
+            guard event["platform"] != nil else { continue }
             try await self.awaitLeader(level, cluster)
             try program.terminate()
           }

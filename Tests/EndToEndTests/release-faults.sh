@@ -61,23 +61,23 @@ absent() { # PORT: nothing that people could take
 registry 5081 unlimited
 parts first
 release 5081 first >/dev/null
-grep -F 'The image is for linux-amd64, linux-arm64. This release has no signature.' "$HOME/out-5081/NOTES.md"
+grep -F 'linux-amd64, linux-arm64. This release is not signed.' "$HOME/out-5081/NOTES.md"
 cp -r "$HOME/out-5081" "$HOME/before"
 release 5081 first >/dev/null
 echo changed >>"$clone/LICENSE"
-refuses 'changes without a commit: LICENSE' 5081 first
+refuses 'changes: LICENSE' 5081 first
 commit
-refuses 'remove it from the parts' 5081 first
+refuses "commit $(git -C "$clone" rev-parse HEAD^)" 5081 first
 parts second
-refuses 'a version is released once' 5081 second
+refuses "localhost:5081/lab/metallb-bundle:v$version already exists" 5081 second
 diff -r "$HOME/before" "$HOME/out-5081"
 
 registry 5082 unlimited ', maintenance: {readonly: {enabled: true}}'
-refuses 'no tag was set' 5082 second
+refuses 'no tags were set' 5082 second
 absent 5082
 # The disk is full in the middle of the bundle.
 registry 5083 8
-refuses 'no tag was set' 5083 second
+refuses 'no tags were set' 5083 second
 absent 5083
 refuses 'connection refused' 5084 second
 [ ! -e "$HOME/out-5084" ]

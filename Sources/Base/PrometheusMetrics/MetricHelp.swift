@@ -14,10 +14,10 @@ package enum MetricHelp {
     "metallb_k8s_client_config_stale_bool":
       "1 if running on a stale configuration, because the latest config failed to load.",
     "metallb_node_failure_pods_total":
-      "Number of Pods of dead nodes that the controller set to not ready.",
-    "metallb_operator_leader_bool": "1 in the operator that acts, 0 in those that wait.",
+      "Number of Pods on failed nodes that the controller has marked as not ready.",
+    "metallb_operator_leader_bool": "1 if this operator replica is the leader, 0 otherwise.",
     "metallb_operator_reconciles_total":
-      "Number of reconciles of the operator, by what was reconciled and how it ended.",
+      "Number of operator reconciliations, by target and result.",
   ]
 
   private static let allocator = [
@@ -38,40 +38,42 @@ package enum MetricHelp {
     "metallb_layer2_gratuitous_sent":
       "Number of gratuitous layer2 packets sent for owned IPs as a result of failovers",
     "metallb_layer2_frames_ignored_total":
-      "Number of ARP and NDP frames without an answer, by reason",
+      "Number of ARP and NDP frames that the speaker ignored, by reason",
     "metallb_layer2_failures_total":
-      "Number of times that interfaces could not be read or used; it is tried again",
+      "Number of failed operations on network interfaces. Failed operations are retried.",
     "metallb_layer2_conflicts_total":
-      "Number of claims by other hosts to announced IPs, by whether the claimant is a node",
+      "Number of times another host claimed an IP that this node announces, by IP and claimant (node or other)",
     "metallb_layer2_takeovers_total":
-      "Number of IPs that this node took over from another one, by cause",
+      "Number of times this node took over an IP from another node, by IP and cause",
     "metallb_layer2_failover_seconds":
-      "Seconds between the last sign of life of an IP's old node and the first frame of this one; an upper bound",
+      "Upper bound of the failover time in seconds, from the last contact with the previous node to this node's first announcement",
     "metallb_layer2_unanswered_total":
-      "Number of questions for an IP of another node that nobody answered",
+      "Number of ARP and NDP probes for an IP announced by another node that got no reply, by IP",
     "metallb_speaker_services":
-      "Number of load balancer services of the cluster, by state as this node sees it",
+      "Number of LoadBalancer Services in the cluster as observed by this speaker, by state",
   ]
 
   private static let gossip = [
-    "metallb_memberlist_members": "Number of speakers that are alive or suspect, with this one",
-    "metallb_memberlist_health_score": "How slow this speaker has been lately; 0 is healthy",
-    "metallb_memberlist_streams_open": "Number of open TCP connections with other speakers",
+    "metallb_memberlist_members": "Number of alive or suspect speakers, including this speaker",
+    "metallb_memberlist_health_score":
+      "Memberlist health score of this speaker. 0 is healthy; higher values indicate recent missed probe deadlines.",
+    "metallb_memberlist_streams_open": "Number of open gossip TCP connections to other speakers",
     "metallb_memberlist_datagrams_received_total": "Number of gossip datagrams received",
     "metallb_memberlist_datagrams_sent_total": "Number of gossip datagrams sent",
     "metallb_memberlist_datagrams_unsent_total":
       "Number of gossip datagrams that could not be sent",
     "metallb_memberlist_datagram_bytes_received_total":
-      "Number of bytes in gossip datagrams received",
-    "metallb_memberlist_datagram_bytes_sent_total": "Number of bytes in gossip datagrams sent",
+      "Number of bytes received in gossip datagrams",
+    "metallb_memberlist_datagram_bytes_sent_total": "Number of bytes sent in gossip datagrams",
     "metallb_memberlist_streams_refused_total":
-      "Number of TCP connections refused for being too many",
+      "Number of gossip TCP connections rejected because the connection limit was reached",
     "metallb_memberlist_peers_out_of_reach":
-      "Number of speakers that gossip cannot reach, as their address is of the other IP family",
+      "Number of speakers that gossip cannot reach because they use a different IP family",
     "metallb_memberlist_socket_losses_total":
-      "Number of times that the sockets of gossip were lost and opened again",
-    "metallb_memberlist_join_failures_total": "Number of attempts to join that failed",
-    "metallb_memberlist_ignored_total": "Number of gossip messages without effect, by reason",
+      "Number of times the gossip sockets failed and were reopened",
+    "metallb_memberlist_join_failures_total":
+      "Number of failed attempts to join the gossip cluster",
+    "metallb_memberlist_ignored_total": "Number of gossip messages that were ignored, by reason",
   ]
 
   private static let bgp = [

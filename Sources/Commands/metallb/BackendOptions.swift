@@ -22,7 +22,7 @@ struct BackendOptions: ParsableArguments {
       let text = environment("METALLB_BGP_TYPE")
       if text.isEmpty { return .native }
       guard let type = SpeakerOptions.BGPType(rawValue: text) else {
-        throw ValidationError("METALLB_BGP_TYPE (\(text)) must be native, frr or frr-k8s.")
+        throw ValidationError("METALLB_BGP_TYPE must be native, frr or frr-k8s, got '\(text)'.")
       }
       return type
     }
@@ -42,7 +42,7 @@ struct BackendOptions: ParsableArguments {
       guard let level = IntegratedConfiguration.LogLevel(rawValue: named) else {
         let levels = IntegratedConfiguration.LogLevel.allCases.map(\.rawValue)
         throw ValidationError(
-          "FRR_LOGGING_LEVEL (\(named)) must be one of \(levels.joined(separator: ", ")).")
+          "FRR_LOGGING_LEVEL must be one of \(levels.joined(separator: ", ")), got '\(named)'.")
       }
       options.logLevel = level
     }
@@ -55,11 +55,12 @@ struct BackendOptions: ParsableArguments {
     let type = try type
     guard debounceTimeout.isEmpty || Int(debounceTimeout) ?? 0 > 0 else {
       throw ValidationError(
-        "--bgp-debounce-timeout (\(debounceTimeout)) must be a number of milliseconds above 0.")
+        "--bgp-debounce-timeout must be a positive number of milliseconds, got '\(debounceTimeout)'."
+      )
     }
     guard !passesSecretsThrough || type == .frrK8s && !frrK8sNamespace.isEmpty else {
       throw ValidationError(
-        "--frrk8s-secret-passthrough needs METALLB_BGP_TYPE=frr-k8s and --frrk8s-namespace.")
+        "--frrk8s-secret-passthrough requires METALLB_BGP_TYPE=frr-k8s and --frrk8s-namespace.")
     }
   }
 }

@@ -11,34 +11,65 @@ import WebhookServer
 /// Assigns addresses to Services (spec/controller 4.6).
 struct ControllerCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "controller", abstract: "Give addresses of pools to Services.")
+    commandName: "controller",
+    abstract: "Run the controller, which assigns IP addresses to LoadBalancer Services.",
+    discussion: """
+      The operator normally runs this command in the controller Deployment.
+
+      Examples:
+        # Run against a cluster from outside a Pod, without webhooks
+        metallb controller --kubeconfig ~/.kube/config \\
+          --namespace metallb-system --webhook-mode disabled
+      """)
 
   @OptionGroup var process: ProcessOptions
 
-  @Option(help: "MetalLB's namespace; the Pod's own by default.")
+  @Option(help: .namespace)
   var namespace = environment("METALLB_NAMESPACE")
 
-  @Option(help: "The ConfigMap with configuration of the ConfigMap era.")
+  @Option(help: .legacyConfigMap)
   var config = LegacyDocument.configMapName
 
-  @Option(name: .customLong("ml-secret-name"), help: "The Secret with the gossip key to create.")
+  @Option(
+    name: .customLong("ml-secret-name"),
+    help: .init(
+      """
+      Name of the Secret to create for the memberlist encryption key. Defaults to \
+      $METALLB_ML_SECRET_NAME.
+      """,
+      valueName: "name"))
   var memberlistSecretName = environment("METALLB_ML_SECRET_NAME")
 
-  @Option(help: "The Deployment that this process belongs to.")
+  @Option(
+    help: .init(
+      "Name of the controller's Deployment. Defaults to $METALLB_DEPLOYMENT.",
+      valueName: "name"))
   var deployment = environment("METALLB_DEPLOYMENT")
 
-  @Option(name: .customLong("pod-name"), help: "The Pod that this process runs in.")
+  @Option(name: .customLong("pod-name"), help: .podName)
   var podName = environment("METALLB_POD_NAME")
 
-  @Option(name: .customLong("lb-class"), help: "Handle only Services of this class.")
+  @Option(name: .customLong("lb-class"), help: .loadBalancerClass)
   var loadBalancerClass = ""
 
-  @Option(name: .customLong("webhook-mode"), help: "enabled, disabled or onlywebhook.")
+  @Option(
+    name: .customLong("webhook-mode"),
+    help: .init(
+      """
+      Whether to serve the admission and conversion webhooks. With onlywebhook, the process \
+      serves webhooks and does not assign addresses.
+      """,
+      valueName: "mode"))
   var webhookMode = ControllerOptions.WebhookMode.enabled
 
   @Option(
     name: .customLong("webhook-secret"),
-    help: "The Secret with the webhooks' certificates; by default the installation's.")
+    help: .init(
+      """
+      Name of the Secret that stores the webhook certificates. Defaults to the Secret from the \
+      installation manifest.
+      """,
+      valueName: "name"))
   var webhookSecret = ""
 
   @OptionGroup var webhooks: WebhookFlags

@@ -7,11 +7,11 @@ import Glibc
 /// not have them (spec/operator 4.5).
 struct CpToolCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "cp-tool", abstract: "Copy a program of the image to a place that others see.",
+    commandName: "cp-tool", abstract: "Copy a binary from the image to a shared volume.",
     shouldDisplay: false)
 
-  @Argument(help: "What to copy; links are followed.") var source: String
-  @Argument(help: "Where to, with the name of the copy.") var destination: String
+  @Argument(help: "File to copy. Symbolic links are followed.") var source: String
+  @Argument(help: "Destination path, including the file name.") var destination: String
 
   func run() throws {
     let source = URL(filePath: source).resolvingSymlinksInPath()

@@ -10,46 +10,77 @@ import ServiceLifecycle
 /// (spec/speaker 5.4).
 struct FRRMetricsCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "frr-metrics", abstract: "Serve the metrics and the health of FRR.")
+    commandName: "frr-metrics",
+    abstract: "Serve Prometheus metrics and a liveness endpoint for FRR.",
+    discussion: """
+      With the frr backend, this command runs as a sidecar in the speaker Pod.
 
-  @Option(name: .customLong("metrics-port"), help: "HTTPS port of the metrics and of /livez.")
+      Examples:
+        # Serve on port 9121 with a self-signed certificate
+        metallb frr-metrics --metrics-port 9121
+      """)
+
+  @Option(
+    name: .customLong("metrics-port"),
+    help: .init(
+      "HTTPS port for metrics and /livez.",
+      valueName: "port"))
   var port = 9121
 
-  @Option(name: .customLong("metrics-bind-address"), help: "Where to listen.")
+  @Option(
+    name: .customLong("metrics-bind-address"),
+    help: .init(
+      "IP address to listen on.",
+      valueName: "address"))
   var address = "0.0.0.0"
 
-  @Option(name: .customLong("metrics-path"), help: "The path of the metrics.")
+  @Option(
+    name: .customLong("metrics-path"),
+    help: .init(
+      "URL path for metrics.",
+      valueName: "path"))
   var path = "/metrics"
 
-  @Option(name: .customLong("tls-cert-file"), help: "A certificate; without one, one is made.")
+  @Option(
+    name: .customLong("tls-cert-file"),
+    help: .init(
+      "TLS certificate in PEM format. If omitted, a self-signed certificate is generated.",
+      valueName: "file"))
   var certificateFile = ""
 
-  @Option(name: .customLong("tls-private-key-file"), help: "Its key.")
+  @Option(
+    name: .customLong("tls-private-key-file"),
+    help: .init(
+      "Private key for --tls-cert-file.",
+      valueName: "file"))
   var keyFile = ""
 
-  @Option(name: .customLong("tls-min-version"), help: "VersionTLS12 or VersionTLS13.")
+  @Option(name: .customLong("tls-min-version"), help: .tlsMinVersion())
   var tlsMinVersion = ""
 
-  @Option(name: .customLong("tls-cipher-suites"), help: "IANA names, with TLS 1.2 only.")
+  @Option(name: .customLong("tls-cipher-suites"), help: .tlsCipherSuites())
   var tlsCipherSuites = ""
 
-  @Option(name: .customLong("tls-curve-preferences"), help: "Numbers of the TLS registry.")
+  @Option(name: .customLong("tls-curve-preferences"), help: .tlsCurvePreferences())
   var tlsCurvePreferences = ""
 
-  @Option(name: .customLong("log-level"), help: "all, debug, info, warn, error or none.")
+  @Option(name: .customLong("log-level"), help: .logLevel)
   var logLevel: LogLevel = .info
 
-  @Option(help: "A kubeconfig; without one, the Pod's service account.")
+  @Option(help: .kubeconfig)
   var kubeconfig: String?
 
-  @Option(help: .init("FRR's shell.", visibility: .hidden)) var vtysh = "vtysh"
+  @Option(help: .init("Path to vtysh.", valueName: "path", visibility: .hidden)) var vtysh = "vtysh"
 
   @OptionGroup(visibility: .hidden) var foreign: ForeignFlags
 
   func validate() throws {
-    guard 0...65535 ~= port else { throw ValidationError("--metrics-port takes a port number.") }
+    guard 0...65535 ~= port else {
+      throw ValidationError("--metrics-port must be a port from 0 to 65535.")
+    }
     guard certificateFile.isEmpty == keyFile.isEmpty else {
-      throw ValidationError("--tls-cert-file and --tls-private-key-file belong together.")
+      throw ValidationError(
+        "--tls-cert-file and --tls-private-key-file must be specified together.")
     }
   }
 

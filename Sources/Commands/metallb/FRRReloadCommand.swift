@@ -13,16 +13,31 @@ import UnixSignals
 struct FRRReloadCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "frr-reload",
-    abstract: "Make FRR take up its configuration file each time SIGHUP arrives.")
+    abstract: "Reload the FRR configuration on SIGHUP.",
+    discussion: """
+      With the frr backend, this command runs as a sidecar in the speaker Pod. The speaker \
+      writes the configuration file to a shared directory and then sends SIGHUP.
 
-  @Option(help: "The directory that is shared with the speaker.")
+      Examples:
+        # Load configuration files from /etc/frr_reloader
+        metallb frr-reload --directory /etc/frr_reloader
+      """)
+
+  @Option(
+    help: .init(
+      "Directory that is shared with the speaker.",
+      valueName: "path"))
   var directory = "/etc/frr_reloader"
 
-  @Option(help: .init("What FRR is asked with, instead of its own tool.", visibility: .hidden))
+  @Option(
+    help: .init(
+      "Executable to run instead of frr-reload.py.", valueName: "path", visibility: .hidden))
   var tool: String?
 
   /// For tests with a second FRR on the machine.
-  @Option(help: .init("Where FRR's sockets and files are.", visibility: .hidden))
+  @Option(
+    help: .init(
+      "Directory that contains FRR's sockets and files.", valueName: "path", visibility: .hidden))
   var sockets: String?
 
   private var reloader: FRRReload {
@@ -62,13 +77,14 @@ struct FRRReloadCommand: AsyncParsableCommand {
   private static func reload(_ reload: inout FRRReload, _ logger: Logger) async {
     do {
       switch try await reload.run(now: Int64(time(nil))) {
-      case .applied: logger.info("FRR loaded its configuration")
+      case .applied: logger.info("reloaded FRR configuration")
       case .refused(let problem):
         logger.error(
-          "FRR refuses its configuration and keeps the last one", metadata: ["error": "\(problem)"])
+          "FRR rejected the new configuration; keeping the previous configuration",
+          metadata: ["error": "\(problem)"])
       }
     } catch {
-      logger.error("cannot report the outcome", metadata: ["error": "\(error.plainText)"])
+      logger.error("failed to report the reload result", metadata: ["error": "\(error.plainText)"])
     }
   }
 
@@ -83,7 +99,7 @@ struct FRRReloadCommand: AsyncParsableCommand {
       } catch {
         if !isSilent {
           logger.info(
-            "FRR does not report its sessions yet", metadata: ["error": "\(error.plainText)"])
+            "FRR session state is not available yet", metadata: ["error": "\(error.plainText)"])
         }
         isSilent = true
       }

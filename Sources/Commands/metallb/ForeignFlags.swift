@@ -11,13 +11,13 @@ struct ForeignFlags: ParsableArguments {
   func explain(_ logger: Logger) {
     if !profilingAddress.isEmpty {
       logger.warning(
-        "--pprof-bind-address has no effect: there is no profiling endpoint",
+        "--pprof-bind-address has no effect: profiling is not supported",
         metadata: ["address": "\(profilingAddress)"])
     }
     // The value is not logged, because it may be a secret.
     for flag in unknown.filter({ $0.hasPrefix("-") }).map({ $0.prefix { $0 != "=" } }) {
       logger.warning(
-        "ignoring an unknown flag", metadata: ["flag": "\(flag)"])
+        "ignoring unknown flag", metadata: ["flag": "\(flag)"])
     }
   }
 }

@@ -6,26 +6,48 @@ import NetworkAddresses
 struct GossipArguments: ParsableArguments {
   @Option(
     name: .customLong("ml-bindaddr"),
-    help: "The address for gossip. Without one, the readiness of Nodes and Pods counts.")
+    help: .init(
+      """
+      IP address for memberlist gossip. Defaults to $METALLB_ML_BIND_ADDR. If empty, gossip is \
+      disabled, and failover relies on Node and Pod readiness.
+      """,
+      valueName: "address"))
   var bindAddress = environment("METALLB_ML_BIND_ADDR")
 
   @Option(
-    name: .customLong("ml-bindport"), help: "The port for gossip, UDP and TCP; 7946 by default.")
+    name: .customLong("ml-bindport"),
+    help: .init(
+      "TCP and UDP port for gossip. Defaults to $METALLB_ML_BIND_PORT, or 7946.",
+      valueName: "port"))
   var bindPort = environment("METALLB_ML_BIND_PORT")
 
   @Option(
     name: .customLong("ml-secret-key-path"),
-    help: "A directory with the file secretkey; secretkey.1 and so on are only for understanding.")
+    help: .init(
+      """
+      Directory that contains the gossip encryption key in the file secretkey. Additional keys \
+      (secretkey.1, secretkey.2, ...) are used only for decryption during key rotation. \
+      Defaults to $METALLB_ML_SECRET_KEY_PATH.
+      """,
+      valueName: "directory"))
   var secretDirectory = environment("METALLB_ML_SECRET_KEY_PATH")
 
   @Option(
     name: .customLong("ml-profile"),
-    help:
-      "upstream, or fast, which notices a dead node within a second beside any speakers. Without it, that takes a second once all speakers can."
+    help: .init(
+      """
+      Failure detection profile: Upstream or Fast. Upstream uses the default memberlist timing. \
+      Fast detects a failed node in about a second and sends more gossip traffic. Defaults to \
+      $METALLB_ML_PROFILE. If empty, speakers use the default timing and also probe \
+      unresponsive nodes directly, provided that all speakers support it.
+      """,
+      valueName: "profile")
   )
   var profile = environment("METALLB_ML_PROFILE")
 
-  @Flag(name: .customLong("ml-wan-config"), help: "For nodes that are far apart.")
+  @Flag(
+    name: .customLong("ml-wan-config"),
+    help: "Use the memberlist WAN timing, for high-latency links between nodes.")
   var isWAN = false
 
   /// Nil when gossip is off.
@@ -33,18 +55,18 @@ struct GossipArguments: ParsableArguments {
     get throws {
       guard !bindAddress.isEmpty else { return nil }
       guard let address = IPAddress(bindAddress) else {
-        throw ValidationError("--ml-bindaddr (\(bindAddress)) must be an IP address.")
+        throw ValidationError("--ml-bindaddr must be an IP address, got '\(bindAddress)'.")
       }
       var options = GossipOptions(bindAddress: address)
       if !bindPort.isEmpty {
         guard let port = UInt16(bindPort), port > 0 else {
-          throw ValidationError("--ml-bindport (\(bindPort)) must be a port from 1 to 65535.")
+          throw ValidationError("--ml-bindport must be a port from 1 to 65535, got '\(bindPort)'.")
         }
         options.bindPort = port
       }
       if !profile.isEmpty {
         guard let profile = GossipOptions.Profile(rawValue: profile.lowercased()) else {
-          throw ValidationError("--ml-profile (\(profile)) must be Upstream or Fast.")
+          throw ValidationError("--ml-profile must be Upstream or Fast, got '\(profile)'.")
         }
         options.profile = profile
       }

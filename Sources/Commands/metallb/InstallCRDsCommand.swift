@@ -8,10 +8,24 @@ import MetalLBAPI
 struct InstallCRDsCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "install-crds",
-    abstract: "Apply the custom resource definitions of this version to a cluster.")
+    abstract: "Install or upgrade the MetalLB CustomResourceDefinitions.",
+    discussion: """
+      The Helm chart runs this command in a hook Job, because Helm does not upgrade CRDs.
 
-  @Option(help: "The operator's namespace; the Pod's own by default.") var namespace = ""
-  @Option(help: "A kubeconfig; without one, the Pod's service account.") var kubeconfig: String?
+      Examples:
+        # Apply the CRDs for an operator in the metallb-system namespace
+        metallb install-crds --kubeconfig ~/.kube/config --namespace metallb-system
+      """)
+
+  @Option(
+    help: .init(
+      """
+      Namespace of the operator. Defaults to the namespace of the Pod or of the kubeconfig \
+      context.
+      """,
+      valueName: "namespace"))
+  var namespace = ""
+  @Option(help: .kubeconfig) var kubeconfig: String?
 
   /// The field manager that Helm 4 uses when it applies the files in `crds/` at every installation. With another one, Helm
   /// would find a conflict and stop if a later version, or another namespace, had changed a definition.

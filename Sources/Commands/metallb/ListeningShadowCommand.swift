@@ -16,7 +16,11 @@ struct ListeningShadowCommand: AsyncParsableCommand {
   @Option(
     name: .customLong("listen"),
     help: .init(
-      "Go on as with --watch, and say for how long clients asked in vain for an address that moved, from the ARP on this interface of a node, or of a host beside it. Needs root.",
+      """
+      Capture ARP traffic on this interface and report how long client requests went \
+      unanswered when an address moved. Run it on a node, or on another host in the same \
+      layer 2 network. Implies --watch. Requires root.
+      """,
       valueName: "interface"))
   var interface: String?
 
@@ -26,7 +30,7 @@ struct ListeningShadowCommand: AsyncParsableCommand {
     do {
       listener = try LinkListener(interface: interface)
     } catch {
-      throw ValidationError("cannot hear ARP: \(error.plainText)")
+      throw ValidationError("cannot capture ARP traffic on \(interface): \(error.plainText)")
     }
     let moves = HeardMoves()
     let (signals, continuation) = AsyncStream.makeStream(

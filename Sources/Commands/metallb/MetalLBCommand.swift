@@ -13,6 +13,20 @@ struct MetalLBCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "metallb",
     abstract: "A load balancer for bare-metal Kubernetes clusters.",
+    discussion: """
+      This binary contains the MetalLB components (operator, controller and speaker) and the \
+      commands that install, inspect and troubleshoot them.
+
+      Examples:
+        # Print the installation manifest
+        metallb render install
+
+        # Show the health of the installation
+        metallb status
+
+        # Find out why the Service web in namespace shop is unreachable
+        metallb explain web -n shop
+      """,
     version: ProductVersion.current,
     subcommands: PluginCommand.subcommands.map {
       $0 == ShadowCommand.self ? ListeningShadowCommand.self : $0

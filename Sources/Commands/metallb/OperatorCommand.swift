@@ -12,30 +12,46 @@ import WebhookServer
 /// Installs MetalLB according to the MetalLB object (spec/operator 7.1, 7.2).
 struct OperatorCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "operator", abstract: "Install MetalLB as the MetalLB object says.")
+    commandName: "operator",
+    abstract: "Run the operator, which deploys and manages the controller and speakers.",
+    discussion: """
+      The operator watches the MetalLB resource named metallb in its own namespace. It requires \
+      the environment variables OPERATOR_NAMESPACE, CONTROLLER_IMAGE and SPEAKER_IMAGE.
 
-  @Flag(name: .customLong("enable-leader-election"), help: "Of several operators one acts.")
+      Examples:
+        # Run with leader election and serve metrics on port 9120
+        metallb operator --enable-leader-election --metrics-addr :9120
+      """)
+
+  @Flag(
+    name: .customLong("enable-leader-election"),
+    help: "Enable leader election, so that only one replica is active.")
   var isLeaderElected = false
 
-  @Option(help: "HTTP port of /readyz and /healthz.")
+  @Option(help: .healthPort)
   var port = 8080
 
   @Option(
     name: .customLong("metrics-addr"),
-    help: "Where /metrics is served over HTTPS: :PORT, ADDRESS:PORT, or 0 for nowhere.")
+    help: .init(
+      """
+      Address on which to serve /metrics over HTTPS, as :PORT or HOST:PORT. Use 0 to disable \
+      metrics.
+      """,
+      valueName: "address"))
   var metricsAddress = MetricsAddress.off
 
-  @Option(name: .customLong("log-level"), help: "all, debug, info, warn, error or none.")
+  @Option(name: .customLong("log-level"), help: .logLevel)
   var logLevel: LogLevel = .info
 
-  @Option(help: "A kubeconfig; without one, the Pod's service account.")
+  @Option(help: .kubeconfig)
   var kubeconfig: String?
 
   @OptionGroup var webhooks: WebhookFlags
 
   @Flag(
     name: .customLong("external-metallb-webhook-server"),
-    help: "Start webhook servers anew when their TLS settings change.")
+    help: "Restart the webhook server Pods when the TLS settings change.")
   var restartsWebhookServers = false
 
   @OptionGroup(visibility: .hidden) var foreign: ForeignFlags

@@ -20,41 +20,50 @@ func ownNamespace(_ flag: String, client: APIClient) -> String {
 /// The common options of controller and speaker: log, metrics, probes, connection (spec/controller 4.6, spec/speaker
 /// 1.1).
 struct ProcessOptions: ParsableArguments {
-  @Option(name: .customLong("log-level"), help: "all, debug, info, warn, error or none.")
+  @Option(name: .customLong("log-level"), help: .logLevel)
   var logLevel: LogLevel = .info
 
-  @Option(help: "HTTPS port of /metrics; 0 turns metrics off.")
+  @Option(
+    help: .init(
+      "HTTPS port for /metrics. Use 0 to disable metrics.",
+      valueName: "port"))
   var port = 9120
 
-  @Option(name: .customLong("health-probe-port"), help: "HTTP port of /healthz and /readyz.")
+  @Option(name: .customLong("health-probe-port"), help: .healthPort)
   var healthProbePort = 17472
 
-  @Option(help: "A kubeconfig; without one, the Pod's service account.")
+  @Option(help: .kubeconfig)
   var kubeconfig: String?
 
   @Option(
     name: .customLong("tls-min-version"),
-    help: "VersionTLS12 or VersionTLS13; by default what TLS_MIN_VERSION says.")
+    help: .tlsMinVersion(variable: "TLS_MIN_VERSION"))
   var tlsMinVersion: String?
 
   @Option(
     name: .customLong("tls-cipher-suites"),
-    help: "IANA names, with TLS 1.2 only; by default what TLS_CIPHER_SUITES says.")
+    help: .tlsCipherSuites(variable: "TLS_CIPHER_SUITES"))
   var tlsCipherSuites: String?
 
   @Option(
     name: .customLong("tls-curve-preferences"),
-    help: "Numbers of the TLS registry; by default what TLS_CURVE_PREFERENCES says.")
+    help: .tlsCurvePreferences(variable: "TLS_CURVE_PREFERENCES"))
   var tlsCurvePreferences: String?
 
   @Option(
     name: .customLong("metrics-cert-dir"),
-    help: "A directory with tls.crt and tls.key; without one, a certificate is made.")
+    help: .init(
+      """
+      Directory that contains tls.crt and tls.key for the metrics endpoint. If omitted, a \
+      self-signed certificate is generated.
+      """,
+      valueName: "directory"))
   var metricsCertDir = ""
 
   func validate() throws {
     guard 0...65535 ~= port, 1...65535 ~= healthProbePort else {
-      throw ValidationError("--port and --health-probe-port take port numbers.")
+      throw ValidationError(
+        "--port must be from 0 to 65535, and --health-probe-port from 1 to 65535.")
     }
     do {
       _ = try tls
@@ -98,7 +107,7 @@ struct ProcessOptions: ParsableArguments {
   ) throws -> [any Service] {
     let tls = try tls
     for problem in tls.leftOut {
-      logger.warning("ignoring an invalid TLS setting of the environment", error: problem)
+      logger.warning("ignoring invalid TLS environment variable", error: problem)
     }
     let health = HealthEndpoint(address: healthAddress, readiness: readiness, logger: logger)
     guard port != 0 else { return [health] }
@@ -115,7 +124,7 @@ struct ProcessOptions: ParsableArguments {
   }
 }
 
-/// Runs services until SIGTERM or SIGINT, then stops them in reverse order. A second signal ends the process at once.
+/// Runs services until SIGTERM or SIGINT, then stops them in reverse order. received a second signal; exiting immediately at once.
 ///
 /// - Parameter grace: the time for unfinished work. It is shorter than the Pod's grace period, so that there is time left to
 ///   release a Lease.
@@ -130,11 +139,12 @@ func runUntilSignalled(_ services: [any Service], grace: Duration, logger: Logge
         var isEnding = false
         for await signal in signals {
           if isEnding {
-            logger.warning("A second signal ends the process", metadata: ["signal": "\(signal)"])
+            logger.warning(
+              "received a second signal; exiting immediately", metadata: ["signal": "\(signal)"])
             _exit(EXIT_FAILURE)
           }
           isEnding = true
-          logger.info("received a signal to end", metadata: ["signal": "\(signal)"])
+          logger.info("received signal; shutting down", metadata: ["signal": "\(signal)"])
           await group.triggerGracefulShutdown()
         }
       }
@@ -143,7 +153,7 @@ func runUntilSignalled(_ services: [any Service], grace: Duration, logger: Logge
       tasks.cancelAll()
     }
   } catch {
-    logger.error("The process ends", metadata: ["error": "\(error.plainText)"])
+    logger.error("exiting because of an error", metadata: ["error": "\(error.plainText)"])
     throw ExitCode.failure
   }
 }

@@ -10,36 +10,66 @@ import PrometheusMetrics
 /// Announces the addresses of Services from one node (spec/speaker 1.1).
 struct SpeakerCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "speaker", abstract: "Announce the addresses of Services from this node.")
+    commandName: "speaker",
+    abstract: "Run the speaker, which announces Service addresses from a node.",
+    discussion: """
+      The speaker announces addresses with ARP and NDP (layer 2) or with BGP. The operator \
+      normally runs this command in the speaker DaemonSet.
+
+      Examples:
+        # Run on the node worker-1, with gossip on the node's IP address
+        metallb speaker --node-name worker-1 --ml-bindaddr 192.0.2.11 \\
+          --ml-labels app=metallb,component=speaker \\
+          --ml-secret-key-path /etc/ml_secret_key
+      """)
 
   @OptionGroup var process: ProcessOptions
 
-  @Option(help: "MetalLB's namespace; the Pod's own by default.")
+  @Option(help: .namespace)
   var namespace = environment("METALLB_NAMESPACE")
 
-  @Option(name: .customLong("node-name"), help: "The Node that this process runs on.")
+  @Option(
+    name: .customLong("node-name"),
+    help: .init(
+      "Name of the node on which this speaker runs. Required unless $METALLB_NODE_NAME is set.",
+      valueName: "name"))
   var nodeName = environment("METALLB_NODE_NAME")
 
-  @Option(name: .customLong("pod-name"), help: "The Pod that this process runs in.")
+  @Option(name: .customLong("pod-name"), help: .podName)
   var podName = environment("METALLB_POD_NAME")
 
-  @Option(help: "The ConfigMap with configuration of the ConfigMap era.")
+  @Option(help: .legacyConfigMap)
   var config = LegacyDocument.configMapName
 
-  @Option(name: .customLong("lb-class"), help: "Handle only Services of this class.")
+  @Option(name: .customLong("lb-class"), help: .loadBalancerClass)
   var loadBalancerClass = ""
 
-  @Flag(name: .customLong("ignore-exclude-lb"), help: "Announce from excluded Nodes, too.")
+  @Flag(
+    name: .customLong("ignore-exclude-lb"),
+    help: """
+      Announce even from nodes that have the label \
+      node.kubernetes.io/exclude-from-external-load-balancers.
+      """)
   var ignoresExclusionLabel = false
 
   @Option(
     name: .customLong("gratuitous-arp-interval"),
-    help: """
-      Seconds after which gratuitous ARP is repeated, where an L2Advertisement says nothing of its own; 0 for never.
-      """)
+    help: .init(
+      """
+      Interval at which to repeat gratuitous ARP, unless the L2Advertisement sets its own \
+      interval. Use 0 to disable periodic announcements.
+      """,
+      valueName: "seconds"))
   var gratuitousInterval = 0
 
-  @Option(name: .customLong("ml-labels"), help: "Selects the Pods of all speakers.")
+  @Option(
+    name: .customLong("ml-labels"),
+    help: .init(
+      """
+      Label selector that matches all speaker Pods. Gossip requires it. Defaults to \
+      $METALLB_ML_LABELS.
+      """,
+      valueName: "selector"))
   var speakerLabels = environment("METALLB_ML_LABELS")
 
   @OptionGroup(title: "Gossip") var gossip: GossipArguments
@@ -50,7 +80,7 @@ struct SpeakerCommand: AsyncParsableCommand {
 
   func validate() throws {
     guard !nodeName.isEmpty else {
-      throw ValidationError("--node-name or METALLB_NODE_NAME must name the Node.")
+      throw ValidationError("The node name is required. Set --node-name or METALLB_NODE_NAME.")
     }
     _ = try gossip.options
   }

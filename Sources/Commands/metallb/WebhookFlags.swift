@@ -8,18 +8,33 @@ import WebhookServer
 struct WebhookFlags: ParsableArguments {
   @Flag(
     name: .customLong("disable-cert-rotation"),
-    help: "Serve webhooks with the certificates in --cert-dir, which another program renews.")
+    help: """
+      Do not generate or rotate webhook certificates. Use the externally managed certificate in \
+      --cert-dir instead.
+      """)
   var disableCertRotation = false
 
-  @Option(name: .customLong("cert-dir"), help: "Where tls.crt and tls.key are then.")
+  @Option(
+    name: .customLong("cert-dir"),
+    help: .init(
+      """
+      Directory that contains tls.crt and tls.key for the webhooks. Used only with \
+      --disable-cert-rotation.
+      """,
+      valueName: "directory"))
   var certDir = "/tmp/k8s-webhook-server/serving-certs"
 
   @Option(
     name: .customLong("cert-service-name"),
-    help: "The Service by which API servers call the webhooks.")
+    help: .init(
+      """
+      Name of the Service through which the API server calls the webhooks. Defaults to the \
+      Service from the installation manifest.
+      """,
+      valueName: "name"))
   var certServiceName: String?
 
-  @Flag(name: .customLong("webhook-http2"), help: "Let API servers choose HTTP/2.")
+  @Flag(name: .customLong("webhook-http2"), help: "Enable HTTP/2 for the webhook server.")
   var webhookHTTP2 = false
 
   /// - Parameter secret: overrides the Secret of `names`; empty for no other.

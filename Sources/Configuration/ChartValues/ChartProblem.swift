@@ -38,7 +38,7 @@ extension ChartProblem: CustomStringConvertible {
     let place = path.isEmpty ? "" : "\(path): "
     return switch reason {
     case .unknown: "\(place)unknown value, ignored\(message.isEmpty ? "" : ": \(message)")"
-    case .withoutEffect: "\(place)without effect: \(message)"
+    case .withoutEffect: "\(place)has no effect: \(message)"
     case .assumed, .invalid, .contradiction: "\(place)\(message)"
     }
   }

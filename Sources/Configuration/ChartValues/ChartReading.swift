@@ -118,8 +118,8 @@ struct ChartReading {
       ChartProblem(
         .withoutEffect, path: images[owner]?.path ?? "",
         """
-        \(images[owner]?.tag ?? "") is a release of upstream's, and this version's own image runs instead; to run \
-        upstream's, write the repository, too
+        \(images[owner]?.tag ?? "") is an upstream release, and this version's image is used \
+        instead; to run the upstream image, also set the repository
         """)
     }
   }
@@ -132,7 +132,7 @@ struct ChartReading {
       else { return nil }
       return ChartProblem(
         .assumed, path: parts.path,
-        "without a tag, which would be the chart's version: \(owner.ofChart.tag) is taken; write the tag"
+        "no tag is set, so \(owner.ofChart.tag) is assumed; set the tag explicitly"
       )
     }
   }
@@ -144,32 +144,34 @@ struct ChartReading {
       problems.append(ChartProblem(.contradiction, path: path, message))
     }
     if isFRREnabled == true, isFRRK8sEnabled == true || isFRRK8sExternal {
-      refuse("speaker.frr.enabled", "excludes frrk8s: turn one of them off")
+      refuse(
+        "speaker.frr.enabled",
+        "cannot be combined with frrk8s.enabled or frrk8s.external; disable one of them")
     }
     if isFRRK8sEnabled == true, isFRRK8sExternal {
-      refuse("frrk8s.external", "excludes frrk8s.enabled: turn one of them off")
+      refuse("frrk8s.external", "cannot be combined with frrk8s.enabled; disable one of them")
     }
     if isFRRK8sExternal, spec.frrk8sConfig?.namespace == nil {
-      refuse("frrk8s.external", "needs frrk8s.namespace")
+      refuse("frrk8s.external", "requires frrk8s.namespace")
     }
     if isFRRK8sEnabled == true, !isSpeakerEnabled {
-      refuse("frrk8s.enabled", "needs the speaker")
+      refuse("frrk8s.enabled", "requires speaker.enabled to be true")
     }
     if monitors.count > 1 {
       refuse(
         "prometheus.podMonitor.enabled",
-        "excludes prometheus.serviceMonitor.enabled: turn one of them off")
+        "cannot be combined with prometheus.serviceMonitor.enabled; disable one of them")
     }
     if Set(healthPorts.values).count > 1 {
       refuse(
         healthPorts.keys.sorted().first ?? "",
-        "controller and speaker have one port for all probes: write the same number everywhere")
+        "all controller and speaker probes share one port; set them to the same number")
     }
     if Set(logLevels.values).count > 1 {
       problems.append(
         ChartProblem(
           .withoutEffect, path: "controller.logLevel",
-          "there is one level for controller and speaker, the more talkative one is taken"))
+          "the controller and speakers share one log level, so the more verbose level is used"))
     }
     return problems
   }

@@ -53,7 +53,8 @@ extension ChartValueRow {
       path,
       .read { reading, value, _ throws(ValueFault) in
         guard !value.isEmptyValue else { return }
-        reading.spec[keyPath: field] = try value.typed([String: String].self, "labels, all texts")
+        reading.spec[keyPath: field] = try value.typed(
+          [String: String].self, "a map of labels with string values")
       })
   }
 

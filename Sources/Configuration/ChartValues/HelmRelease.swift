@@ -85,7 +85,7 @@ struct HelmRelease {
     } else if document["releases"]?.arrayValue != nil {
       throw ChartProblem(
         .invalid, path: "releases",
-        "files of Helmfile are not read: give the values of MetalLB alone")
+        "Helmfile files are not supported; pass a file that contains only the MetalLB values")
     } else {
       return nil
     }
@@ -132,7 +132,8 @@ struct HelmRelease {
     if spec["postRenderers"]?.arrayValue?.isEmpty == false {
       problems.append(
         ChartProblem(
-          .withoutEffect, path: "spec.postRenderers", "they change manifests of the chart alone"))
+          .withoutEffect, path: "spec.postRenderers",
+          "post-renderers apply only to manifests that Helm renders"))
     }
   }
 
@@ -170,10 +171,11 @@ struct HelmRelease {
     else {
       guard !charts.isEmpty else {
         throw ChartProblem(
-          .invalid, path: "spec.source", "Application \(name) installs no Helm chart")
+          .invalid, path: "spec.source", "Application \(name) does not install a Helm chart")
       }
       throw ChartProblem(
-        .invalid, path: "spec.sources", "several charts: give the values of MetalLB alone")
+        .invalid, path: "spec.sources",
+        "found multiple charts; pass a file that contains only the MetalLB values")
     }
     chart = (source["chart"] ?? source["path"])?.stringValue ?? ""
     let helm = source["helm"] ?? .null
@@ -200,8 +202,8 @@ struct HelmRelease {
       throw ChartProblem(
         .invalid, path: "helmCharts",
         charts.isEmpty
-          ? "this Kustomization has no chart: give the values alone"
-          : "several charts: give the values of MetalLB alone")
+          ? "the Kustomization has no Helm chart; pass a plain values file"
+          : "found multiple charts; pass a file that contains only the MetalLB values")
     }
     self.chart = chart["name"]?.stringValue ?? ""
     namespace = (chart["namespace"] ?? document["namespace"])?.stringValue
@@ -221,7 +223,7 @@ struct HelmRelease {
       let files = value.stringValue ?? value.jsonText
       throw ChartProblem(
         .invalid, path: "\(place).\(key)",
-        "the values are elsewhere (\(files)): give a file that has all of them")
+        "external values (\(files)) are not supported; merge all values into one file")
     }
   }
 
@@ -231,7 +233,7 @@ struct HelmRelease {
     guard !path.isEmpty, !path.contains("[") else {
       throw ChartProblem(
         .invalid, path: "\(place): \(path)",
-        "places in lists are not read here: write the whole list into the values")
+        "the path must not be empty or contain a list index; set the whole list in the values")
     }
     values[path: path.helmKeys] = value
   }
@@ -244,7 +246,7 @@ struct HelmRelease {
       throw ChartProblem(.invalid, path: place, "\(error)")
     }
     guard value.isNull || value.objectValue != nil else {
-      throw ChartProblem(.invalid, path: place, "expected keys and values")
+      throw ChartProblem(.invalid, path: place, "expected a YAML mapping")
     }
     return value
   }
@@ -263,9 +265,10 @@ struct HelmRelease {
       sources.insert("\(kind) \(name)")
       return text
     }
-    let reason = "the values are in key \(key) of \(kind) \(name), which is not in the file"
+    let reason = "key \(key) of the referenced \(kind) \(name) was not found in the file"
     guard reference["optional"] == true else {
-      throw ChartProblem(.invalid, path: place, "\(reason): add that object as another document")
+      throw ChartProblem(
+        .invalid, path: place, "\(reason); add the \(kind) as another YAML document")
     }
     problems.append(ChartProblem(.withoutEffect, path: place, reason))
     return nil

@@ -10,51 +10,59 @@ enum UpstreamChart {
     switches: [
       "prometheus.podMonitor", "prometheus.serviceMonitor", "prometheus.prometheusRule",
     ],
-    subcharts: ["frr-k8s": "of frr-k8s only alwaysBlock and the images can be set"])
+    subcharts: ["frr-k8s": "only alwaysBlock and the images can be set for the frr-k8s subchart"])
 
   private static let general: [ChartValueRow] = [
-    .init("imagePullSecrets", .none(default: [], "add them to the service accounts")),
-    .init("nameOverride", .none(default: "", "names are fixed")),
-    .init("fullnameOverride", .none(default: "", "names are fixed")),
+    .init(
+      "imagePullSecrets", .none(default: [], "add the pull secrets to the ServiceAccounts instead")),
+    .init("nameOverride", .none(default: "", "object names are not configurable")),
+    .init("fullnameOverride", .none(default: "", "object names are not configurable")),
     .init(
       "loadBalancerClass",
       .read { reading, value, _ throws(ValueFault) in
         let name = try value.text()
         if !name.isEmpty { reading.spec.loadBalancerClass = name }
       }),
-    .init("rbac.create", .none(default: true, "the installation always brings its roles")),
+    .init("rbac.create", .none(default: true, "RBAC objects are always created")),
     .variable("tls.cipherSuites", "TLS_CIPHER_SUITES"),
     .variable("tls.curvePreferences", "TLS_CURVE_PREFERENCES"),
     .variable("tls.minVersion", "TLS_MIN_VERSION"),
     .init("tls.controllerMetricsTLSSecret", .none(default: "", ownCertificates)),
     .init("tls.speakerMetricsTLSSecret", .none(default: "", ownCertificates)),
-    .init("crds.enabled", .none(default: true, "the installation always brings its CRDs")),
-    .init("crds.validationFailurePolicy", .none(default: "Fail", "it is always Fail")),
-    .init("prometheusOperator", .none(default: [:], "see prometheus.serviceMonitor")),
+    .init("crds.enabled", .none(default: true, "CRDs are always installed")),
     .init(
-      "existingConfigMap", .none(default: "", "a ConfigMap is read under the name config only")),
+      "crds.validationFailurePolicy",
+      .none(default: "Fail", "the failure policy is not configurable")),
+    .init("prometheusOperator", .none(default: [:], "use prometheus.serviceMonitor instead")),
+    .init(
+      "existingConfigMap", .none(default: "", "the ConfigMap must be named config")),
     .init(
       "configInline",
       .read { reading, value, _ throws(ValueFault) in try reading.addConfigMap(value) }),
     // Written by Helm for charts around this one.
-    .init("global", .none(default: [:], "nothing here reads it")),
-    .init("enabled", .none(default: true, "leave the file away instead")),
+    .init("global", .none(default: [:], "global values are not used")),
+    .init("enabled", .none(default: true, "this value applies only to a parent chart")),
   ]
 
   private static let ownCertificates =
-    "processes make their own certificates, on OpenShift they get the cluster's"
+    "metrics certificates are self-signed, or issued by the service CA on OpenShift"
 
   private static let monitoring: [ChartValueRow] =
     [
-      .init("prometheus.scrapeAnnotations", .none(default: false, "use serviceMonitor.enabled")),
+      .init(
+        "prometheus.scrapeAnnotations",
+        .none(default: false, "use prometheus.serviceMonitor.enabled instead")),
       .port("prometheus.metricsPort", "METRICS_PORT", standard: 9120),
       .init("prometheus.rbacPrometheus", .none(default: true, bindYourself)),
       .init("prometheus.serviceAccount", .none(default: "", bindYourself)),
       .init("prometheus.namespace", .none(default: "", bindYourself)),
-      .init("prometheus.rbacProxy", .none(default: [:], "processes check access themselves")),
+      .init(
+        "prometheus.rbacProxy",
+        .none(default: [:], "each component authorizes metrics requests without a proxy")),
     ] + monitor("podMonitor") + monitor("serviceMonitor")
 
-  private static let bindYourself = "bind the account of Prometheus yourself"
+  private static let bindYourself =
+    "grant RBAC permissions to the Prometheus ServiceAccount separately"
 
   private static func monitor(_ kind: String) -> [ChartValueRow] {
     let path = "prometheus.\(kind)"
@@ -110,8 +118,9 @@ enum UpstreamChart {
       ]
     }
 
-  private static let fixedRules = "the rules of the chart's defaults are installed"
-  private static let fixedMonitors = "monitors are made as the platform needs them"
+  private static let fixedRules = "the alerting rules are not configurable"
+  private static let fixedMonitors =
+    "the operator configures monitors automatically for the platform"
 
   private static let policies: [ChartValueRow] = [
     .init(
@@ -137,15 +146,16 @@ enum UpstreamChart {
     component("controller", .controller, pods: \.controllerConfig)
     + [
       .init(
-        "controller.webhookMode", .none(default: "enabled", "webhooks have a server of their own")),
+        "controller.webhookMode", .none(default: "enabled", "webhooks run in a separate Deployment")
+      ),
       .init(
         "controller.strategy",
-        .none(default: ["type": "RollingUpdate"], "it is always RollingUpdate")),
+        .none(default: ["type": "RollingUpdate"], "the update strategy is always RollingUpdate")),
       .init(
         "controller.securityContext",
         .none(
           default: ["runAsUser": 65534, "runAsNonRoot": true, "fsGroup": 65534],
-          "the platform decides")),
+          "the operator sets the security context for the platform")),
       .nodeSelector("controller.nodeSelector", \.controllerNodeSelector),
       .tolerations("controller.tolerations", \.controllerTolerations),
     ]
@@ -157,30 +167,43 @@ enum UpstreamChart {
       .tolerations("speaker.tolerations", \.speakerTolerations),
       .init(
         "speaker.updateStrategy",
-        .none(default: ["type": "RollingUpdate"], "it is always RollingUpdate")),
-      .init("speaker.securityContext", .none(default: [:], "capabilities are fixed")),
+        .none(default: ["type": "RollingUpdate"], "the update strategy is always RollingUpdate")),
       .init(
-        "speaker.tolerateMaster", .none(default: true, "speakers always run on control-plane nodes")
+        "speaker.securityContext",
+        .none(default: [:], "the operator sets the required capabilities")),
+      .init(
+        "speaker.tolerateMaster",
+        .none(default: true, "speakers always tolerate the control plane taints")
       ),
-      .init("speaker.memberlist.enabled", .none(default: true, "it is always on")),
+      .init("speaker.memberlist.enabled", .none(default: true, "memberlist is always enabled")),
       .port("speaker.memberlist.mlBindPort", "MEMBER_LIST_BIND_PORT", standard: 7946),
-      .init("speaker.memberlist.mlBindAddrOverride", .none(default: "", "it is the Pod's address")),
       .init(
-        "speaker.memberlist.mlSecretKeyPath", .none(default: "/etc/ml_secret_key", "it is fixed")),
+        "speaker.memberlist.mlBindAddrOverride",
+        .none(default: "", "memberlist always binds to the Pod IP")),
+      .init(
+        "speaker.memberlist.mlSecretKeyPath", .none(default: "/etc/ml_secret_key", fixedPath)),
       .init(
         "speaker.wanConfig",
-        .none(default: false, "write it into ConfigMap metallb-memberlist-config")),
+        .none(
+          default: false, "set the memberlist timing in ConfigMap metallb-memberlist-config instead"
+        )),
       .init(
         "speaker.memberlist.wanConfig",
-        .none(default: false, "write it into ConfigMap metallb-memberlist-config")),
-      .init("speaker.excludeInterfaces.enabled", .none(default: true, "it is always on")),
+        .none(
+          default: false, "set the memberlist timing in ConfigMap metallb-memberlist-config instead"
+        )),
+      .init(
+        "speaker.excludeInterfaces.enabled",
+        .none(default: true, "the default interface exclusions always apply")),
       .flag("speaker.ignoreExcludeLB", \.ignoresExclusionLabel),
-      .init("speaker.bgpDebounceTimeout", .none(default: 3000, "sessions change at once")),
-      .init("speaker.secretName", .none(default: "", "it is metallb-memberlist")),
+      .init(
+        "speaker.bgpDebounceTimeout", .none(default: 3000, "BGP changes are applied immediately")),
+      .init(
+        "speaker.secretName", .none(default: "", "the Secret is always named metallb-memberlist")),
       .init(
         "speaker.startupProbe",
         .none(
-          default: ["enabled": true, "failureThreshold": 30, "periodSeconds": 5], "it is fixed")),
+          default: ["enabled": true, "failureThreshold": 30, "periodSeconds": 5], fixedProbes)),
       .init(
         "speaker.gratuitousARPInterval",
         .read { reading, value, _ throws(ValueFault) in
@@ -192,7 +215,9 @@ enum UpstreamChart {
       .init("speaker.initContainers", .none(default: [:], onlyMain)),
     ]
 
-  private static let onlyMain = "resources can be set for the main containers only"
+  private static let onlyMain = "resources can be set only for the main containers"
+  private static let fixedPath = "the path is not configurable"
+  private static let fixedProbes = "probe settings other than the port are not configurable"
 
   private static let backends: [ChartValueRow] = [
     .init(
@@ -201,12 +226,14 @@ enum UpstreamChart {
     .port("speaker.frr.metricsPort", "FRR_METRICS_PORT", standard: 9121),
     .init(
       "speaker.frr.secureMetricsPort",
-      .none(default: 9121, "metrics are always HTTPS on the one port")),
+      .none(default: 9121, "metrics are always served over HTTPS on speaker.frr.metricsPort")),
     .init("speaker.frr.resources", .none(default: [:], onlyMain)),
-    .init("speaker.frr.securityContext", .none(default: [:], "capabilities are fixed")),
-    .init("speaker.frr.tiniPath", .none(default: "/sbin/tini", "it is fixed")),
     .init(
-      "speaker.frr.dockerStartPath", .none(default: "/usr/lib/frr/docker-start", "it is fixed")),
+      "speaker.frr.securityContext",
+      .none(default: [:], "the operator sets the required capabilities")),
+    .init("speaker.frr.tiniPath", .none(default: "/sbin/tini", fixedPath)),
+    .init(
+      "speaker.frr.dockerStartPath", .none(default: "/usr/lib/frr/docker-start", fixedPath)),
     .init("speaker.frr.image.pullPolicy", .none(default: "", noPullPolicy)),
     .image("speaker.frr.image.repository", .frr, \.repository),
     .image("speaker.frr.image.tag", .frr, \.tag),
@@ -235,7 +262,7 @@ enum UpstreamChart {
     .image("frr-k8s.frrk8s.frr.image.tag", .frr, \.tag),
   ]
 
-  private static let noPullPolicy = "Kubernetes decides by the tag"
+  private static let noPullPolicy = "the default Kubernetes pull policy for the image tag applies"
 
   /// The values that controller and speaker have in common.
   private static func component(
@@ -248,7 +275,7 @@ enum UpstreamChart {
         .read { reading, value, path throws(ValueFault) in
           guard try !value.flag() else { return }
           if owner == .speaker { reading.isSpeakerEnabled = false }
-          reading.note(.withoutEffect, path, "both components always run")
+          reading.note(.withoutEffect, path, "the controller and speakers are always deployed")
         }),
       .init(
         "\(name).logLevel",
@@ -259,26 +286,30 @@ enum UpstreamChart {
           }
           reading.logLevels[name] = level
         }),
-      .init("\(name).command", .none(default: "/\(name)", "it is fixed")),
+      .init(
+        "\(name).command", .none(default: "/\(name)", "the container command is not configurable")),
       .init("\(name).image.pullPolicy", .none(default: "", noPullPolicy)),
       .image("\(name).image.repository", owner, \.repository),
       .image("\(name).image.tag", owner, \.tag),
       .init(
         "\(name).serviceAccount",
         .none(
-          default: ["create": true, "name": "", "annotations": [:]], "accounts have fixed names")),
-      .init("\(name).labels", .none(default: [:], "labels are fixed")),
-      .init("\(name).revisionHistoryLimit", .none(default: 10, "Kubernetes keeps ten revisions")),
-      .init("\(name).extraContainers", .none(default: [], "there is no counterpart")),
-      .pods("\(name).resources", pods, \.resources, "resources") { $0 },
+          default: ["create": true, "name": "", "annotations": [:]],
+          "ServiceAccounts are not configurable")),
+      .init("\(name).labels", .none(default: [:], "labels are not configurable")),
+      .init(
+        "\(name).revisionHistoryLimit",
+        .none(default: 10, "the Kubernetes default of 10 revisions applies")),
+      .init("\(name).extraContainers", .none(default: [], "extra containers are not supported")),
+      .pods("\(name).resources", pods, \.resources, "resource requirements") { $0 },
       .pods("\(name).affinity", pods, \.affinity, "an affinity") { $0 },
-      .pods("\(name).podAnnotations", pods, \.annotations, "texts by name") {
+      .pods("\(name).podAnnotations", pods, \.annotations, "a map of strings") {
         try $0.decode([String: String].self)
       },
-      .pods("\(name).priorityClassName", pods, \.priorityClassName, "a text") {
+      .pods("\(name).priorityClassName", pods, \.priorityClassName, "a string") {
         try $0.decode(String.self)
       },
-      .pods("\(name).runtimeClassName", pods, \.runtimeClassName, "a text") {
+      .pods("\(name).runtimeClassName", pods, \.runtimeClassName, "a string") {
         try $0.decode(String.self)
       },
     ]
@@ -294,7 +325,7 @@ enum UpstreamChart {
         ("periodSeconds", 10), ("successThreshold", 1), ("timeoutSeconds", 1),
       ]
       rows += defaults.map {
-        .init("\(name).\(probe).\($0)", .none(default: $1, "probes are fixed"))
+        .init("\(name).\(probe).\($0)", .none(default: $1, fixedProbes))
       }
     }
     return rows

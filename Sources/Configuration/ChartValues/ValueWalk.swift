@@ -62,7 +62,7 @@ struct ValueWalk {
       apply(effect, value, place, &reading)
     } else if branches.contains(path) {
       guard let members = value.objectValue else {
-        reading.note(.invalid, place, "expected keys and values below it")
+        reading.note(.invalid, place, "expected a YAML mapping")
         return
       }
       let known = reading.problems.count
@@ -128,7 +128,7 @@ extension JSONValue {
     switch self {
     case .string(let text): return text
     case .integer, .double: return jsonText
-    case .null, .bool, .array, .object: throw ValueFault("expected a text")
+    case .null, .bool, .array, .object: throw ValueFault("expected a string")
     }
   }
 
@@ -140,7 +140,7 @@ extension JSONValue {
   func port() throws(ValueFault) -> Int {
     guard let number = integerValue ?? stringValue.flatMap({ Int64($0) }), 1...65535 ~= number
     else {
-      throw ValueFault("expected a port, a number from 1 to 65535")
+      throw ValueFault("expected a port number from 1 to 65535")
     }
     return Int(number)
   }
@@ -158,6 +158,6 @@ extension JSONValue {
     if let text = stringValue {
       return text.split(separator: ",").map { String($0.filter { $0 != " " }) }
     }
-    return try typed([String].self, "a list of texts")
+    return try typed([String].self, "a list of strings")
   }
 }

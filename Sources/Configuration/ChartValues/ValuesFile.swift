@@ -31,7 +31,11 @@ struct ValuesFile {
     if let plain = documents.first(where: { !$0.isObject }) {
       throw ChartProblem(
         .invalid, path: "",
-        "there are objects in it, and \(plain.objectValue?.keys.first ?? "something else") beside them: write the values into a file of their own"
+        """
+        the file mixes Kubernetes objects with plain values \
+        (\(plain.objectValue?.keys.first ?? "not a mapping")); move the values to a separate \
+        file
+        """
       )
     }
     var releases: [HelmRelease] = []
@@ -56,11 +60,11 @@ struct ValuesFile {
     guard documents.count <= 1 else {
       throw ChartProblem(
         .invalid, path: "",
-        "expected one document, not \(documents.count): Helm reads the first one")
+        "expected one YAML document, found \(documents.count); Helm reads only the first")
     }
     let document = documents.first ?? .null
     guard document.isNull || document.objectValue != nil else {
-      throw ChartProblem(.invalid, path: "", "values are keys and values, not a list or a text")
+      throw ChartProblem(.invalid, path: "", "expected a YAML mapping, found a list or a scalar")
     }
     guard let release = try HelmRelease(withoutKind: document) else {
       values = document
@@ -79,17 +83,26 @@ struct ValuesFile {
     guard candidates.isEmpty else {
       throw ChartProblem(
         .invalid, path: "",
-        "there are several releases in it, \(candidates.map(\.name).joined(separator: ", ")): give a file with one of them"
+        """
+        the file contains multiple releases \
+        (\(candidates.map(\.name).joined(separator: ", "))); pass a file that contains only \
+        one
+        """
       )
     }
     let kinds = documents.compactMap { $0["kind"]?.stringValue }
     guard !kinds.contains("MetalLB") else {
       throw ChartProblem(
-        .invalid, path: "", "a MetalLB object holds no Helm values: give it with --file")
+        .invalid, path: "",
+        "a MetalLB resource contains no Helm values; pass it with --file instead")
     }
     throw ChartProblem(
       .invalid, path: "",
-      "\(Set(kinds).sorted().joined(separator: ", ")): no Helm values are read from this kind; give the values alone, or a HelmRelease, HelmChart, Application or Kustomization, or a ConfigMap with the key values.yaml"
+      """
+      no Helm values found in \(Set(kinds).sorted().joined(separator: ", ")); pass a plain \
+      values file, a HelmRelease, HelmChart, Application or Kustomization, or a ConfigMap \
+      with the key values.yaml
+      """
     )
   }
 
@@ -104,7 +117,8 @@ struct ValuesFile {
       objects.append(document)
     } else {
       problems.append(
-        ChartProblem(.withoutEffect, path: name, "it is no release of Helm: apply it by itself"))
+        ChartProblem(
+          .withoutEffect, path: name, "the object is not a Helm release; apply it separately"))
     }
   }
 }

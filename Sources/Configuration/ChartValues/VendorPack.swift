@@ -36,13 +36,16 @@ extension ChartReading {
     guard !keys.isEmpty, unknown.isSuperset(of: keys), document.asksForSomething else { return }
     note(
       .invalid, "",
-      "no key in it is a value of MetalLB's chart: give the part that is, without the keys around it"
+      """
+      the file contains no known MetalLB chart values; if they are nested under other keys, \
+      move them to the top level
+      """
     )
   }
 
   private mutating func readCharts(_ charts: JSONValue) {
     guard let members = charts.objectValue else {
-      note(.invalid, "charts", "expected keys and values below it")
+      note(.invalid, "charts", "expected a YAML mapping")
       return
     }
     for (name, chart) in members {
@@ -52,7 +55,7 @@ extension ChartReading {
         continue
       }
       guard let parts = chart.objectValue else {
-        note(.invalid, path, "expected keys and values below it")
+        note(.invalid, path, "expected a YAML mapping")
         continue
       }
       if name == "metallb" {
@@ -73,7 +76,7 @@ extension ChartReading {
   /// Objects by kind and name.
   private mutating func readConfiguration(_ configuration: JSONValue, _ path: String) {
     guard let kinds = configuration.objectValue else {
-      note(.invalid, path, "expected keys and values below it")
+      note(.invalid, path, "expected a YAML mapping")
       return
     }
     for (plural, byName) in kinds {
@@ -83,7 +86,7 @@ extension ChartReading {
       }
       guard !byName.isEmptyValue else { continue }
       guard let named = byName.objectValue else {
-        note(.invalid, "\(path).\(plural)", "expected objects by name")
+        note(.invalid, "\(path).\(plural)", "expected a map from names to objects")
         continue
       }
       for (name, object) in named where !object.isNull {
@@ -96,7 +99,7 @@ extension ChartReading {
     _ object: JSONValue, _ name: String, _ kind: (String, String), _ path: String
   ) {
     guard let members = object.objectValue else {
-      note(.invalid, path, "expected keys and values below it")
+      note(.invalid, path, "expected a YAML mapping")
       return
     }
     var result: JSONValue = [
@@ -153,7 +156,9 @@ extension ChartReading {
       "metallb.addresses",
       .read { reading, value, _ throws(ValueFault) in
         let addresses = try value.texts()
-        guard !addresses.isEmpty else { throw ValueFault("expected at least one range or CIDR") }
+        guard !addresses.isEmpty else {
+          throw ValueFault("expected at least one address range or CIDR")
+        }
         reading.packPool["addresses"] = .strings(addresses)
       }),
   ])
@@ -189,19 +194,19 @@ extension ChartReading {
   /// `"metallb-system": "a=b,c=d"`. Templates of the vendor's platform cannot be evaluated here.
   private mutating func addNamespaceLabels(_ value: JSONValue, _ path: String) throws(ValueFault) {
     guard let members = value.objectValue else {
-      throw ValueFault("expected texts by the name of a namespace")
+      throw ValueFault("expected a map from namespace names to label lists")
     }
     for (_, list) in members {
       for pair in try list.text().split(separator: ",") {
         let parts = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
         let key = String(parts[0].filter { $0 != " " })
         guard parts.count == 2, !key.isEmpty else {
-          throw ValueFault("expected key=value: \(pair)")
+          throw ValueFault("expected key=value, got \"\(pair)\"")
         }
         guard !parts[1].contains("{{") else {
           note(
             .withoutEffect, "\(path).\(key)",
-            "its template is evaluated by the pack's platform only")
+            "the value contains a template that only the pack vendor's platform can evaluate")
           continue
         }
         options.namespaceLabels[key] = String(parts[1])
@@ -213,7 +218,7 @@ extension ChartReading {
   mutating func addConfigMap(_ value: JSONValue) throws(ValueFault) {
     guard !value.isEmptyValue else { return }
     guard value.objectValue != nil, let text = try? value.yamlText() else {
-      throw ValueFault("expected the configuration as keys and values")
+      throw ValueFault("expected the configuration as a YAML mapping")
     }
     objects.append([
       "apiVersion": "v1", "kind": "ConfigMap", "metadata": ["name": "config"],

@@ -95,7 +95,7 @@ struct AddressPoolReconciler: Sendable {
     if !answer.isAccepted {
       recorder.record(.warning, reason: answer.reason, answer.message, on: pool)
       logger.warning(
-        "AddressPool is not used as it stands",
+        "AddressPool was not accepted",
         metadata: [
           "pool": "\(pool.namespacedName)", "reason": "\(answer.reason)",
           "message": "\(answer.message)",
@@ -114,8 +114,8 @@ struct AddressPoolReconciler: Sendable {
       Answer(
         isAccepted: false, reason: reason,
         message: """
-          AddressPools count in namespace \(namespace) only, where the operator runs: \
-          create it there
+          this AddressPool is ignored because it is not in the operator's namespace; create it \
+          in namespace \(namespace)
           """), on: pool)
   }
 }
@@ -131,35 +131,40 @@ extension AddressPoolReconciler.Answer {
       self.init(
         isAccepted: false, reason: AddressPoolReason.configMapNotOwned.rawValue,
         message: """
-          \(configMap) was written by a user and is left alone: delete it, or annotate it with \
-          \(LegacyConfigMap.adoptAnnotation): "true" to have it taken over
+          \(configMap) is not managed by the operator, so AddressPools have no effect; delete \
+          the ConfigMap, or annotate it with \(LegacyConfigMap.adoptAnnotation)=true to let the \
+          operator adopt it
           """)
     case .charts(let name):
       self.init(
         isAccepted: false, reason: AddressPoolReason.configMapNotOwned.rawValue,
         message: """
-          ConfigMap \(name) of a Helm chart configures MetalLB: apply what metallb convert \
-          --from-cluster prints, then delete it
+          MetalLB is configured by ConfigMap \(name) from a Helm chart, so AddressPools have no \
+          effect; apply the output of "metallb convert --from-cluster", then delete the \
+          ConfigMap
           """)
     case .adoptionPending(let missing):
       self.init(
         isAccepted: false, reason: AddressPoolReason.configMapNotOwned.rawValue,
         message: """
-          \(configMap) was not written by the operator and cannot be taken over yet: no object \
-          replaces its entries for \(missing.joined(separator: ", "))
+          the operator cannot adopt \(configMap) yet; create equivalent custom resources for \
+          these entries: \(missing.joined(separator: ", "))
           """)
     case .operators, .adopted:
       if let fault = verdict.fault {
         let consequence =
-          verdict.entry == nil ? "the pool is left out" : "its last valid version stays in use"
+          verdict.entry == nil ? "the pool is ignored" : "the last valid version remains in use"
         self.init(
           isAccepted: false, reason: fault.reason.rawValue, message: "\(fault) (\(consequence))")
       } else {
         self.init(
           isAccepted: true, reason: AddressPoolReason.accepted.rawValue,
           message: isUsed
-            ? "in \(configMap)"
-            : "used as soon as there is a MetalLB object named \(MetalLB.singletonName)")
+            ? "the pool was added to \(configMap)"
+            : """
+            the pool is valid and takes effect when a MetalLB resource named \
+            \(MetalLB.singletonName) is created
+            """)
       }
     }
   }

@@ -105,7 +105,7 @@ final class FRRConfigurationSweep: Sendable {
       // frr-k8s was never installed.
     } catch let error as KubernetesError where error.isForbidden {
       logger.warning(
-        "no right to look for unused FRRConfigurations of speakers",
+        "cannot clean up unused speaker FRRConfigurations: missing RBAC permissions",
         metadata: ["namespace": "\(namespace)", "error": "\(error.plainText)"])
     }
   }
@@ -116,7 +116,7 @@ final class FRRConfigurationSweep: Sendable {
         FRRConfiguration.resource, object.metadata.name, namespace: namespace,
         options: DeleteOptions(uid: object.metadata.uid))
       logger.info(
-        "removed an unused FRRConfiguration of a speaker",
+        "deleted unused speaker FRRConfiguration",
         metadata: ["object": "\(namespace)/\(object.metadata.name)"])
     } catch let error as KubernetesError where error.isNotFound || error.isConflict {
       return

@@ -41,8 +41,9 @@ struct ImagePull: Sendable {
     guard case .failed(let reason) = progress else { return progress }
     return .failed(
       """
-      no node can pull \(image) for its speaker, which goes on with \(old): \(reason). Correct SPEAKER_IMAGE of this \
-      operator, or the imagePullSecrets of ServiceAccount \(settings.environment.names(ComponentName.speaker))
+      no node can pull the speaker image \(image): \(reason); the speakers continue to run \
+      \(old); check the operator's SPEAKER_IMAGE variable and the imagePullSecrets of \
+      ServiceAccount \(settings.environment.names(ComponentName.speaker))
       """)
   }
 

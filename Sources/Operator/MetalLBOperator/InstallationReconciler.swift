@@ -135,9 +135,10 @@ final class InstallationReconciler: Sendable {
       return .init(
         reason: .monitorsUnavailable,
         message: """
-          this cluster does not know \(unknownKinds.joined(separator: ", ")) (\(Monitors.group)): \
-          install the Prometheus operator, or start this operator without DEPLOY_SERVICEMONITORS, \
-          DEPLOY_PODMONITORS and DEPLOY_PROMETHEUSRULES
+          the cluster has no CRD for \(unknownKinds.joined(separator: ", ")) \
+          (\(Monitors.group)); install the Prometheus Operator, or unset \
+          DEPLOY_SERVICEMONITORS, DEPLOY_PODMONITORS and DEPLOY_PROMETHEUSRULES on the MetalLB \
+          operator
           """)
     }
     return backend == .native ? nil : speakerReports.refusalByFRR
@@ -150,7 +151,7 @@ final class InstallationReconciler: Sendable {
       try await reporter.report(
         metalLB, .unknown, .init(reason: reason, message: "\(reason.rawValue): \(error.plainText)"))
     } catch {
-      reporter.logger.debug("cannot write status", metadata: ["error": "\(error.plainText)"])
+      reporter.logger.debug("failed to update status", metadata: ["error": "\(error.plainText)"])
     }
   }
 }

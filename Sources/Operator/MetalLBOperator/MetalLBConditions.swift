@@ -73,11 +73,14 @@ extension MetalLBConditions.Problem {
     let labels = (spec.nodeSelector ?? [:]).map { "\($0.key)=\($0.value)" }.sorted()
     let cause =
       labels.isEmpty
-      ? "each has a taint, or another system than Linux: add the taint to spec.speakerTolerations"
-      : """
-      none has all labels of spec.nodeSelector (\(labels.joined(separator: ", "))), or taints keep them off: label a \
-      node, or change the selector
+      ? """
+      every node is tainted or does not run Linux; add a toleration to spec.speakerTolerations
       """
-    return Self(reason: .noNodeSelected, message: "no node runs a speaker: \(cause)")
+      : """
+      no node matches spec.nodeSelector (\(labels.joined(separator: ", "))), or all matching \
+      nodes are tainted; label a node, change the selector, or add a toleration to \
+      spec.speakerTolerations
+      """
+    return Self(reason: .noNodeSelected, message: "speakers cannot be scheduled: \(cause)")
   }
 }

@@ -29,7 +29,7 @@ struct MetalLBObjects: Sendable {
   var obstacle: String? {
     guard let error = informer.unavailable else { return nil }
     return error.isNotFound
-      ? "the API server does not know MetalLB objects: apply the CRDs of the installation"
-      : "cannot read MetalLB objects: \(error)"
+      ? "the MetalLB CRD is not installed; apply the CRDs from the installation manifest"
+      : "failed to list MetalLB resources: \(error)"
   }
 }

@@ -40,10 +40,10 @@ struct MetalLBReporter: Sendable {
     }
     if let available = change.news(of: "Available"), available.status == "True" {
       recorder.record(
-        .normal, reason: "Available", "controller and speakers are running", on: metalLB)
+        .normal, reason: "Available", "the controller and speakers are running", on: metalLB)
     }
     let held = change.conditions.filter { $0.status == "True" }.map(\.type)
-    logger.info("wrote status", metadata: ["conditions": "\(held.joined(separator: ","))"])
+    logger.info("updated status", metadata: ["conditions": "\(held.joined(separator: ","))"])
     return true
   }
 }

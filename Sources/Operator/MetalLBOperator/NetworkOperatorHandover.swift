@@ -20,13 +20,16 @@ struct NetworkOperatorHandover: Sendable {
     case .missing:
       return .init(
         reason: .waitingForNetworkOperator,
-        message: "there is no Network \(NetworkOperator.networkName) to ask for FRR")
+        message: """
+          cannot enable frr-k8s in the Cluster Network Operator: Network \
+          \(NetworkOperator.networkName) (operator.openshift.io) was not found
+          """)
     case .asked: return nil
     case .unasked(let patch):
       _ = try await client.patch(
         NetworkOperator.networkResource, NetworkOperator.networkName, .merge(patch),
         options: WriteOptions(fieldManager: FieldManager.objects))
-      logger.info("asked the network operator for FRR")
+      logger.info("enabled frr-k8s in the Cluster Network Operator")
       return nil
     }
   }

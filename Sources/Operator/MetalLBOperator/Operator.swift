@@ -32,7 +32,7 @@ package final class Operator: ServiceLifecycle.Service {
   private let logger: Logger
   private let metrics: OperatorMetrics
   /// Returns why the operator is not ready.
-  private let obstacle = Mutex<@Sendable () -> String?>({ "does not know the cluster yet" })
+  private let obstacle = Mutex<@Sendable () -> String?>({ "waiting for cluster discovery" })
   /// The TLS settings for servers of this process: the first ones, and each change. For one consumer.
   package let tls: AsyncStream<OperatorEnvironment.TLSOptions>
   private let tellTLS: AsyncStream<OperatorEnvironment.TLSOptions>.Continuation
@@ -59,7 +59,7 @@ package final class Operator: ServiceLifecycle.Service {
   package func run() async throws {
     guard let facts = try await readFacts() else { return }
     logger.info(
-      "found cluster",
+      "detected cluster platform",
       metadata: [
         "platform": "\(facts.platform.rawValue)",
         "version": "\(facts.version.map(\.description) ?? "unknown")",
@@ -70,7 +70,7 @@ package final class Operator: ServiceLifecycle.Service {
         return try await stand(facts)
       } catch LeaderElectionError.lost(let lease) {
         logger.warning(
-          "lost leadership; standing for election again", metadata: ["lease": "\(lease)"])
+          "lost leadership; rejoining leader election", metadata: ["lease": "\(lease)"])
       }
     }
   }
@@ -83,7 +83,7 @@ package final class Operator: ServiceLifecycle.Service {
     let parts = OperatorParts(
       facts, options: options, client: writer, time: time, logger: logger)
     parts.openShift?.onTLSChange { [weak self] in self?.note(tls: $0) }
-    obstacle.withLock { $0 = { parts.obstacle ?? "has not read everything yet" } }
+    obstacle.withLock { $0 = { parts.obstacle ?? "waiting for informer caches to sync" } }
     let services: [any ServiceLifecycle.Service] =
       parts.services + (elector.map { [$0] } ?? []) + [makeController(parts, elector)]
     try await ServiceGroup(parts: services, logger: logger).run()
@@ -115,7 +115,7 @@ package final class Operator: ServiceLifecycle.Service {
         failures += 1
         let delay = backoff.delay(afterFailures: failures, using: &generator)
         logger.warning(
-          "cannot read about the cluster",
+          "cluster discovery failed; retrying",
           metadata: ["error": "\(error.plainText)", "retryIn": "\(delay)"])
         do {
           try await cancelWhenGracefulShutdown { try await self.time.sleep(for: delay) }

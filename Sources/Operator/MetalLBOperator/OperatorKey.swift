@@ -13,7 +13,7 @@ enum OperatorKey: Sendable, Hashable, CustomStringConvertible {
     switch self {
     case .installation: "installation"
     case .addressPools: "addressPools"
-    case .refusal(let name): "refusal of \(name)"
+    case .refusal(let name): "ignored MetalLB \(name)"
     }
   }
 }

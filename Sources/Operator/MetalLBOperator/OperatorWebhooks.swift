@@ -46,10 +46,15 @@ package struct OperatorWebhooks: Sendable {
     var warnings: [String] = []
     if metalLB.metadata.namespace != environment.namespace {
       warnings.append(
-        "nothing is installed for a MetalLB object outside of namespace \(environment.namespace)")
+        """
+        this MetalLB resource will be ignored: metadata.namespace must be \
+        \(environment.namespace)
+        """)
     } else if metalLB.metadata.name != MetalLB.singletonName {
       warnings.append(
-        "nothing is installed for a MetalLB object whose name is not \(MetalLB.singletonName)")
+        """
+        this MetalLB resource will be ignored: metadata.name must be \(MetalLB.singletonName)
+        """)
     }
     return .allowed(warnings: warnings)
   }
@@ -67,13 +72,16 @@ package struct OperatorWebhooks: Sendable {
         counts ? client.list(IPAddressPool.self, namespace: environment.namespace).items : []
       (pools, ipAddressPools) = try await (allPools, otherPools)
     } catch {
-      return .failed("cannot read the other pools: \(error.plainText)")
+      return .failed("failed to list existing pools: \(error.plainText)")
     }
     if request.operation == .create,
       let other = pools.first(where: { $0.metadata.name == name.name && $0.namespacedName != name })
     {
       return .denied(
-        "AddressPool \(name.name) already exists in namespace \(other.namespacedName.namespace)")
+        """
+        AddressPool \(name.name) already exists in namespace \
+        \(other.namespacedName.namespace); AddressPool names must be unique across namespaces
+        """)
     }
     var candidate = pool
     // The candidate has the last rank, so existing objects win every conflict.
@@ -89,7 +97,9 @@ package struct OperatorWebhooks: Sendable {
     var warnings = AddressPoolAdmission.doubts(about: pool)
     if !counts {
       warnings.append(
-        "AddressPools count in namespace \(environment.namespace) only, where the operator runs")
+        """
+        this AddressPool will be ignored: metadata.namespace must be \(environment.namespace)
+        """)
     }
     return .allowed(warnings: warnings)
   }

@@ -83,7 +83,7 @@ final class OwnedObjects: Sendable {
       throw error
     }
     logger.info(
-      live == nil ? "applied object" : "brought object in line", metadata: ["object": "\(key)"])
+      live == nil ? "applied object" : "updated object", metadata: ["object": "\(key)"])
   }
 
   /// Removes all objects of the inventory except those that `isKept` selects.
@@ -114,7 +114,7 @@ final class OwnedObjects: Sendable {
       if let error = error.asKubernetesError, error.isNotFound || error.isConflict { return }
       throw error
     }
-    logger.info("removed object", metadata: ["object": "\(key)"])
+    logger.info("deleted object", metadata: ["object": "\(key)"])
   }
 
   private func informer(of kind: ResourceKind) -> Informer<LiveObject>? {
@@ -139,6 +139,6 @@ final class OwnedObjects: Sendable {
         ["op": "replace", "path": "/metadata/managedFields", "value": .array(entries)],
         ["op": "replace", "path": "/metadata/resourceVersion", "value": .string(version)],
       ]), options: WriteOptions(fieldManager: FieldManager.objects))
-    logger.info("took over fields", metadata: ["object": "\(key)"])
+    logger.info("took ownership of managed fields", metadata: ["object": "\(key)"])
   }
 }

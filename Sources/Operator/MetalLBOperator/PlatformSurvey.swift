@@ -65,7 +65,7 @@ final class PlatformSurvey: ServiceLifecycle.Service {
     } catch is CancellationError {
       throw CancellationError()
     } catch {
-      logger.debug("cannot look at the platform", metadata: ["error": "\(error.plainText)"])
+      logger.debug("platform check failed", metadata: ["error": "\(error.plainText)"])
       return false
     }
     let isNews = state.withLock { state in
@@ -112,7 +112,7 @@ final class PlatformSurvey: ServiceLifecycle.Service {
     } catch let error as KubernetesError where error.isForbidden {
       guard state.withLock({ $0.unreadable.insert(what).inserted }) else { return }
       logger.warning(
-        "the platform check has no right to read some objects",
+        "skipping part of the platform check: missing RBAC permissions",
         metadata: ["what": "\(what)", "error": "\(error.plainText)"])
     }
   }

@@ -77,9 +77,10 @@ struct PlatformVerdict: Sendable, Hashable {
     return Finding(
       status: .supported, reason: .priorityClassRefused,
       message: """
-        Pods of \(components.joined(separator: " and ")) have no priority class and no CPU request, so other Pods of a busy \
-        node slow them down: this namespace does not admit their class (\(refusals[components[0]] ?? "")). Allow it with a \
-        ResourceQuota, then set \(fields.joined(separator: " and "))
+        the \(components.joined(separator: " and ")) Pods run without a priority class or CPU \
+        request and may be starved of CPU on a busy node, because their default priority class \
+        was rejected in this namespace (\(refusals[components[0]] ?? "")); allow the class with \
+        a ResourceQuota, then set \(fields.joined(separator: " and "))
         """)
   }
 
@@ -87,7 +88,8 @@ struct PlatformVerdict: Sendable, Hashable {
     Finding(
       status: .supported, reason: .hostRulesOff,
       message: """
-        some addresses answer no ping and do not refuse closed ports, although spec.extensions.hostRules is Enabled: \
+        spec.extensions.hostRules is Enabled but inactive on some nodes, so addresses on those \
+        nodes neither respond to ping nor reject connections to closed ports: \
         \(hostRulesObstacles.joined(separator: "; "))
         """)
   }
@@ -101,8 +103,8 @@ struct PlatformVerdict: Sendable, Hashable {
       add(
         .unsupported, .kubernetesTooOld,
         """
-        Kubernetes \(version) is older than \(KubernetesVersion.oldestSupported), the oldest version \
-        that this operator is made for: upgrade the cluster
+        Kubernetes \(version) is not supported; upgrade the cluster to \
+        \(KubernetesVersion.oldestSupported) or later
         """)
     }
     for provider in NodeProvider.allCases {
@@ -120,33 +122,34 @@ struct PlatformVerdict: Sendable, Hashable {
       add(
         .unsupported, .otherMetalLBPresent,
         """
-        \(name) is a speaker of another MetalLB: both would announce addresses and use the same ports \
-        of the nodes; remove one of them
+        \(name) belongs to another MetalLB installation, which would announce the same \
+        addresses and use the same host ports; remove one of the installations
         """)
     }
     if let name = facts.ipFailover {
       add(
         .unsupported, .ipFailoverPresent,
         """
-        \(name) moves addresses between nodes by itself, which MetalLB is incompatible with: remove \
-        IP failover before you use MetalLB
+        \(name) runs IP failover (keepalived), which is incompatible with MetalLB; remove it \
+        before you use MetalLB
         """)
     }
     if !hasClass, let name = facts.serviceLBWorkload ?? facts.serviceLBNode.map({ "Node \($0)" }) {
       add(
         .unsupported, .serviceLBPresent,
         """
-        ServiceLB of K3s gives addresses to the same Services (\(name)): start the K3s servers with \
-        --disable=servicelb, or set spec.loadBalancerClass
+        K3s ServiceLB is enabled (see \(name)) and assigns addresses to the same \
+        Services as MetalLB; start the K3s servers with --disable=servicelb, or set \
+        spec.loadBalancerClass
         """)
     }
     if facts.isStrictARPMissing {
       add(
         .unsupported, .strictARPRequired,
         """
-        kube-proxy runs in IPVS mode without strict ARP, so that every node answers for every \
-        address: set mode to nftables in ConfigMap kube-system/kube-proxy and restart kube-proxy; \
-        where IPVS has to stay, set ipvs.strictARP to true
+        kube-proxy runs in IPVS mode without strict ARP, so every node replies to ARP \
+        requests for every Service address; in ConfigMap kube-system/kube-proxy, set mode to \
+        nftables or set ipvs.strictARP to true, then restart kube-proxy
         """)
     }
     return findings

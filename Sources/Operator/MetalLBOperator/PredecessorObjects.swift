@@ -44,12 +44,12 @@ final class PredecessorObjects: Sendable {
       try await client.delete(
         key.resource, key.name.name, namespace: namespace,
         options: DeleteOptions(propagation: .background, uid: object.metadata.uid))
-      logger.info("removed an object of another operator", metadata: ["object": "\(key)"])
+      logger.info("deleted object left by a previous operator", metadata: ["object": "\(key)"])
     } catch let error as KubernetesError where error.isNotFound || error.isConflict {
       return
     } catch let error as KubernetesError where error.isForbidden {
       logger.warning(
-        "no right to look for objects of another operator",
+        "cannot clean up object left by a previous operator: missing RBAC permissions",
         metadata: ["object": "\(key)", "error": "\(error.plainText)"])
     }
   }

@@ -49,7 +49,7 @@ extension Readiness.Workload {
   }
 
   private static let absent = " does not exist yet"
-  private static let outdated = ": its newest version is not acted upon yet"
+  private static let outdated = ": waiting for the spec update to be observed"
 
   private static func reason(_ deployment: Deployment?) -> String? {
     guard let deployment else { return absent }
@@ -59,7 +59,7 @@ extension Readiness.Workload {
     let wanted = deployment.spec?.replicas ?? 1
     let (ready, updated) = (status.readyReplicas ?? 0, status.updatedReplicas ?? 0)
     if ready == wanted, updated == wanted { return nil }
-    return ": of \(wanted) Pods \(ready) ready, \(updated) of the newest version"
+    return ": \(ready)/\(wanted) Pods ready, \(updated) up to date"
   }
 
   private static func reason(_ daemonSet: DaemonSet?) -> String? {
@@ -73,8 +73,8 @@ extension Readiness.Workload {
       return nil
     }
     return """
-      : of \(wanted) Pods \(status.currentNumberScheduled) scheduled, \(status.numberReady) ready, \
-      \(updated) of the newest version
+      : \(status.numberReady)/\(wanted) Pods ready, \(updated) up to date, \
+      \(status.currentNumberScheduled) scheduled
       """
   }
 }

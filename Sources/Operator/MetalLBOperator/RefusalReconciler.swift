@@ -18,7 +18,7 @@ struct RefusalReconciler: Sendable {
     }
     guard try await reporter.report(object, .unknown, problem) else { return }
     reporter.logger.warning(
-      "refused MetalLB object",
+      "ignoring MetalLB resource",
       metadata: ["object": "\(name)", "reason": "\(problem.reason.rawValue)"])
   }
 
@@ -27,14 +27,14 @@ struct RefusalReconciler: Sendable {
       return .init(
         reason: .incorrectNamespace,
         message: """
-          MetalLB objects count in namespace \(metalLBs.namespace) only, where the operator runs: \
-          create it there, with the name \(MetalLB.singletonName)
+          this MetalLB resource is ignored because it is not in the operator's namespace; \
+          create it in namespace \(metalLBs.namespace) with the name \(MetalLB.singletonName)
           """)
     }
     return .init(
       reason: .incorrectName,
       message: """
-        \(name.name) is not a name that counts: there is one MetalLB object, and its name is \
+        this MetalLB resource is ignored because it is named \(name.name); the name must be \
         \(MetalLB.singletonName)
         """)
   }

@@ -42,7 +42,7 @@ package struct SettingsFollower<Settings: Sendable>: ServiceLifecycle.Service {
         guard let next = await nextSettings() else { return nil }
         // A group can only be stopped after its start.
         try await started.wait()
-        logger.info("restarting the servers with new settings")
+        logger.info("restarting servers to apply new settings")
         await group.triggerGracefulShutdown()
         return next
       }

@@ -66,7 +66,7 @@ final class WebhookServerSettings: Sendable {
         continue
       }
       logger.info(
-        "restarted the webhook server, which has older TLS settings",
+        "restarted webhook server to apply new TLS settings",
         metadata: ["pod": "\(pod.metadata.name)"])
     }
   }

@@ -45,8 +45,8 @@ enum AffinityCheck {
   private static func weight(_ term: Place) -> [MetalLBProblem] {
     let weight = term["weight"].value?.integerValue
     if let weight, 1...100 ~= weight { return [] }
-    let text = weight.map(String.init) ?? "not set"
-    return [term["weight"].problem("is \(text): write a number from 1 to 100")]
+    let detail = weight.map { ", got \($0)" } ?? ""
+    return [term["weight"].problem("must be a number from 1 to 100\(detail)")]
   }
 
   private static func nodeTerm(_ term: Place) -> [MetalLBProblem] {
@@ -58,7 +58,7 @@ enum AffinityCheck {
     guard term.value != nil else { return [] }
     let topology = term["topologyKey"]
     let isMissing = topology.value?.stringValue?.isEmpty ?? true
-    return (isMissing ? [topology.problem("is empty: write a label of nodes")] : [])
+    return (isMissing ? [topology.problem("must be set to a node label key")] : [])
       + ["labelSelector", "namespaceSelector"].flatMap {
         operators(term[$0]["matchExpressions"], labelOperators)
       }
@@ -72,7 +72,7 @@ enum AffinityCheck {
       let text = place.value?.stringValue ?? ""
       if allowed.contains(text) { return nil }
       return place.problem(
-        "\"\(text)\" is no operator: write one of \(allowed.joined(separator: ", "))")
+        "unsupported operator \"\(text)\"; must be one of \(allowed.joined(separator: ", "))")
     }
   }
 }

@@ -29,7 +29,7 @@ enum FRRStartup {
   private static func daemons(keepsRoutes: Bool) -> String {
     let zebra = keepsRoutes ? " -K 120" : ""
     let running = """
-      # Sessions need bgpd, their supervision bfdd; zebra, staticd and watchfrr always run.
+      # MetalLB needs bgpd for BGP and bfdd for BFD. FRR always starts zebra, staticd and watchfrr.
       bgpd=yes
       bfdd=yes
 
@@ -50,7 +50,7 @@ enum FRRStartup {
   }
 
   private static let configuration = """
-    ! Replaced as soon as there is something to configure.
+    ! Initial configuration. The reloader replaces it with the generated configuration.
     frr version 8.0
     frr defaults traditional
     hostname Router

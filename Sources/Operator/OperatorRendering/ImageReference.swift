@@ -82,10 +82,10 @@ package enum ImageReferenceError: Error, Hashable, CustomStringConvertible {
 
   package var description: String {
     switch self {
-    case .empty: "it is empty"
-    case .malformedRepository(let text): "\"\(text)\" is not the name of a repository"
-    case .malformedTag(let text): "\"\(text)\" is not a tag"
-    case .malformedDigest(let text): "\"\(text)\" is not a digest: write sha256:…"
+    case .empty: "the reference is empty"
+    case .malformedRepository(let text): "invalid repository name \"\(text)\""
+    case .malformedTag(let text): "invalid tag \"\(text)\""
+    case .malformedDigest(let text): "invalid digest \"\(text)\"; expected sha256:<hex digits>"
     }
   }
 }

@@ -37,7 +37,8 @@ package enum MetalLBValidation {
       else { return nil }
       return MetalLBProblem(
         field: "\(field)[\(index)].tolerationSeconds",
-        message: "needs the effect NoExecute, which is \"\(toleration.effect ?? "")\"")
+        message:
+          "can be set only when effect is NoExecute, but effect is \"\(toleration.effect ?? "")\"")
     }
   }
 
@@ -47,7 +48,7 @@ package enum MetalLBValidation {
     return [
       MetalLBProblem(
         field: "spec.speakerGratuitousARPInterval",
-        message: "\"\(text)\" is not a duration: write 60s or 1m30s, or 0 for never")
+        message: "invalid duration \"\(text)\"; use a value such as 60s or 1m30s, or 0 to disable")
     ]
   }
 
@@ -59,7 +60,8 @@ package enum MetalLBValidation {
       let names = BGPBackend.allCases.map(\.rawValue).joined(separator: ", ")
       return [
         MetalLBProblem(
-          field: "spec.bgpBackend", message: "\"\(name)\" is not a backend: write one of \(names)")
+          field: "spec.bgpBackend",
+          message: "unsupported backend \"\(name)\"; must be one of \(names)")
       ]
     }
     guard backend == .frrK8sExternal,
@@ -68,7 +70,10 @@ package enum MetalLBValidation {
     return [
       MetalLBProblem(
         field: "spec.frrk8sConfig.namespace",
-        message: "is needed with the backend frr-k8s-external: write where frr-k8s runs")
+        message: """
+          required when spec.bgpBackend is frr-k8s-external; set it to the namespace in which \
+          frr-k8s runs
+          """)
     ]
   }
 
@@ -79,13 +84,13 @@ package enum MetalLBValidation {
       problems.append(
         MetalLBProblem(
           field: "spec.extensions.bmpCollector.address",
-          message: "\"\(collector.address)\" is not an IP address: names are not looked up"))
+          message: "\"\(collector.address)\" is not an IP address; hostnames are not supported"))
     }
     if collector.port == 0 {
       problems.append(
         MetalLBProblem(
           field: "spec.extensions.bmpCollector.port",
-          message: "is 0: write a number from 1 to 65535"))
+          message: "must be a number from 1 to 65535, got 0"))
     }
     return problems
   }

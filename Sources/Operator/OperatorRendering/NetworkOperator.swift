@@ -30,15 +30,15 @@ package enum NetworkOperator {
     guard let minimum else { return .capable }
     let versions = object?[path: ["status", "versions"]]?.arrayValue ?? []
     guard let text = versions.first(where: { $0["name"] == "operator" })?["version"]?.stringValue
-    else { return .unknown("ClusterOperator \(objectName) does not say its version") }
+    else { return .unknown("ClusterOperator \(objectName) does not report a version") }
     guard let version = SemanticVersion(text) else {
-      return .unknown("ClusterOperator \(objectName) has the version \"\(text)\", which is none")
+      return .unknown("ClusterOperator \(objectName) reports an invalid version \"\(text)\"")
     }
     guard version < minimum else { return .capable }
     return .tooOld(
       """
-      the cluster network operator has version \(version) and runs frr-k8s from \(minimum): update \
-      the cluster, or set spec.bgpBackend to another backend
+      Cluster Network Operator \(version) cannot deploy frr-k8s, which requires version \
+      \(minimum) or later; upgrade the cluster, or choose a different spec.bgpBackend
       """)
   }
 

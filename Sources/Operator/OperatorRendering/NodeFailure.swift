@@ -95,9 +95,12 @@ package enum NodeFailure {
       object.status.conditions.all(c, c in oldObject.status.conditions || (c.type == 'Ready' && c.status == 'False')) \
       && oldObject.status.conditions.all(c, object.status.conditions.exists(n, n.type == c.type))
       """,
-      "MetalLB may only set the condition Ready to False"
+      "MetalLB may only set a Pod's Ready condition to False"
     ),
-    (unchanged("status", except: ["conditions"]), "MetalLB may only change conditions of a Pod"),
+    (
+      unchanged("status", except: ["conditions"]),
+      "MetalLB may only change a Pod's status.conditions"
+    ),
     (
       // The server keeps the others of these as they are.
       unchanged(
@@ -106,7 +109,7 @@ package enum NodeFailure {
           "managedFields", "resourceVersion", "generation", "deletionTimestamp",
           "deletionGracePeriodSeconds",
         ]),
-      "MetalLB may not change the metadata of a Pod"
+      "MetalLB may not change a Pod's metadata"
     ),
   ]
 
@@ -126,13 +129,15 @@ extension NodeFailure {
     guard input.wantsNodeFailure, !input.reactsToNodeFailure else { return nil }
     let cause =
       input.hasAdmissionPolicies
-      ? "upstream's controller does not know it"
+      ? "the upstream controller image does not support it"
       : """
-      it needs Kubernetes 1.30 or newer, whose \(policy.kind) limits the controller's right to change the status of Pods
+      it requires Kubernetes 1.30 or later, because a \(policy.kind) must restrict the \
+      controller's permission to update Pod status
       """
     return """
-      spec.extensions.nodeFailure has no effect: \(cause). Services use the Pods of a dead node until Kubernetes notices. All \
-      else works; remove the field to clear this condition
+      spec.extensions.nodeFailure has no effect: \(cause). Services keep sending traffic to \
+      Pods on a failed node until Kubernetes detects the failure. Other features are not \
+      affected. Remove the field to clear this condition.
       """
   }
 }

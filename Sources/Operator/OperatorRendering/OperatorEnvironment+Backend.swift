@@ -20,8 +20,8 @@ extension OperatorEnvironment {
     if backend == .frrK8sExternal, frrK8sNamespace(of: spec, backend: backend) == nil {
       problems.append(
         """
-        DEPLOY_FRRK8S_FROM_CNO=true needs to know where frr-k8s runs: set FRRK8S_EXTERNAL_NAMESPACE \
-        or spec.frrk8sConfig.namespace
+        DEPLOY_FRRK8S_FROM_CNO=true requires the namespace in which frr-k8s runs; set \
+        FRRK8S_EXTERNAL_NAMESPACE or spec.frrk8sConfig.namespace
         """)
     }
     return problems
@@ -40,15 +40,15 @@ extension OperatorEnvironment {
       listeners += [
         ("FRRK8S_HTTPS_METRICS_PORT", ports.frrK8sMetrics),
         ("FRRK8S_FRR_HTTPS_METRICS_PORT", ports.frrK8sFRRMetrics),
-        ("the health port of frr-k8s", ports.frrK8sHealth),
-        ("the webhook port of frr-k8s", ports.frrK8sWebhook),
+        ("the frr-k8s health port", ports.frrK8sHealth),
+        ("the frr-k8s webhook port", ports.frrK8sWebhook),
       ]
     }
     return listeners.enumerated().flatMap { index, listener in
       listeners[..<index].filter { $0.1 == listener.1 }.map {
         """
-        \($0.0) and \(listener.0) are both \(listener.1), and with the backend \(backend.rawValue) \
-        they are on one host: choose another port
+        \($0.0) and \(listener.0) are both \(listener.1), but the \(backend.rawValue) backend \
+        listens on both ports on the host network; choose a different port
         """
       }
     }

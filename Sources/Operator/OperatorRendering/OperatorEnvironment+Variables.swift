@@ -27,6 +27,7 @@ extension OperatorEnvironment {
     images.saidToBeUpstreams = saidToBeUpstreams
     self.monitors = monitors
     hasPrometheusRules = reader.isOn("DEPLOY_PROMETHEUSRULES")
+    runbooksURL = reader.value("RUNBOOKS_URL") ?? Self.defaultRunbooksURL
     hasNetworkPolicies = !reader.isOn("DISABLE_NETWORK_POLICIES")
     ignoresExclusionLabel = reader.isOn("IGNORE_EXCLUDE_LB")
     self.apiServerPort = apiServerPort

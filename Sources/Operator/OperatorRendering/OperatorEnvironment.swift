@@ -11,6 +11,8 @@ package struct OperatorEnvironment: Sendable, Hashable {
   package var monitors: Monitors
   /// Whether there are alerting rules for Prometheus.
   package var hasPrometheusRules: Bool
+  /// The URL of the runbooks page. Each alert links to its own section of that page.
+  package var runbooksURL = Self.defaultRunbooksURL
   /// Whether the controller gets a NetworkPolicy.
   package var hasNetworkPolicies: Bool
   /// A port of the API server for network policies, beside those that are found.
@@ -26,6 +28,10 @@ package struct OperatorEnvironment: Sendable, Hashable {
   package var usesFRRK8sOfNetworkOperator: Bool
   /// The oldest network operator that can.
   package var minimumNetworkOperatorVersion: SemanticVersion?
+
+  /// A placeholder, like the default `--url` of `hack/release`. Release images set `RUNBOOKS_URL` to the real page.
+  package static let defaultRunbooksURL =
+    "https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md"
 
   /// FRR's image in upstream's charts.
   package static let defaultFRRImage = "quay.io/frrouting/frr:10.5.3"
@@ -149,23 +155,26 @@ extension OperatorEnvironmentError.Problem: CustomStringConvertible {
     case .missing(let name):
       "environment variable \(name) is not set"
     case .notAPort(let name, let value):
-      "\(name)=\"\(value)\" is not a port: write a number from 1 to 65535"
+      "\(name)=\"\(value)\" is not a valid port; use a number from 1 to 65535"
     case .notAnImage(let name, let value, let error):
-      "\(name)=\"\(value)\" is not an image: \(error)"
+      "\(name)=\"\(value)\" is not a valid image reference: \(error)"
     case .notATLSVersion(let value):
-      "TLS_MIN_VERSION=\"\(value)\" is not a version: write VersionTLS10 to VersionTLS13"
+      "TLS_MIN_VERSION=\"\(value)\" is not a TLS version; use VersionTLS10 to VersionTLS13"
     case .notACurveList(let value):
-      "TLS_CURVE_PREFERENCES=\"\(value)\" is not a list of distinct numbers of known curves"
+      """
+      TLS_CURVE_PREFERENCES="\(value)" is invalid; use a comma-separated list of supported \
+      IANA group numbers without duplicates, such as 29,23
+      """
     case .notACipherSuite(let value):
-      "TLS_CIPHER_SUITES: \"\(value)\" is not a known cipher suite: write IANA names"
+      "TLS_CIPHER_SUITES contains the unknown cipher suite \"\(value)\"; use IANA names"
     case .notAVersion(let name, let value):
       "\(name)=\"\(value)\" is not a semantic version"
     case .notASwitch(let name, let value):
-      "\(name)=\"\(value)\" says neither yes nor no: write true or false"
+      "\(name)=\"\(value)\" is not a boolean; use true or false"
     case .contradiction(let first, let second):
-      "\(first) and \(second) exclude each other: unset one"
+      "\(first) and \(second) are mutually exclusive; unset one of them"
     case .samePort(let first, let second, let port):
-      "\(first) and \(second) are both \(port): listeners of one host need different ports"
+      "\(first) and \(second) are both \(port); listeners on the same host need different ports"
     }
   }
 }

@@ -3,7 +3,8 @@ import KubernetesAPI
 /// The PrometheusRule `metallb`: alerts with the names of upstream's chart.
 enum PrometheusRules {
   static func render(_ input: RenderingInput) -> RenderedObject {
-    RenderedObject(
+    let alerts = rules.map { $0.value(runbooksURL: input.environment.runbooksURL) }
+    return RenderedObject(
       Monitors.prometheusRule,
       [
         "metadata": [
@@ -11,7 +12,7 @@ enum PrometheusRules {
           "namespace": .string(input.namespace),
           "labels": .strings(ObjectLabel.object(ComponentName.controller)),
         ],
-        "spec": ["groups": [["name": "metallb.rules", "rules": .array(rules.map(\.value))]]],
+        "spec": ["groups": [["name": "metallb.rules", "rules": .array(alerts)]]],
       ])
   }
 
@@ -25,12 +26,14 @@ enum PrometheusRules {
     /// More details, and the command that shows the rest.
     var description: String
 
-    var value: JSONValue {
+    func value(runbooksURL: String) -> JSONValue {
       var rule: JSONObject = ["alert": .string(name), "expr": .string(expression)]
       rule["for"] = duration.map { .string($0) }
       rule["labels"] = ["severity": .string(severity)]
       rule["annotations"] = [
-        "description": .string(description), "summary": .string(summary),
+        "description": .string(description),
+        "runbook_url": .string("\(runbooksURL)#\(name.lowercased())"),
+        "summary": .string(summary),
       ]
       return .object(rule)
     }
@@ -41,13 +44,18 @@ enum PrometheusRules {
   private static let configuration = [
     Rule(
       name: "MetalLBStaleConfig", expression: "metallb_k8s_client_config_stale_bool == 1",
-      summary:
-        "{{ $labels.pod }} works with an older configuration, because the newest one is invalid",
-      description: "Which object is at fault, and what is wrong with it: kubectl metallb status"),
+      summary: "{{ $labels.pod }} is using a stale configuration",
+      description: """
+        The latest configuration is invalid. To find the invalid object and the error, run: \
+        kubectl metallb status
+        """),
     Rule(
       name: "MetalLBConfigNotLoaded", expression: "metallb_k8s_client_config_loaded_bool == 0",
-      summary: "{{ $labels.pod }} has not loaded a configuration yet",
-      description: "Nothing is assigned or announced before that. See: kubectl metallb status"),
+      summary: "{{ $labels.pod }} has not loaded its configuration",
+      description: """
+        The Pod cannot assign or announce addresses until it has loaded a configuration. For \
+        details, run: kubectl metallb status
+        """),
   ]
 
   /// During a rollout, two controllers report the same pool: the larger value counts.
@@ -58,16 +66,22 @@ enum PrometheusRules {
     [
       Rule(
         name: "MetalLBAddressPoolExhausted", expression: "\(used) >= \(total)",
-        severity: "critical", summary: "every address of pool {{ $labels.pool }} is in use",
-        description: "The services that have them: kubectl metallb status pools {{ $labels.pool }}")
+        severity: "critical", summary: "Address pool {{ $labels.pool }} is exhausted",
+        description: """
+          New Services cannot get an address from this pool. To list the Services that use it, \
+          run: kubectl metallb status pools {{ $labels.pool }}
+          """)
     ]
     + [75, 85, 95].map { percent in
       Rule(
         name: "MetalLBAddressPoolUsage\(percent)Percent",
         expression: "(\(used) / \(total)) * 100 > \(percent)",
         severity: percent == 95 ? "critical" : "warning",
-        summary: "more than \(percent) percent of pool {{ $labels.pool }} are in use",
-        description: "The services that have them: kubectl metallb status pools {{ $labels.pool }}")
+        summary: "Address pool {{ $labels.pool }} is more than \(percent)% full",
+        description: """
+          Add addresses to the pool before it is exhausted. To list the Services that use it, \
+          run: kubectl metallb status pools {{ $labels.pool }}
+          """)
     }
 
   private static let layer2 = [
@@ -75,38 +89,47 @@ enum PrometheusRules {
       name: "MetalLBSplitBrain",
       expression:
         "count by (ip) (count by (ip, node) (metallb_speaker_announced{protocol=\"layer2\"} == 1)) > 1",
-      severity: "critical", summary: "{{ $value }} nodes announce {{ $labels.ip }}",
-      description:
-        "Clients reach either node. See both nodes: kubectl metallb explain {{ $labels.ip }}"
+      severity: "critical", summary: "{{ $value }} nodes are announcing {{ $labels.ip }}",
+      description: """
+        More than one node is announcing the same layer 2 address, which makes client \
+        connections unstable. To see the nodes, run: kubectl metallb explain {{ $labels.ip }}
+        """
     ),
     Rule(
       name: "MetalLBAddressConflict",
       expression: "\(appeared("metallb_layer2_conflicts_total{claimant=\"other\"}")) > 0",
-      severity: "critical", duration: nil, summary: "another host uses {{ $labels.ip }}",
-      description:
-        "A device that is no node of the cluster claims the address. Its MAC: kubectl metallb explain {{ $labels.ip }}"
+      severity: "critical", duration: nil, summary: "Another host is using {{ $labels.ip }}",
+      description: """
+        A device outside the cluster is claiming this address. To find its MAC address, run: \
+        kubectl metallb explain {{ $labels.ip }}
+        """
     ),
     Rule(
       name: "MetalLBAddressUnanswered",
       expression: "\(appeared("metallb_layer2_unanswered_total")) > 1", severity: "critical",
-      duration: nil, summary: "no node answers for {{ $labels.ip }}",
-      description:
-        "A node announces the address, and another node does not hear it. Find the broken link: kubectl metallb explain {{ $labels.ip }}"
+      duration: nil, summary: "ARP or NDP requests for {{ $labels.ip }} get no reply",
+      description: """
+        A node announces this address, but another node gets no reply when it probes the \
+        address. To find the broken link, run: kubectl metallb explain {{ $labels.ip }}
+        """
     ),
     Rule(
       name: "MetalLBAddressFlapping",
       expression: "sum by (ip) (increase(metallb_layer2_takeovers_total[30m])) > 5", duration: nil,
-      summary: "{{ $labels.ip }} moved {{ $value | humanize }} times in half an hour",
-      description:
-        "Every move breaks open connections. See when and why: kubectl metallb explain {{ $labels.ip }}"
+      summary: "{{ $labels.ip }} moved between nodes {{ $value | humanize }} times in 30 minutes",
+      description: """
+        Each move can reset open connections. To see when and why the address moved, run: \
+        kubectl metallb explain {{ $labels.ip }}
+        """
     ),
     Rule(
       name: "MetalLBSpeakersDisagree",
       expression: "max(metallb_memberlist_members) > min(metallb_memberlist_members)",
-      duration: "2m", summary: "speakers do not see the same members",
-      description:
-        "Some speakers cannot reach each other: open port 7946, TCP and UDP, between the nodes. See: kubectl metallb status nodes"
-    ),
+      duration: "2m", summary: "Speakers report different memberlist sizes",
+      description: """
+        Some speakers cannot reach each other. Allow TCP and UDP traffic between nodes on the \
+        memberlist port (7946 by default). For details, run: kubectl metallb status nodes
+        """),
   ]
 
   /// The increase of a counter in ten minutes, by address. A counter that appears with its first event has no increase
@@ -119,19 +142,28 @@ enum PrometheusRules {
     Rule(
       name: "MetalLBServiceNotAnnounced",
       expression: "max by (state) (metallb_speaker_services{state=\"unannounced\"}) > 0",
-      duration: "5m", summary: "{{ $value }} services have an address that no node announces",
-      description: "Which, and why: kubectl metallb status --problems"),
+      duration: "5m", summary: "{{ $value }} Services are not announced by any node",
+      description: """
+        These Services have an address, but clients cannot reach it. To list them with the \
+        cause, run: kubectl metallb status --problems
+        """),
     Rule(
       name: "MetalLBServiceWaiting",
       expression: "max by (state) (metallb_speaker_services{state=\"waiting\"}) > 0",
-      duration: "5m", summary: "{{ $value }} services wait for an address",
-      description: "Which, and why: kubectl metallb status --problems"),
+      duration: "5m", summary: "{{ $value }} Services are waiting for an address",
+      description: """
+        The controller has not assigned an address to these Services. To list them with the \
+        cause, run: kubectl metallb status --problems
+        """),
     Rule(
       name: "MetalLBControllerAbsent",
       expression: "absent(metallb_k8s_client_config_loaded_bool{pod=~\".*controller.*\"})",
-      severity: "critical", duration: "10m", summary: "the controller tells no metrics",
-      description:
-        "New services get no address while it is down; existing ones keep working. See: kubectl metallb status"
+      severity: "critical", duration: "10m",
+      summary: "The MetalLB controller is down or is not being scraped",
+      description: """
+        While the controller is down, new Services do not get an address. Existing Services \
+        keep working. For details, run: kubectl metallb status
+        """
     ),
   ]
 
@@ -139,15 +171,15 @@ enum PrometheusRules {
     Rule(
       name: "MetalLBBGPSessionDown", expression: "metallb_bgp_session_up == 0",
       severity: "critical",
-      summary: "the BGP session of {{ $labels.pod }} with {{ $labels.peer }} is down",
-      description: "The reason: kubectl metallb peers"),
+      summary: "BGP session between {{ $labels.pod }} and {{ $labels.peer }} is down",
+      description: "To see why the session is down, run: kubectl metallb peers"),
     Rule(
       name: "MetalLBRouterLost", expression: "max by (peer) (metallb_bgp_session_up) == 0",
-      severity: "critical", summary: "no node has a BGP session with {{ $labels.peer }}",
-      description: "The reason for each node: kubectl metallb peers"),
+      severity: "critical", summary: "All BGP sessions with {{ $labels.peer }} are down",
+      description: "To see why the session is down on each node, run: kubectl metallb peers"),
     Rule(
       name: "MetalLBBFDSessionDown", expression: "metallb_bfd_session_up == 0",
-      summary: "the BFD session of {{ $labels.pod }} with {{ $labels.peer }} is down",
-      description: "The reason: kubectl metallb peers"),
+      summary: "BFD session between {{ $labels.pod }} and {{ $labels.peer }} is down",
+      description: "To see why the session is down, run: kubectl metallb peers"),
   ]
 }

@@ -19,7 +19,7 @@ package enum SecurityContextConstraints {
           "name": .string(ObjectName.speakerSecurityContextConstraints),
           "annotations": [
             "kubernetes.io/description": """
-            Allows the speakers of MetalLB to use the network of their host and raw sockets.
+            Allows MetalLB speakers to use the host network and raw sockets.
             """
           ],
         ],

@@ -15,6 +15,7 @@ import Testing
     /// Of the MetalLB object's spec, as YAML.
     var spec = "{}"
     var environment: [String: String] = [:]
+    /// The paths of the values that have no effect.
     var problems: [String] = []
 
     var testDescription: String { values.replacing("\n", with: " ") }
@@ -45,7 +46,7 @@ import Testing
     Row(
       values: "controller: {logLevel: warn}\nspeaker: {logLevel: debug}", spec: "logLevel: debug",
       problems: [
-        "controller.logLevel: without effect: there is one level for controller and speaker, the more talkative one is taken"
+        "controller.logLevel"
       ]),
     Row(
       values: "controller: {resources: {limits: {cpu: 100m}}}",
@@ -126,7 +127,8 @@ import Testing
     let values = try Self.read(row.values)
     #expect(try JSONValue(encoding: values.metalLB.spec) == JSONValue(yaml: row.spec))
     #expect(values.options.environment == row.environment)
-    #expect(values.problems.map(\.description) == row.problems)
+    #expect(values.problems.map(\.path) == row.problems)
+    #expect(values.problems.allSatisfy { $0.reason == .withoutEffect })
     #expect(values.isUsable)
     #expect(
       values.metalLB.namespacedName == NamespacedName(namespace: "metallb-system", name: "metallb"))
@@ -340,7 +342,7 @@ import Testing
         "frr-k8s.frrk8s.image.repository",
       ])
     #expect(values.problems.map(\.reason) == [.assumed, .assumed, .assumed])
-    #expect(values.problems.first?.description.contains("v0.16.1 is taken") == true)
+    #expect(values.problems.first?.description.contains("v0.16.1") == true)
     #expect(values.isUsable)
   }
 
@@ -374,7 +376,7 @@ import Testing
     #expect(values.problems.map(\.reason) == [.withoutEffect, .withoutEffect])
     #expect(
       values.problems.map(\.path).sorted() == ["controller.image.tag", "speaker.image.tag"])
-    #expect(values.problems.first?.description.contains("v0.15.3 is a release") == true)
+    #expect(values.problems.first?.description.contains("v0.15.3") == true)
     #expect(values.isUsable)
   }
 

@@ -13,7 +13,7 @@ import Testing
         try await fixture.createPool("silver", ["192.0.2.16-192.0.2.31", "2001:db8::/120"])
         let waiting = try await fixture.eventuallyPool(
           "silver", accepted: "True", reason: "Accepted")
-        #expect(waiting.message == "used as soon as there is a MetalLB object named metallb")
+        #expect(waiting.message.contains("MetalLB") && !waiting.message.contains("ConfigMap"))
         try await fixture.createMetalLB()
         try await fixture.eventuallyConfig(
           """
@@ -171,11 +171,11 @@ import Testing
         try await fixture.createPool("silver", ["192.0.2.15", "192.0.2.64/28"])
         let overlap = try await fixture.eventuallyPool(
           "silver", accepted: "False", reason: "OverlappingAddresses")
-        #expect(
-          overlap.message == """
-            spec.addresses[0]: 192.0.2.15 overlaps 192.0.2.0/28 of AddressPool \
-            \(fixture.namespace)/gold: remove the addresses from one of them (the pool is left out)
-            """)
+        #expect(overlap.message.hasPrefix("spec.addresses[0]"))
+        for fact in ["192.0.2.15", "192.0.2.0/28", "AddressPool \(fixture.namespace)/gold"] {
+          #expect(overlap.message.contains(fact))
+        }
+        #expect(!overlap.message.contains("last valid"))
         try await fixture.eventuallyEvent("OverlappingAddresses", about: "silver")
 
         _ = try await fixture.client.patch(
@@ -184,7 +184,7 @@ import Testing
         let invalid = try await fixture.eventuallyPool(
           "gold", accepted: "False", reason: "InvalidAddress")
         #expect(invalid.message.contains("192.0.2.300"))
-        #expect(invalid.message.hasSuffix("(its last valid version stays in use)"))
+        #expect(invalid.message.contains("last valid"))
         try await fixture.eventuallyConfig(
           """
           address-pools:
@@ -288,7 +288,7 @@ import Testing
         // A namesake is not enough.
         try await fixture.createPool("silver", ["192.0.2.32/28"])
         try await fixture.cluster.eventually(AddressPool.self, "silver", "says what differs") {
-          $0?.status?.conditions?.first?.message.contains("says 192.0.2.16/28") ?? false
+          $0?.status?.conditions?.first?.message.contains("192.0.2.16/28") ?? false
         }
         try await fixture.eventuallyConfig(text)
         _ = try await fixture.client.patch(
@@ -329,7 +329,8 @@ import Testing
         try await fixture.createPool("gold", ["192.0.2.0/28"])
         let alone = try await fixture.eventuallyPool(
           "gold", accepted: "False", reason: "ConfigMapNotOwned")
-        #expect(alone.message.contains("ConfigMap \(fixture.namespace)/\(name) of a Helm chart"))
+        #expect(alone.message.contains("ConfigMap \(fixture.namespace)/\(name)"))
+        #expect(alone.message.contains("metallb convert --from-cluster"))
         #expect(
           try await fixture.client.list(ConfigMap.self, namespace: fixture.namespace).items
             .allSatisfy { $0.metadata.name != "config" })
@@ -404,10 +405,8 @@ import Testing
           "gold", accepted: "False", reason: "ConfigMapNotOwned")
         #expect(
           pending.message.hasSuffix(
-            """
-            no object replaces its entries for peer 10.9.0.1 (AS 64513), peer 10.9.0.2 (AS 64514), \
-            BFD profile "fast"
-            """), "\(pending.message)")
+            #": peer 10.9.0.1 (AS 64513), peer 10.9.0.2 (AS 64514), BFD profile "fast""#),
+          "\(pending.message)")
         var profile = BFDProfile.Spec()
         profile.receiveInterval = 150
         _ = try await fixture.client.create(

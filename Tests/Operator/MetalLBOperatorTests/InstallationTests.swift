@@ -49,7 +49,7 @@ import Testing
         try await fixture.installMetalLB()
         try await fixture.patchStatus(DaemonSet.self, "speaker", ["numberReady": 1])
         let progressing = try await fixture.eventuallyCondition("Progressing", "True")
-        #expect(progressing.message.hasPrefix("DaemonSet speaker: of 2 Pods 2 scheduled, 1 ready"))
+        #expect(progressing.message.hasPrefix("DaemonSet speaker: 1/2"))
       }
     }
   }
@@ -94,8 +94,9 @@ import Testing
         }
         let degraded = try await fixture.eventuallyCondition(
           "Degraded", "True", reason: "ImageUnavailable")
-        #expect(degraded.message.contains("can pull \(newer)"))
-        #expect(degraded.message.contains("not found. Correct SPEAKER_IMAGE"))
+        #expect(degraded.message.contains(newer))
+        #expect(degraded.message.contains("not found"))
+        #expect(degraded.message.contains("SPEAKER_IMAGE"))
         let speaker = try await fixture.client.get(
           DaemonSet.self, "speaker", namespace: fixture.namespace)
         #expect(speaker.spec?.template.spec.containers?.first?.image == OperatorFixture.image)
@@ -222,7 +223,8 @@ import Testing
           .merge(["spec": ["bgpBackend": "bird", "logLevel": "debug"]]))
         let degraded = try await fixture.eventuallyCondition(
           "Degraded", "True", reason: "InvalidSpec")
-        #expect(degraded.message.hasPrefix("spec.bgpBackend: \"bird\" is not a backend"))
+        #expect(degraded.message.hasPrefix("spec.bgpBackend: "))
+        #expect(degraded.message.contains("\"bird\""))
         try await fixture.eventuallyEvent("InvalidSpec", about: "metallb")
         let after = try await fixture.client.get(
           DaemonSet.self, "speaker", namespace: fixture.namespace)

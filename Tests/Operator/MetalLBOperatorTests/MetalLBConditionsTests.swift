@@ -94,7 +94,7 @@ import Testing
     #expect(platform.type == "PlatformSupported")
     #expect(platform.status == "False")
     #expect(platform.reason == "KubernetesVersionUnsupported")
-    #expect(platform.message.contains("Kubernetes 1.25 is older than 1.26"))
+    #expect(platform.message.contains("1.25") && platform.message.contains("1.26"))
     #expect(KubernetesVersion(["major": "1"]) == nil)
   }
 

@@ -49,7 +49,7 @@ import Testing
         try await fixture.createMetalLB()
         let degraded = try await fixture.eventuallyCondition(
           "Degraded", "True", reason: "MonitorsUnavailable")
-        #expect(degraded.message.hasPrefix("this cluster does not know ServiceMonitor"))
+        #expect(degraded.message.contains("ServiceMonitor"))
         try await fixture.reportWorkloadsReady()
         try await fixture.eventuallyCondition("Available", "True")
       }

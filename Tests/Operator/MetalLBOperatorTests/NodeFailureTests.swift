@@ -155,7 +155,7 @@ import Timekeeping
         try await fixture.createMetalLB { $0.extensions = .init(nodeFailure: "Fast") }
         let degraded = try await fixture.eventuallyCondition(
           "Degraded", "True", reason: "NodeFailureUnavailable")
-        #expect(degraded.message.hasPrefix("spec.extensions.nodeFailure has no effect"))
+        #expect(degraded.message.hasPrefix("spec.extensions.nodeFailure"))
         let deployment = try await fixture.eventuallyExists(Deployment.self, "controller")
         #expect(deployment.spec?.replicas == 1)
         let binding = try await fixture.client.find(ClusterRoleBinding.self, Self.name)

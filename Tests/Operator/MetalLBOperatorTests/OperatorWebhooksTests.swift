@@ -69,19 +69,19 @@ import WebhookTesting
         "speakerTolerations": [
           ["key": "a", "operator": "Exists", "effect": "NoSchedule", "tolerationSeconds": 5]
         ]
-      ], fragment: "spec.speakerTolerations[0].tolerationSeconds: needs the effect NoExecute"),
+      ], fragment: "spec.speakerTolerations[0].tolerationSeconds"),
     BadSpec(
       spec: [
         "controllerTolerations": [["key": "a", "operator": "Exists", "tolerationSeconds": 5]]
-      ], fragment: "spec.controllerTolerations[0].tolerationSeconds: needs the effect NoExecute"),
-    BadSpec(spec: weight(0), fragment: "write a number from 1 to 100"),
-    BadSpec(spec: weight(101), fragment: "write a number from 1 to 100"),
-    BadSpec(spec: weight(101, "podAffinity"), fragment: "write a number from 1 to 100"),
+      ], fragment: "spec.controllerTolerations[0].tolerationSeconds"),
+    BadSpec(spec: weight(0), fragment: "[0].weight"),
+    BadSpec(spec: weight(101), fragment: "[0].weight"),
+    BadSpec(spec: weight(101, "podAffinity"), fragment: "[0].weight"),
     BadSpec(
-      spec: ["bgpBackend": "quagga"], fragment: "spec.bgpBackend: \"quagga\" is not a backend"),
+      spec: ["bgpBackend": "quagga"], fragment: "spec.bgpBackend"),
     BadSpec(
       spec: ["bgpBackend": "frr-k8s-external"],
-      fragment: "spec.frrk8sConfig.namespace: is needed with the backend frr-k8s-external"),
+      fragment: "spec.frrk8sConfig.namespace"),
     BadSpec(
       spec: ["frrk8sConfig": ["alwaysBlock": ["10.0.0.0/8", "ten"]]],
       fragment: "spec.frrk8sConfig.alwaysBlock[1]"),
@@ -174,14 +174,11 @@ import WebhookTesting
         return response.warnings
       }
       #expect(try await warnings("metallb", cluster.namespace, .object([:])) == [])
-      #expect(
-        try await warnings("other", cluster.namespace, .object([:])) == [
-          "nothing is installed for a MetalLB object whose name is not metallb"
-        ])
-      #expect(
-        try await warnings("metallb", "elsewhere", .object([:])) == [
-          "nothing is installed for a MetalLB object outside of namespace \(cluster.namespace)"
-        ])
+      let wrongName = try await warnings("other", cluster.namespace, .object([:]))
+      #expect(wrongName.map { $0.contains("metadata.name ") } == [true])
+      let wrongNamespace = try await warnings("metallb", "elsewhere", .object([:]))
+      #expect(wrongNamespace.map { $0.contains("metadata.namespace") } == [true])
+      #expect(wrongNamespace.first?.contains(cluster.namespace) == true)
     }
   }
 
@@ -233,17 +230,18 @@ import WebhookTesting
     BadPool(BadPool.bgp("10.0.0.0/24", [.object([:]), .object([:])]), "spec.bgpAdvertisements[1]"),
     // 4
     BadPool(
-      BadPool.bgp("10.0.0.0/24", [["communities": ["1:2", "1:2"]]]), "stands there twice"),
+      BadPool.bgp("10.0.0.0/24", [["communities": ["1:2", "1:2"]]]),
+      "spec.bgpAdvertisements[0].communities"),
     // 5
     BadPool(BadPool.bgp("10.0.0.0/24", [["aggregationLength": 33]]), "aggregationLength"),
     BadPool(BadPool.bgp("2001:db8::/64", [["aggregationLengthV6": 129]]), "aggregationLengthV6"),
     // 6
     BadPool(BadPool.bgp("10.0.0.0/28", [["aggregationLength": 26]]), "aggregationLength"),
     // 7
-    BadPool(BadPool.bgp("10.0.0.0/24", [["communities": ["1:65536"]]]), "is not a community"),
+    BadPool(BadPool.bgp("10.0.0.0/24", [["communities": ["1:65536"]]]), "1:65536"),
     // 9
-    BadPool(["protocol": "layer2", "addresses": ["192.0.2.128/25"]], "overlaps"),
-    BadPool(["protocol": "layer2", "addresses": ["198.51.100.1"]], "overlaps"),
+    BadPool(["protocol": "layer2", "addresses": ["192.0.2.128/25"]], "/first"),
+    BadPool(["protocol": "layer2", "addresses": ["198.51.100.1"]], "/modern"),
   ]
 
   @Test func `Bad AddressPools are refused, beside the pools of both kinds`() async throws {
@@ -370,7 +368,7 @@ import WebhookTesting
           try await cluster.client.create(pool(cluster.namespace, "192.0.2.9"))
         }
         #expect(
-          refusal?.message.contains("AddressPool gold already exists in namespace \(other)") == true
+          refusal?.message.contains("namespace \(other)") == true
         )
       }
       try await cluster.client.delete(Namespace.self, other)

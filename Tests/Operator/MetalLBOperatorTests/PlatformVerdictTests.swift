@@ -60,7 +60,7 @@ import Testing
     },
     Row(
       testDescription: "too old", status: .unsupported, reason: .kubernetesTooOld,
-      texts: ["Kubernetes 1.25 is older than 1.26", "upgrade the cluster"]
+      texts: ["1.25", "1.26"]
     ) { $0.version = KubernetesVersion(major: 1, minor: 25) },
     Row(testDescription: "own machines", status: .supported, reason: .supported) {
       $0.add(node())
@@ -95,7 +95,7 @@ import Testing
     },
     Row(
       testDescription: "IP failover of OpenShift", status: .unsupported, reason: .ipFailoverPresent,
-      texts: ["Deployment other/ipfailover", "remove IP failover"]
+      texts: ["Deployment other/ipfailover"]
     ) {
       let variable = "OPENSHIFT_HA_VIRTUAL_IPS"
       $0.add(
@@ -137,7 +137,7 @@ import Testing
     },
     Row(
       testDescription: "another MetalLB by its labels", status: .unsupported,
-      reason: .otherMetalLBPresent, texts: ["DaemonSet other/speaker", "remove one"]
+      reason: .otherMetalLBPresent, texts: ["DaemonSet other/speaker"]
     ) {
       let labels = ["app": "metallb", "component": "speaker"]
       $0.add(
@@ -173,7 +173,7 @@ import Testing
     },
     Row(
       testDescription: "IPVS without strict ARP", status: .unsupported, reason: .strictARPRequired,
-      texts: ["set mode to nftables", "strictARP to true"]
+      texts: ["kube-system/kube-proxy", "nftables", "ipvs.strictARP"]
     ) { $0.add(kubeProxy: proxy("mode: ipvs\nipvs:\n  strictARP: false\n")) },
     Row(testDescription: "kube-proxy as it should be", status: .supported, reason: .supported) {
       for text in [

@@ -1,3 +1,4 @@
+import GoldenFiles
 import KubernetesAPI
 import Testing
 
@@ -41,47 +42,61 @@ import Testing
     var testDescription: String
     var controller: Deployment? = ReadinessTests.deployment()
     var speaker: DaemonSet? = ReadinessTests.daemonSet()
+    /// The workload that is not ready.
     var waiting: String?
+
+    var readiness: Readiness {
+      Readiness([.deployment("controller", controller), .daemonSet("speaker", speaker)])
+    }
   }
 
-  @Test(arguments: [
+  static let rows = [
     Row(testDescription: "all ready"),
     Row(testDescription: "two replicas", controller: deployment(replicas: 2, ready: 2, updated: 2)),
     Row(
       testDescription: "no Deployment", controller: nil,
-      waiting: "Deployment controller does not exist yet"),
+      waiting: "Deployment controller"),
     Row(
       testDescription: "no DaemonSet", speaker: nil,
-      waiting: "DaemonSet speaker does not exist yet"),
+      waiting: "DaemonSet speaker"),
     Row(
       testDescription: "old generation of the Deployment", controller: deployment(observed: 1),
-      waiting: "Deployment controller: its newest version is not acted upon yet"),
+      waiting: "Deployment controller"),
     Row(
       testDescription: "old generation of the DaemonSet", speaker: daemonSet(observed: nil),
-      waiting: "DaemonSet speaker: its newest version is not acted upon yet"),
+      waiting: "DaemonSet speaker"),
     Row(
       testDescription: "no replica ready", controller: deployment(ready: nil),
-      waiting: "Deployment controller: of 1 Pods 0 ready, 1 of the newest version"),
+      waiting: "Deployment controller"),
     Row(
       testDescription: "a replica of an old version",
       controller: deployment(replicas: 2, ready: 2, updated: 1),
-      waiting: "Deployment controller: of 2 Pods 2 ready, 1 of the newest version"),
+      waiting: "Deployment controller"),
     Row(
       testDescription: "not scheduled everywhere", speaker: daemonSet(current: 2),
-      waiting: "DaemonSet speaker: of 3 Pods 2 scheduled, 3 ready, 3 of the newest version"),
+      waiting: "DaemonSet speaker"),
     Row(
       testDescription: "a speaker not ready", speaker: daemonSet(ready: 2),
-      waiting: "DaemonSet speaker: of 3 Pods 3 scheduled, 2 ready, 3 of the newest version"),
+      waiting: "DaemonSet speaker"),
     Row(
       testDescription: "a speaker of an old version", speaker: daemonSet(updated: 2),
-      waiting: "DaemonSet speaker: of 3 Pods 3 scheduled, 3 ready, 2 of the newest version"),
-  ])
-  func `Says what is awaited`(row: Row) {
-    let expected: Readiness = row.waiting.map { .waiting($0) } ?? .ready
-    let workloads: [Readiness.Workload] = [
-      .deployment("controller", row.controller), .daemonSet("speaker", row.speaker),
-    ]
-    #expect(Readiness(workloads) == expected)
+      waiting: "DaemonSet speaker"),
+  ]
+
+  @Test(arguments: rows) func `Names the workload that is not ready`(row: Row) throws {
+    guard case .waiting(let message) = row.readiness else {
+      #expect(row.readiness == .ready && row.waiting == nil)
+      return
+    }
+    #expect(message.hasPrefix(try #require(row.waiting)))
+  }
+
+  @Test func `Progress messages match the golden file`() throws {
+    let lines = Self.rows.compactMap { row -> String? in
+      guard case .waiting(let message) = row.readiness else { return nil }
+      return "\(row.testDescription)\n  \(message)\n"
+    }
+    try expectGolden(lines.joined(), "progress-messages.txt")
   }
 
   @Test func `Speakers without a node are not running`() {

@@ -129,7 +129,7 @@ import Testing
           MetalLB.self, "metallb", namespace: fixture.namespace,
           .merge(["spec": ["logLevel": "debug"]]))
         let progressing = try await fixture.eventuallyCondition("Progressing", "True")
-        #expect(progressing.message.contains("its newest version is not acted upon yet"))
+        #expect(progressing.message.contains("observed"))
         try await fixture.eventuallyCondition("Available", "False")
         try await fixture.cluster.eventually(DaemonSet.self, "speaker") {
           $0?.spec?.template.spec.containers?.first?.args?.contains("--log-level=debug") ?? false

@@ -193,17 +193,14 @@ struct ShippedInstallationTests {
       #expect(await judge(fixture.namespace, "192.0.2.1") == .allowed())
       let warned = await judge(elsewhere, "192.0.2.1")
       #expect(warned.refusal == nil)
-      #expect(
-        warned.warnings == [
-          "AddressPools count in namespace \(fixture.namespace) only, where the operator runs"
-        ])
+      #expect(warned.warnings.map { $0.contains("metadata.namespace") } == [true])
+      #expect(warned.warnings.first?.contains(fixture.namespace) == true)
       let faulty = await judge(elsewhere, "nonsense")
       #expect(faulty.refusal?.message.contains("spec.addresses[0]") == true)
       try await fixture.createPool("gold", ["192.0.2.1"])
       let taken = await judge(elsewhere, "192.0.2.1")
       #expect(
-        taken.refusal?.message
-          == "AddressPool gold already exists in namespace \(fixture.namespace)")
+        taken.refusal?.message.contains("namespace \(fixture.namespace)") == true)
     }
   }
 

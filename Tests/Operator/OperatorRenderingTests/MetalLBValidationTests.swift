@@ -1,14 +1,45 @@
+import GoldenFiles
 import KubernetesAPI
 import MetalLBAPI
 import OperatorRendering
 import Testing
 
 @Suite struct MetalLBValidationTests {
+  /// Returns the paths of the invalid fields.
   private func problems(_ change: (inout MetalLB.Spec) -> Void) throws -> [String] {
     var spec = MetalLB.Spec()
     change(&spec)
     return MetalLBValidation.problems(in: spec, environment: try WorkloadsTests.environment())
-      .map(\.description)
+      .map(\.field)
+  }
+
+  @Test func `Validation messages match the golden file`() throws {
+    let affinity: JSONValue = [
+      "podAffinity": [
+        "preferredDuringSchedulingIgnoredDuringExecution": [
+          ["weight": 101], [:],
+        ],
+        "requiredDuringSchedulingIgnoredDuringExecution": [
+          ["labelSelector": ["matchExpressions": [["key": "a", "operator": "Lt"]]]]
+        ],
+      ]
+    ]
+    var spec = MetalLB.Spec()
+    spec.speakerTolerations = [Toleration(key: "a", effect: "NoSchedule", tolerationSeconds: 5)]
+    spec.speakerConfig = .init()
+    spec.speakerConfig?.affinity = affinity
+    spec.speakerGratuitousARPInterval = "often"
+    spec.bgpBackend = "bird"
+    spec.frrk8sConfig = .init()
+    spec.frrk8sConfig?.alwaysBlock = ["192.0.2.1", "x"]
+    spec.extensions = .init(bmpCollector: .init(address: "bmp.example.org", port: 0))
+    var external = MetalLB.Spec()
+    external.bgpBackend = "frr-k8s-external"
+    let environment = try WorkloadsTests.environment()
+    let problems = [spec, external].flatMap {
+      MetalLBValidation.problems(in: $0, environment: environment)
+    }
+    try expectGolden(problems.map { "\($0)\n" }.joined(), "validation-messages.txt")
   }
 
   @Test func `Accepts an empty object`() throws { #expect(try problems { _ in }.isEmpty) }
@@ -24,8 +55,8 @@ import Testing
     }
     #expect(
       found == [
-        #"spec.controllerTolerations[2].tolerationSeconds: needs the effect NoExecute, which is "NoSchedule""#,
-        #"spec.speakerTolerations[0].tolerationSeconds: needs the effect NoExecute, which is """#,
+        "spec.controllerTolerations[2].tolerationSeconds",
+        "spec.speakerTolerations[0].tolerationSeconds",
       ])
   }
 
@@ -40,9 +71,7 @@ import Testing
       }
       let field =
         "spec.speakerConfig.affinity.\(kind).preferredDuringSchedulingIgnoredDuringExecution[0].weight"
-      #expect(
-        found == (1...100 ~= weight ? [] : ["\(field): is \(weight): write a number from 1 to 100"])
-      )
+      #expect(found == (1...100 ~= weight ? [] : [field]))
     }
   }
 
@@ -69,19 +98,14 @@ import Testing
     let second = "\(field).podAntiAffinity.\(required)[1]"
     #expect(
       found == [
-        "\(field).nodeAffinity.\(required).nodeSelectorTerms[1].matchExpressions[0].operator: "
-          + #""in" is no operator: write one of In, NotIn, Exists, DoesNotExist, Gt, Lt"#,
-        "\(second).topologyKey: is empty: write a label of nodes",
-        "\(second).namespaceSelector.matchExpressions[0].operator: "
-          + #""Lt" is no operator: write one of In, NotIn, Exists, DoesNotExist"#,
+        "\(field).nodeAffinity.\(required).nodeSelectorTerms[1].matchExpressions[0].operator",
+        "\(second).topologyKey",
+        "\(second).namespaceSelector.matchExpressions[0].operator",
       ])
   }
 
   @Test func `Backends have four names`() throws {
-    #expect(
-      try problems { $0.bgpBackend = "bird" } == [
-        #"spec.bgpBackend: "bird" is not a backend: write one of native, frr, frr-k8s, frr-k8s-external"#
-      ])
+    #expect(try problems { $0.bgpBackend = "bird" } == ["spec.bgpBackend"])
     for name in ["", "native", "frr", "frr-k8s"] {
       #expect(try problems { $0.bgpBackend = name }.isEmpty)
     }
@@ -111,8 +135,7 @@ import Testing
     #expect(try found("2001:db8::1", 11_019).isEmpty)
     #expect(
       try found("bmp.example.org", 0) == [
-        #"spec.extensions.bmpCollector.address: "bmp.example.org" is not an IP address: names are not looked up"#,
-        "spec.extensions.bmpCollector.port: is 0: write a number from 1 to 65535",
+        "spec.extensions.bmpCollector.address", "spec.extensions.bmpCollector.port",
       ])
   }
 
@@ -121,10 +144,6 @@ import Testing
       spec.frrk8sConfig = .init()
       spec.frrk8sConfig?.alwaysBlock = [" 192.0.2.0/24 ", "2001:db8::/32", "192.0.2.1", "x"]
     }
-    #expect(
-      found == [
-        "spec.frrk8sConfig.alwaysBlock[2]: 192.0.2.1 has no prefix length: write 192.0.2.1/32",
-        #"spec.frrk8sConfig.alwaysBlock[3]: "x" is not an IP address"#,
-      ])
+    #expect(found == ["spec.frrk8sConfig.alwaysBlock[2]", "spec.frrk8sConfig.alwaysBlock[3]"])
   }
 }

@@ -26,14 +26,20 @@ import Testing
       .compactMap { $0["expr"]?.stringValue?.replacing("$__rate_interval", with: "5m") }
   }
 
-  private static func rules() throws -> JSONValue {
-    let image = try ImageReference("example.org/metallb:v1")
-    let environment = OperatorEnvironment(
-      namespace: "metallb-system", images: .init(controller: image, speaker: image))
+  private static func rules(variables: [String: String] = [:]) throws -> JSONValue {
+    let image = "example.org/metallb:v1"
+    let environment = try OperatorEnvironment(
+      variables: variables.merging([
+        "OPERATOR_NAMESPACE": "metallb-system", "CONTROLLER_IMAGE": image, "SPEAKER_IMAGE": image,
+      ]) { $1 })
     let input = RenderingInput(
       metalLB: MetalLB(metadata: ObjectMeta(name: "metallb")), environment: environment,
       platform: .kubernetes, backend: .native)
     return PrometheusRules.render(input).value["spec"] ?? .null
+  }
+
+  private static func alerts(variables: [String: String] = [:]) throws -> [JSONValue] {
+    try rules(variables: variables)["groups"]?[0]?["rules"]?.arrayValue ?? []
   }
 
   private func run(_ words: [String]) async throws -> (isSuccess: Bool, output: String) {
@@ -54,7 +60,15 @@ import Testing
   @Test(.enabled(if: hasPromtool, "needs promtool, of the Debian package prometheus"))
   func `Alerts fire when they should and not otherwise`() async throws {
     try await withFolder { folder in
-      try Data(try Self.rules().yamlText().utf8).write(to: folder.appending(path: "rules.yaml"))
+      // promtool compares all annotations. The golden file covers their wording, so this test keeps only the summaries,
+      // which show that labels and values are expanded.
+      let alerts = try Self.alerts().map { alert in
+        var alert = alert
+        alert["annotations"] = ["summary": alert[path: ["annotations", "summary"]] ?? .null]
+        return alert
+      }
+      let groups: JSONValue = ["groups": [["name": "metallb.rules", "rules": .array(alerts)]]]
+      try Data(try groups.yamlText().utf8).write(to: folder.appending(path: "rules.yaml"))
       try FileManager.default.copyItem(
         at: Self.folder.appending(path: "alerts.test.yaml"),
         to: folder.appending(path: "alerts.test.yaml"))
@@ -80,7 +94,7 @@ import Testing
   }
 
   @Test func `Alerts and dashboard name metrics that some process shows`() throws {
-    let alerts = try Self.rules()["groups"]?[0]?["rules"]?.arrayValue ?? []
+    let alerts = try Self.alerts()
     #expect(alerts.count == 17)
     let expressions = try Self.expressions() + alerts.compactMap { $0["expr"]?.stringValue }
     for expression in expressions {
@@ -91,8 +105,23 @@ import Testing
     }
   }
 
+  @Test func `Every alert links to its own section of the runbooks`() throws {
+    let page = "docs/operations/runbooks.md"
+    let lines = try String(
+      contentsOf: Self.folder.appending(path: "../../../../\(page)").standardized, encoding: .utf8
+    ).split(separator: "\n")
+    #expect(OperatorEnvironment.defaultRunbooksURL.hasSuffix("/\(page)"))
+    let url = "https://docs.example.org/runbooks/"
+    for alert in try Self.alerts(variables: ["RUNBOOKS_URL": url]) {
+      let name = try #require(alert["alert"]?.stringValue)
+      #expect(
+        alert[path: ["annotations", "runbook_url"]] == .string("\(url)#\(name.lowercased())"))
+      #expect(lines.contains("## \(name)"), "\(page) has no section for \(name)")
+    }
+  }
+
   @Test func `Every alert ends with the command that tells more`() throws {
-    for alert in try Self.rules()["groups"]?[0]?["rules"]?.arrayValue ?? [] {
+    for alert in try Self.alerts() {
       let text = alert[path: ["annotations", "description"]]?.stringValue ?? ""
       #expect(text.contains("kubectl metallb "), "\(text)")
     }

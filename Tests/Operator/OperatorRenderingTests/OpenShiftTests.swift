@@ -133,9 +133,11 @@ import Testing
   @Test func `A network operator that does not say its version is unknown`() throws {
     let minimum = SemanticVersion("4.17.0-0")
     for object in [nil, JSONValue.object([:])] {
-      #expect(
-        NetworkOperator.capability(object, minimum: minimum)
-          == .unknown("ClusterOperator network does not say its version"))
+      guard case .unknown(let message) = NetworkOperator.capability(object, minimum: minimum) else {
+        Issue.record("Expected an unknown capability.")
+        continue
+      }
+      #expect(message.contains("ClusterOperator network"))
     }
     #expect(NetworkOperator.capability(nil, minimum: nil) == .capable)
   }

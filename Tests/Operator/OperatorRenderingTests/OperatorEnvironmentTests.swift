@@ -147,12 +147,13 @@ import Testing
       try OperatorEnvironment(variables: ["METRICS_PORT": "x"])
     }
     #expect(
-      error.description == """
-        environment variable OPERATOR_NAMESPACE is not set; \
-        environment variable CONTROLLER_IMAGE is not set; \
-        environment variable SPEAKER_IMAGE is not set; \
-        METRICS_PORT="x" is not a port: write a number from 1 to 65535
-        """)
+      error.problems == [
+        .missing("OPERATOR_NAMESPACE"), .missing("CONTROLLER_IMAGE"), .missing("SPEAKER_IMAGE"),
+        .notAPort(name: "METRICS_PORT", value: "x"),
+      ])
+    for name in ["OPERATOR_NAMESPACE", "CONTROLLER_IMAGE", "SPEAKER_IMAGE", "METRICS_PORT"] {
+      #expect(error.description.contains(name))
+    }
   }
 
   private static func problems(
@@ -166,10 +167,9 @@ import Testing
   @Test func `A port that two listeners want matters with the backend that has both`() throws {
     let same = { (environment: inout OperatorEnvironment) in environment.ports.frrMetrics = 9120 }
     #expect(try Self.problems(.native, same) == [])
-    #expect(
-      try Self.problems(.frr, same) == [
-        "METRICS_PORT and FRR_METRICS_PORT are both 9120, and with the backend frr they are on one host: choose another port"
-      ])
+    let conflicts = try Self.problems(.frr, same)
+    #expect(conflicts.map { $0.hasPrefix("METRICS_PORT and FRR_METRICS_PORT") } == [true])
+    #expect(conflicts.first?.contains("9120") == true)
     for port in [7572, 19443, 9141] {
       #expect(try Self.problems(.frrK8s) { $0.ports.frrK8sMetrics = port }.count == 1)
     }
@@ -181,7 +181,7 @@ import Testing
   @Test func `The network operator's frr-k8s has to be somewhere`() throws {
     let problems = try Self.problems(.frrK8sExternal) { $0.usesFRRK8sOfNetworkOperator = true }
     #expect(problems.count == 1)
-    #expect(problems[0].hasPrefix("DEPLOY_FRRK8S_FROM_CNO=true needs to know where"))
+    #expect(problems[0].contains("FRRK8S_EXTERNAL_NAMESPACE"))
     #expect(
       try Self.problems(.frrK8sExternal) { $0.externalFRRK8sNamespace = "there" } == [])
   }

@@ -108,11 +108,11 @@ import Testing
         "ClusterRoleBinding",
       ])
     input.hasAdmissionPolicies = false
-    #expect(NodeFailure.obstacle(input)?.contains("needs Kubernetes 1.30 or newer") == true)
+    #expect(NodeFailure.obstacle(input)?.contains("Kubernetes 1.30") == true)
     #expect(try Workloads.render(input).map(\.value) == Workloads.render(plain).map(\.value))
     input.hasAdmissionPolicies = true
     input.environment.images.saidToBeUpstreams = true
-    #expect(NodeFailure.obstacle(input)?.contains("upstream's controller") == true)
+    #expect(NodeFailure.obstacle(input)?.contains("upstream") == true)
     #expect(try !Workloads.render(input).contains { $0.resource.kind == "ClusterRoleBinding" })
   }
 

@@ -16,19 +16,26 @@ struct ChartSetting {
   static func all(repository: String) -> [ChartSetting] {
     [
       ChartSetting(
-        name: "image", description: "Runs operator, controller and speakers.", isRequired: true,
+        name: "image",
+        description: "Container image for the operator, the controller and the speakers.",
+        isRequired: true,
         members: [
           ChartSetting(
-            name: "repository", description: "The image without its tag.",
+            name: "repository", description: "Image repository, without a tag or digest.",
             standard: .string(repository), schema: ["type": "string", "minLength": 1],
             isRequired: true),
           ChartSetting(
             name: "tag",
-            description: "This version's when it is empty; a digest begins with sha256:.",
+            description: """
+              Image tag, or a digest that starts with `sha256:`. If empty, the tag is `v` \
+              followed by the chart's appVersion.
+              """,
             standard: "", schema: HelmChart.text),
         ]),
       ChartSetting(
-        name: "imagePullSecrets", description: "Secrets with which nodes pull the image.",
+        name: "imagePullSecrets",
+        description:
+          "Secrets for pulling the image from a private registry, as a list of `name` entries.",
         standard: [],
         schema: [
           "type": ["array", "null"],
@@ -38,28 +45,37 @@ struct ChartSetting {
           ],
         ]),
       ChartSetting(
-        name: "replicas", description: "Operators and webhook servers. Of operators one acts.",
+        name: "replicas",
+        description: """
+          Number of replicas of the operator and of the webhook server. The operator uses \
+          leader election, so only one replica is active.
+          """,
         standard: 1, schema: ["type": ["integer", "null"], "minimum": 0]),
       ChartSetting(
         name: "spec",
-        description: "The spec of the MetalLB object, see `kubectl explain metallb.spec`.",
+        description:
+          "Spec of the MetalLB resource. Run `kubectl explain metallb.spec` for its fields.",
         standard: [:]),
       ChartSetting(
         name: "environment",
-        description: "Further variables of the operator, such as METRICS_PORT.", standard: [:],
+        description: "Additional environment variables for the operator, such as `METRICS_PORT`.",
+        standard: [:],
         schema: [
           "type": ["object", "null"], "propertyNames": ["pattern": "^[A-Za-z_][A-Za-z0-9_]*$"],
           "additionalProperties": ["type": ["string", "number", "boolean", "null"]],
         ]),
       ChartSetting(
-        name: "networkpolicies", description: "What Pods of the namespace may talk to.",
+        name: "networkpolicies",
+        description: "NetworkPolicies for the Pods in the release namespace.",
         isRequired: true,
         members: [
           ChartSetting(
-            name: "enabled", description: "Whether there are policies.", standard: true,
+            name: "enabled", description: "Create NetworkPolicies for the MetalLB Pods.",
+            standard: true,
             schema: HelmChart.flag),
           ChartSetting(
-            name: "defaultDeny", description: "Whether all is denied that no policy allows.",
+            name: "defaultDeny",
+            description: "Deny all traffic in the namespace that no other NetworkPolicy allows.",
             standard: true, schema: HelmChart.flag),
         ]),
     ]

@@ -62,7 +62,7 @@ struct ClusterServiceVersion {
       "categories": "Networking",
       "certified": "false",
       "containerImage": installation.image.description,
-      "description": "A load balancer for Kubernetes clusters without a cloud.",
+      "description": "A load balancer for bare-metal Kubernetes clusters.",
       "support": "Community",
       "olm.skipRange": "<\(ProductVersion.current)",
       "features.operators.openshift.io/cnf": "false",
@@ -153,14 +153,17 @@ struct ClusterServiceVersion {
   }
 
   private static let description = """
-    MetalLB gives Services of type LoadBalancer an address on clusters without a cloud: it hands out addresses of \
-    your pools and announces them by ARP and NDP, or by BGP.
+    MetalLB implements Services of type LoadBalancer on bare-metal clusters. It assigns each \
+    Service an IP address from the pools that you configure, and announces the address with ARP \
+    and NDP (layer 2) or with BGP.
 
-    Create a `MetalLB` object named `metallb` in the operator's namespace to install it, then pools \
-    (`IPAddressPool`, or `AddressPool` as in earlier versions) and how to announce them.
+    To deploy MetalLB, create a `MetalLB` resource named `metallb` in the operator's namespace. \
+    Then create an `IPAddressPool`, and an `L2Advertisement` or a `BGPAdvertisement` that \
+    announces it. The older `AddressPool` resource is also supported.
 
-    The condition `PlatformSupported` of that object says whether this cluster is one that MetalLB works on. Remove IP \
-    failover before you install it.
+    The `PlatformSupported` condition of the `MetalLB` resource reports whether MetalLB can \
+    work on this cluster. MetalLB is incompatible with IP failover (keepalived), so remove IP \
+    failover before you install MetalLB.
     """
 
   /// The logo: a star of lines between nodes.

@@ -10,8 +10,8 @@ extension HelmChart {
     return groups.joined(separator: "\n\n") + """
 
 
-      # Values of upstream's chart (controller, speaker, prometheus, tls, frrk8s …) are understood as far as they have a
-      # meaning here. README.md lists them, and after the installation Helm names those of yours that have no effect.
+      # This chart also accepts the values of the upstream MetalLB chart (controller, speaker, prometheus, tls, frrk8s and others).
+      # README.md lists which of them are supported. The installation notes list any values that you set that have no effect.
 
       """
   }
@@ -20,33 +20,37 @@ extension HelmChart {
     let own = Set(settings.flatMap(\.paths))
     let upstreams = DocumentedValue.all.filter { !own.contains($0.path) }
     return """
-      # The Helm chart of MetalLB
+      # MetalLB Helm chart
 
-      It installs the operator, and by it controller and speakers. Helm refuses misspelt values (`values.schema.json`).
+      This chart installs the MetalLB operator and creates a `MetalLB` resource, from which the operator deploys the controller and the speakers.
 
-      | Value | Default | |
+      ## Values
+
+      Helm validates values against `values.schema.json` and rejects misspelled names.
+
+      | Value | Default | Description |
       |---|---|---|
       \(settings.flatMap { $0.rows() }.joined(separator: "\n"))
 
       ## Fields of `spec`
 
-      `kubectl explain metallb.spec --recursive` lists those inside them, too.
+      To list all nested fields, run `kubectl explain metallb.spec --recursive`.
 
-      | Field | |
+      | Field | Description |
       |---|---|
       \(try describedFields().joined(separator: "\n"))
 
-      ## Values of upstream's chart
+      ## Values from the upstream chart
 
-      These have their meaning. What `spec` and `environment` say wins.
+      The following values from the upstream MetalLB chart are supported. Settings in `spec` and `environment` take precedence over them.
 
-      | Value | Becomes |
+      | Value | Maps to |
       |---|---|
       \(effects(of: upstreams).joined(separator: "\n"))
 
-      These are taken, and have no effect:
+      The following values are accepted but have no effect.
 
-      | Value | Why |
+      | Value | Reason |
       |---|---|
       \(ignored(of: upstreams).joined(separator: "\n"))
 
@@ -77,13 +81,13 @@ extension HelmChart {
 
   private static func otherEffect(_ path: String) -> String {
     switch path.split(separator: ".").last {
-    case "logLevel": "`spec.logLevel`; of two levels the more talkative one"
-    case "repository", "tag": "the image of that container"
+    case "logLevel": "`spec.logLevel` (if the two levels differ, the more verbose level)"
+    case "repository", "tag": "the image of the corresponding container"
     case "external",
       "enabled" where path.contains("frr"):
       "`spec.bgpBackend`"
     case "configInline": "the ConfigMap `config`"
-    default: "nothing: its default is always in force"
+    default: "no setting; the default always applies"
     }
   }
 
@@ -94,7 +98,7 @@ extension HelmChart {
       guard let reason = value.ignored?.reason else { continue }
       let words = value.path.split(separator: ".")
       let isOneOfMany = words.count > 2 && value.path.contains(/Probe|Monitor|Rule/)
-      let name = isOneOfMany ? "`\(words[0]).\(words[1])`: all others" : "`\(value.path)`"
+      let name = isOneOfMany ? "other `\(words[0]).\(words[1])` values" : "`\(value.path)`"
       paths[reason, default: []].insert(name)
     }
     return paths.map { "| \($1.sorted().joined(separator: ", ")) | \($0) |" }.sorted()

@@ -24,7 +24,7 @@ extension HelmChart {
     for value in DocumentedValue.all {
       let path = value.path.split(separator: ".").flatMap { ["properties", String($0)] }
       schema[path: path] =
-        value.ignored.map { ["description": .string("Without effect: \($0.reason).")] }
+        value.ignored.map { ["description": .string("Has no effect: \($0.reason).")] }
         ?? form(of: value.path, in: object)
     }
     schema = closed(schema, isOpen: false)
@@ -44,7 +44,7 @@ extension HelmChart {
     schema["type"] = "object"
     schema["required"] = .strings(settings.filter(\.isRequired).map(\.name))
     schema["$schema"] = "http://json-schema.org/draft-07/schema#"
-    schema["title"] = "Values of the chart metallb"
+    schema["title"] = "MetalLB chart values"
     return sorted(schema)
   }
 

@@ -7,7 +7,7 @@ extension HelmChart {
   ///   - fields: a template's `dict` of values that become fields of the MetalLB object.
   static func helpers(variables: String, fields: String) -> String {
     #"""
-    {{/* The value at a path such as "speaker.frr.enabled", as JSON; "null" where there is none. */}}
+    {{/* Returns the value at a path such as "speaker.frr.enabled" as JSON, or "null" if it is not set. */}}
     {{- define "metallb.at" -}}
     {{- $value := index . 0 -}}
     {{- range splitList "." (index . 1) -}}
@@ -16,8 +16,8 @@ extension HelmChart {
     {{- $value | toJson -}}
     {{- end -}}
 
-    {{/* An image by the values below a path, with upstream's repository and tag for what they leave open. Without a
-    repository of upstream's, a tag alone chooses nothing. */}}
+    {{/* Returns the image configured at a path. Arguments: values, path, default tag, default repository. The result is empty if
+    neither repository nor tag is set, or if only a tag is set and there is no default repository. */}}
     {{- define "metallb.named" -}}
     {{- $image := include "metallb.at" . | fromJson -}}
     {{- $repository := $image.repository | default (and $image.tag (index . 3)) -}}
@@ -27,13 +27,13 @@ extension HelmChart {
     {{- end -}}
     {{- end -}}
 
-    {{/* The image of everything that this chart runs. */}}
+    {{/* Returns the default image for all MetalLB components. */}}
     {{- define "metallb.image" -}}
     {{- $tag := .Values.image.tag | default (printf "v%s" .Chart.AppVersion) | toString -}}
     {{- .Values.image.repository }}{{ hasPrefix "sha256:" $tag | ternary "@" ":" }}{{ $tag -}}
     {{- end -}}
 
-    {{/* Further variables of the operator. */}}
+    {{/* Returns the operator's environment variables that depend on chart values. */}}
     {{- define "metallb.variables" -}}
     {{- $values := .Values -}}
     {{- $variables := dict
@@ -58,7 +58,7 @@ extension HelmChart {
     {{- end }}
     {{- end -}}
 
-    {{/* What the MetalLB object asks for: values of upstream's chart, and over them the ones of "spec". */}}
+    {{/* Returns the spec of the MetalLB resource: the mapped upstream chart values, overridden by the "spec" value. */}}
     {{- define "metallb.spec" -}}
     {{- $values := .Values -}}
     {{- $spec := dict -}}
@@ -83,7 +83,7 @@ extension HelmChart {
     {{- mergeOverwrite $spec (.Values.spec | default dict) | toYaml -}}
     {{- end -}}
 
-    {{/* A line for each value that has no effect here, or that is unknown. */}}
+    {{/* Returns one line for each value that is unknown or has no effect. */}}
     {{- define "metallb.ignored" -}}
     {{- $path := .path -}}
     {{- $known := .known -}}
@@ -98,7 +98,7 @@ extension HelmChart {
         {{- include "metallb.ignored" (dict "known" $known "value" $value "path" (printf "%s.%s" $path $key | trimPrefix ".")) -}}
       {{- end -}}
     {{- else if not (kindIs "invalid" .value) }}
-      {{ $path }}: unknown
+      {{ $path }}: unknown value
     {{- end -}}
     {{- end -}}
 
@@ -107,7 +107,7 @@ extension HelmChart {
 
   static let metalLB = #"""
     {{- if .Capabilities.APIVersions.Has "security.openshift.io/v1" }}
-    {{- fail "OpenShift has other needs: install the bundle of the Operator Lifecycle Manager, or bundle/metallb-operator-openshift.yaml" }}
+    {{- fail "This chart does not support OpenShift. Install the OLM bundle, or apply bundle/metallb-operator-openshift.yaml." }}
     {{- end }}
     apiVersion: metallb.io/v1beta1
     kind: MetalLB
@@ -133,7 +133,7 @@ extension HelmChart {
   /// - Parameter names: of the CRDs, as a list.
   static func definitionsJob(names: String) -> String {
     #"""
-    {{/* Helm installs CRDs and never changes them: this does, before everything else. */}}
+    {{/* Helm never upgrades CRDs, so this hook Job applies them after an installation and before each upgrade or rollback. */}}
     {{- $hooks := dict "helm.sh/hook" "post-install,pre-upgrade,pre-rollback" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
     apiVersion: v1
     kind: ServiceAccount
@@ -218,20 +218,20 @@ extension HelmChart {
   }
 
   static let notes = #"""
-    MetalLB {{ .Chart.AppVersion }} is being installed into {{ .Release.Namespace }}:
+    MetalLB {{ .Chart.AppVersion }} is being installed in namespace {{ .Release.Namespace }}. To wait until it is ready, run:
 
       kubectl -n {{ .Release.Namespace }} wait --for=condition=Available metallb/metallb --timeout=3m
 
-    Then add addresses: an IPAddressPool, and an L2Advertisement or a BGPAdvertisement for it.
+    Next, create an IPAddressPool, and an L2Advertisement or a BGPAdvertisement that announces it.
 
-    Speakers use the network of their nodes. Where the cluster enforces pod security, label the namespace once:
+    Speakers use the host network. If the cluster enforces Pod Security Standards, allow privileged Pods in the namespace:
 
       kubectl label namespace {{ .Release.Namespace }} pod-security.kubernetes.io/enforce=privileged --overwrite
 
-    `helm uninstall` keeps the CRDs, and with them pools and peers.
+    `helm uninstall` does not delete the CRDs, so your pools, peers and advertisements are preserved.
     {{- with include "metallb.ignored" (dict "known" (.Files.Get "files/values.json" | fromJson) "value" .Values "path" "") }}
 
-    These values have no effect:
+    WARNING: The following values have no effect:
     {{ . }}
     {{- end }}
 

@@ -43,7 +43,7 @@ package enum HelmChart {
 
   private static let metadata: JSONValue = [
     "apiVersion": "v2", "name": "metallb", "type": "application",
-    "description": "A load balancer for Kubernetes clusters without a cloud.",
+    "description": "A load balancer for bare-metal Kubernetes clusters.",
     "version": .string(ProductVersion.current), "appVersion": .string(ProductVersion.current),
     "kubeVersion": ">=1.26.0-0", "home": "https://metallb.io",
     "keywords": ["metallb", "loadbalancer", "bgp", "arp", "bare-metal"],

@@ -30,7 +30,7 @@ struct OwnedDefinition {
         "kind": .string(kind),
         "displayName": .string(displayName),
         "description": .string(
-          schema["description"]?.stringValue ?? "\(displayName) of MetalLB."),
+          schema["description"]?.stringValue ?? "MetalLB \(displayName) resource."),
       ]
       if kind == MetalLB.resource.kind { entry["resources"] = Self.resources }
       for (part, key) in [("spec", "specDescriptors"), ("status", "statusDescriptors")] {

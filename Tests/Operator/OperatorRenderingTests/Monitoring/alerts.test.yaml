@@ -19,8 +19,7 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, ip: 192.0.2.10}
       exp_annotations:
-        summary: "2 nodes announce 192.0.2.10"
-        description: "Clients reach either node. See both nodes: kubectl metallb explain 192.0.2.10"
+        summary: "2 nodes are announcing 192.0.2.10"
 - name: a move from one node to the other is no split brain
   interval: 30s
   input_series:
@@ -45,8 +44,7 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, ip: 192.0.2.10}
       exp_annotations:
-        summary: "another host uses 192.0.2.10"
-        description: "A device that is no node of the cluster claims the address. Its MAC: kubectl metallb explain 192.0.2.10"
+        summary: "Another host is using 192.0.2.10"
   - {alertname: MetalLBAddressConflict, eval_time: 35m, exp_alerts: []}
 - name: a router that one node lost, and one that all lost
   interval: 30s
@@ -61,8 +59,7 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, peer: "10.0.0.2:179"}
       exp_annotations:
-        summary: "no node has a BGP session with 10.0.0.2:179"
-        description: "The reason for each node: kubectl metallb peers"
+        summary: "All BGP sessions with 10.0.0.2:179 are down"
 - name: members
   interval: 30s
   input_series:
@@ -75,8 +72,7 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning}
       exp_annotations:
-        summary: "speakers do not see the same members"
-        description: "Some speakers cannot reach each other: open port 7946, TCP and UDP, between the nodes. See: kubectl metallb status nodes"
+        summary: "Speakers report different memberlist sizes"
 - name: the controller is gone for more than ten minutes
   interval: 1m
   input_series:
@@ -89,8 +85,7 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical}
       exp_annotations:
-        summary: "the controller tells no metrics"
-        description: "New services get no address while it is down; existing ones keep working. See: kubectl metallb status"
+        summary: "The MetalLB controller is down or is not being scraped"
 - name: one lost question is nothing, three are
   interval: 30s
   input_series:
@@ -102,8 +97,7 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, ip: 192.0.2.11}
       exp_annotations:
-        summary: "no node answers for 192.0.2.11"
-        description: "A node announces the address, and another node does not hear it. Find the broken link: kubectl metallb explain 192.0.2.11"
+        summary: "ARP or NDP requests for 192.0.2.11 get no reply"
 - name: services by state
   interval: 30s
   input_series:
@@ -116,8 +110,7 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, state: unannounced}
       exp_annotations:
-        summary: "2 services have an address that no node announces"
-        description: "Which, and why: kubectl metallb status --problems"
+        summary: "2 Services are not announced by any node"
 - name: an address that goes back and forth
   interval: 1m
   input_series:
@@ -129,8 +122,7 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, ip: 192.0.2.10}
       exp_annotations:
-        summary: "192.0.2.10 moved 30 times in half an hour"
-        description: "Every move breaks open connections. See when and why: kubectl metallb explain 192.0.2.10"
+        summary: "192.0.2.10 moved between nodes 30 times in 30 minutes"
 - name: BFD
   interval: 30s
   input_series:
@@ -141,8 +133,7 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, peer: 10.0.0.1, pod: s1}
       exp_annotations:
-        summary: "the BFD session of s1 with 10.0.0.1 is down"
-        description: "The reason: kubectl metallb peers"
+        summary: "BFD session between s1 and 10.0.0.1 is down"
 - name: two controllers show the same pool during a rollout
   interval: 30s
   input_series:
@@ -156,12 +147,10 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, pool: gold}
       exp_annotations:
-        summary: "every address of pool gold is in use"
-        description: "The services that have them: kubectl metallb status pools gold"
+        summary: "Address pool gold is exhausted"
   - alertname: MetalLBAddressPoolUsage95Percent
     eval_time: 5m
     exp_alerts:
     - exp_labels: {severity: critical, pool: gold}
       exp_annotations:
-        summary: "more than 95 percent of pool gold are in use"
-        description: "The services that have them: kubectl metallb status pools gold"
+        summary: "Address pool gold is more than 95% full"
