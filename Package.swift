@@ -426,7 +426,7 @@ let wings: [[Target]] = [
           "KubernetesClient", "ControllerRuntime", "FRR", "FRRControl", "HTTPServing",
           "WebhookServer", "PrometheusMetrics",
           "MetalLBController", "MetalLBSpeaker", "MetalLBOperator",
-          "NetworkLab", "LabCluster", "LabJourney", argumentParser, logging,
+          argumentParser, logging,
           metrics,
           serviceLifecycle,
           unixSignals,
@@ -461,6 +461,14 @@ let wings: [[Target]] = [
           "KubernetesClient", "ControllerRuntime", "ClusterInspection", "NetworkLab", "LabCluster",
           "HTTPServing", httpTypes, hummingbirdCore, logging, nioCore, serviceLifecycle,
         ]),
+      .executableTarget(
+        name: "metallb-lab",
+        dependencies: [
+          "ErrorText", "KubernetesAPI", "KubernetesClient", "OperatorRendering", "ClusterInspection",
+          "KubectlPlugin", "NetworkLab", "LabCluster", "LabJourney", argumentParser, logging,
+          serviceLifecycle, unixSignals,
+        ],
+        swiftSettings: settings),
       tests("NetworkLab", ["NetworkAddresses"]),
       tests("LabCluster", ["NetworkAddresses", "NetworkLab"]),
       tests(
@@ -524,7 +532,7 @@ let wings: [[Target]] = [
       name: "EndToEndTests",
       dependencies: [
         "KubernetesAPI", "KubernetesYAML", "KubernetesClient", "KubernetesTesting", "MetalLBAPI",
-        "OperatorRendering", "NetworkLab", "LabCluster", "LabJourney", "metallb", subprocess,
+        "OperatorRendering", "NetworkLab", "LabCluster", "LabJourney", "metallb", "metallb-lab", subprocess,
       ],
       exclude: [
         "Releases", "chart.py", "host-rules.sh", "load.py", "release-faults.sh", "requirements.txt",

@@ -45,12 +45,12 @@ struct LabDemoTests {
     #expect(json[path: ["summary", "termination", "lost"]] == 0)
   }
 
-  /// Runs a command of `metallb lab`, and returns the report that it writes.
+  /// Runs a command of `metallb-lab`, and returns the report that it writes.
   private static func run(_ arguments: [String]) async throws -> JSONValue {
     let report = FileManager.default.temporaryDirectory.appending(
       path: "metallb-lab-\(UUID().uuidString).json")
     defer { try? FileManager.default.removeItem(at: report) }
-    let lab = try await Program.run(["lab"] + arguments + ["--json", report.path])
+    let lab = try await Program.run(executable: "metallb-lab", arguments + ["--json", report.path])
     #expect(lab.isSuccess, "\(lab.output)\(lab.error)")
     return try JSONValue(parsing: String(contentsOf: report, encoding: .utf8))
   }

@@ -12,10 +12,10 @@ enum Program {
     var error: String
   }
 
-  /// It stands beside the executable that runs the tests.
-  static func path() throws -> String {
+  /// Returns the path of an executable in the same build directory as the tests.
+  static func path(of executable: String = "metallb") throws -> String {
     let tests = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
-    return URL(filePath: tests).deletingLastPathComponent().appending(path: "metallb").path
+    return URL(filePath: tests).deletingLastPathComponent().appending(path: executable).path
   }
 
   /// The top of the checkout.
@@ -26,9 +26,9 @@ enum Program {
   ///   - name: of a link to start it by; `nil` starts it as itself.
   ///   - variables: added to the environment.
   static func run(
-    as name: String? = nil, _ arguments: [String], variables: [String: String] = [:]
+    executable: String = "metallb", as name: String? = nil, _ arguments: [String], variables: [String: String] = [:]
   ) async throws -> Outcome {
-    var program = try path()
+    var program = try path(of: executable)
     let folder = FileManager.default.temporaryDirectory.appending(
       path: "metallb-names-\(UUID().uuidString)")
     defer { try? FileManager.default.removeItem(at: folder) }

@@ -143,7 +143,6 @@ extension Shell {
       mkdir -p $HOME/page $HOME/bin
       cp -r samples bundle $HOME/page/
       sed -i "s/192.0.2.240-192.0.2.250/$ADDRESSES/" $HOME/page/samples/ipaddresspool.yaml
-      sed -i 's|image: .*|image: lab/echo:1|' $HOME/page/samples/service.yaml
       (cd $HOME/page && cosign generate-key-pair)
       # Helm wants to be told that a registry of this machine speaks no TLS.
       cat >$HOME/bin/helm <<'END'

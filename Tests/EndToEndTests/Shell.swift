@@ -21,7 +21,7 @@ struct Shell: Sendable {
     defer { try? FileManager.default.removeItem(at: folder) }
     let kubeconfig = folder.appending(path: "kubeconfig").path
     var arguments = [
-      "lab", "up", "--dual-stack", "--kubeconfig", kubeconfig,
+      "up", "--dual-stack", "--kubeconfig", kubeconfig,
       "--image", "localhost/metallb:v\(SharedLabTests.lastRelease)",
     ]
     // Measurements use Kubernetes' own timing.
@@ -29,7 +29,7 @@ struct Shell: Sendable {
       ProcessInfo.processInfo.environment["METALLB_TEST_FIGURES"] == nil
       ? ["--router", "bird", "--node-grace-period", "16"] : ["--router", "frr"]
     if let folder = Implementation.upstreamFolder { arguments += ["--upstream", folder] }
-    _ = try await RunningProgram.run(arguments) { lab in
+    _ = try await RunningProgram.run(executable: "metallb-lab", arguments) { lab in
       // A cluster must not stay when the tests are killed.
       async let _ = Subprocess.run(
         .name("sh"),
@@ -42,7 +42,7 @@ struct Shell: Sendable {
   }
 
   /// Waits until `lab up` says that it is ready. The commands know `CLIENT`, the client's network namespace; `ADDRESSES` and `ADDRESSES6`,
-  /// ranges for Services; and `ROUTER_OBJECTS`, the file of the objects that announce to the router.
+  /// ranges for Services; `ROUTER_OBJECTS`, the file of the objects that announce to the router; and `LAB_NAME`, for `hack/lab env`.
   private init(
     invitedBy lab: RunningProgram, kubeconfig: String, folder: String
   ) async throws {
@@ -52,17 +52,17 @@ struct Shell: Sendable {
       "PATH": "\(programs):\(ProcessInfo.processInfo.environment["PATH"] ?? "")",
     ]
     for await line in lab.lines {
-      for (name, start) in [
-        ("CLIENT", "nsenter --net="), ("ADDRESSES", "free addresses: "),
-        ("ADDRESSES6", "free IPv6 addresses: "),
-        ("ROUTER_OBJECTS", "kubectl apply -f "),
+      guard let name = line.firstMatch(of: /mlab-[0-9a-f]+/)?.output else { continue }
+      variables["LAB_NAME"] = String(name)
+      for (variable, value) in [
+        ("CLIENT", "/run/netns/$LAB_CLIENT_NETNS"), ("ADDRESSES", "$LAB_ADDRESSES"),
+        ("ADDRESSES6", "$LAB_IPV6_ADDRESSES"), ("ROUTER_OBJECTS", "$LAB_ROUTER_MANIFEST"),
       ] {
-        guard let range = line.range(of: start) else { continue }
-        variables[name] = String(line[range.upperBound...])
-        if name == "ROUTER_OBJECTS" { return }
+        variables[variable] = try await output("eval \"$(hack/lab env \(name))\" && printf %s \(value)")
       }
+      return
     }
-    throw RunningProgram.Ended(awaited: "kubectl apply -f")
+    throw RunningProgram.Ended(awaited: "the name of the lab")
   }
 
   static let hasKubectl = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":")
@@ -179,7 +179,7 @@ extension Shell {
     )
     // Without a request for processor time, the server would be the first to starve.
     try await self(
-      "sed 's|image: .*|image: lab/echo:1\\n        resources: {requests: {cpu: 200m}}|' samples/service.yaml | kubectl apply -f -"
+      "sed '/image: /a\\        resources: {requests: {cpu: 200m}}' samples/service.yaml | kubectl apply -f -"
     )
     try await self("kubectl wait --for=condition=Available deployment/web --timeout=3m")
     try await self("until kubectl get service web | grep -F \"${ADDRESSES%%-*}\"; do :; done")

@@ -32,7 +32,7 @@ struct MetalLBCommand: AsyncParsableCommand {
       $0 == ShadowCommand.self ? ListeningShadowCommand.self : $0
     } + [
       OperatorCommand.self, ControllerCommand.self, SpeakerCommand.self,
-      ConfigMapToCRsCommand.self, LabCommand.self, LabEchoCommand.self,
+      ConfigMapToCRsCommand.self,
       CpToolCommand.self, WaitCommand.self, FRRReloadCommand.self, FRRMetricsCommand.self,
       InstallCRDsCommand.self,
     ]

@@ -36,17 +36,17 @@ package struct KubernetesPrograms: Sendable, Hashable {
     let missing = LabRequirements.missingTools(
       Self.names.map { RequiredTool(name: $0, package: "") }, path: [folder])
     guard missing.isEmpty else { throw Missing(names: missing.map(\.name), folder: folder) }
-    self.folder = folder
+    self.folder = (try? LabFiles.resolve(folder)) ?? folder
   }
 
-  /// The program is `.build/PLATFORM/debug/metallb`, tests are beside it.
+  /// The lab and the tests are built in `.build/PLATFORM/CONFIGURATION`.
   private static var defaultFolder: String {
     let program = LabFiles.target(ofLink: "/proc/self/exe") ?? ""
     let build = program.split(separator: "/").dropLast(3).map { "/\($0)" }.joined()
     return "\(build)/kubernetes/bin"
   }
 
-  func path(_ name: String) -> String { "\(folder)/\(name)" }
+  package func path(_ name: String) -> String { "\(folder)/\(name)" }
 
   var environment: [String: String] {
     ["PATH": ([folder] + LabRequirements.searchPath).joined(separator: ":"), "HOME": "/root"]

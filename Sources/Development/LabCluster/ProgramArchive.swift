@@ -4,7 +4,9 @@ internal import NetworkLab
 /// Container images that are made of programs of this machine with their shared libraries, as an OCI archive that
 /// `ctr images import` takes.
 package struct ProgramArchive: Sendable {
-  /// Files of images. A layer lies over those before it.
+  /// A set of files in an image.
+  ///
+  /// The first layer of an archive is the base of all its images. The other layers omit the shared libraries that it contains.
   package struct Layer: Sendable, Hashable {
     /// Programs and other files of this machine, by their absolute paths in the image. Shared libraries come with them.
     package var files: [String: String]
@@ -13,6 +15,8 @@ package struct ProgramArchive: Sendable {
     /// Small text files by path, which may be run.
     package var texts: [String: String] = [:]
     package var folders: [String] = []
+    /// Whether executables keep their symbol tables, which backtraces need. Debug information is always removed.
+    package var keepsSymbols = true
 
     package init(files: [String: String]) { self.files = files }
   }
@@ -21,13 +25,13 @@ package struct ProgramArchive: Sendable {
     /// With a tag.
     package var name: String
     package var entrypoint: [String]
-    /// The number of layers that it has, from the first on.
-    package var layers: Int
+    /// The index of the layer that the image adds to the base layer, if any.
+    package var topLayer: Int?
 
-    package init(name: String, entrypoint: [String], layers: Int = 1) {
+    package init(name: String, entrypoint: [String], topLayer: Int? = nil) {
       self.name = name
       self.entrypoint = entrypoint
-      self.layers = layers
+      self.topLayer = topLayer
     }
   }
 
@@ -49,7 +53,7 @@ package struct ProgramArchive: Sendable {
     }
     var manifests: [JSONValue] = []
     for image in images {
-      let layers = layers.prefix(image.layers)
+      let layers = [layers[0]] + (image.topLayer.map { [layers[$0]] } ?? [])
       let config = try await store(
         [
           "architecture": .string(Self.architecture), "os": "linux",
@@ -90,7 +94,7 @@ package struct ProgramArchive: Sendable {
   /// Copies files with what `ldd` names. Reads lines of path and source, with a tab between them.
   private static let script = #"""
     set -eu
-    root=$1/root layer=$1/layer
+    root=$1/root layer=$1/layer base=$1/../0/root
     umask 022
     mkdir -p "$root/lib/program" "$root/tmp" "$root/etc/ssl/certs"
     chmod 1777 "$root/tmp"
@@ -98,14 +102,14 @@ package struct ProgramArchive: Sendable {
     while IFS="$(printf '\t')" read -r path source; do
       mkdir -p "$root$(dirname "$path")"
       # Without debug information it is a fraction, and every node unpacks it.
-      strip -g -o "$root$path" "$source" 2>/dev/null || cp "$source" "$root$path"
+      strip "$2" -o "$root$path" "$source" 2>/dev/null || cp "$source" "$root$path"
       chmod "$(stat -L -c %a "$source")" "$root$path"
       { ldd "$source" 2>/dev/null || true; } | grep -oE '/[^ ]+' || true
     done >"$1/libraries"
     sort -u "$1/libraries" | while read -r library; do
       case $library in
       */ld-linux*) mkdir -p "$root$(dirname "$library")"; cp -L "$library" "$root$library" ;;
-      *) [ ! -f "$library" ] || cp -L "$library" "$root/lib/program/" ;;
+      *) [ ! -f "$library" ] || [ -e "$base/lib/program/${library##*/}" ] || cp -L "$library" "$root/lib/program/" ;;
       esac
     done
     tar -C "$root" --owner=0 --group=0 --numeric-owner -cf "$layer" .
@@ -129,7 +133,7 @@ package struct ProgramArchive: Sendable {
     }
     try LabFiles.makeDirectory(root)
     let output = try await Tool.run(
-      ["sh", "-c", Self.script, "sh", folder],
+      ["sh", "-c", Self.script, "sh", folder, layer.keepsSymbols ? "--strip-debug" : "--strip-all"],
       input: layer.files.sorted { $0.key < $1.key }.map { "\($0.key)\t\($0.value)\n" }.joined())
     return try await move("\(folder)/layer", output: output, to: blobs)
   }

@@ -11,11 +11,11 @@ internal import ServiceLifecycle
 package struct EchoServer: ServiceLifecycle.Service {
   private let host: String
   private let port: Int
-  private let node: String
+  private let node: String?
   private let pod: String
   private let logger: Logger
 
-  package init(host: String = "0.0.0.0", port: Int, node: String, pod: String, logger: Logger) {
+  package init(host: String = "0.0.0.0", port: Int, node: String?, pod: String, logger: Logger) {
     self.host = host
     self.port = port
     self.node = node
@@ -36,7 +36,7 @@ package struct EchoServer: ServiceLifecycle.Service {
       guard request.uri.path != "/large" else {
         return .text(.ok, String(repeating: "x", count: 1_000_000), type: "text/plain")
       }
-      let answer = EchoAnswer(pod: pod, node: node, client: client?.ipAddress ?? "somebody")
+      let answer = EchoAnswer(pod: pod, node: node, client: client?.ipAddress ?? "unknown")
       var response = Response.text(.ok, "\(answer)\n", type: "text/plain")
       // One connection for each request, so that each one is balanced.
       response.headers[.connection] = "close"
@@ -50,32 +50,30 @@ package struct EchoServer: ServiceLifecycle.Service {
       status: .ok,
       body: ResponseBody { writer in
         while true {
-          try await writer.write(ByteBuffer(string: "still here\n"))
+          try await writer.write(ByteBuffer(string: "keepalive\n"))
           try await Task.sleep(for: interval)
         }
       })
   }
 }
 
-/// `pod echo-x on node-2 to 172.29.0.2`
+/// A response of the echo server, such as `pod echo-x on node-2, client 172.29.0.2`.
 package struct EchoAnswer: Sendable, Hashable, CustomStringConvertible {
   package var pod: String
-  package var node: String
+  /// The name of the node, if the Pod's spec passes it to the server.
+  package var node: String?
   package var client: String
 
-  package init(pod: String, node: String, client: String) {
+  package init(pod: String, node: String?, client: String) {
     self.pod = pod
     self.node = node
     self.client = client
   }
 
   package init?(_ text: String) {
-    let words = text.split { $0 == " " || $0.isNewline }.map(String.init)
-    guard words.count == 6, words[0] == "pod", words[2] == "on", words[4] == "to" else {
-      return nil
-    }
-    self.init(pod: words[1], node: words[3], client: words[5])
+    guard let match = text.wholeMatch(of: /pod (\S+)(?: on (\S+))?, client (\S+)\n?/) else { return nil }
+    self.init(pod: String(match.1), node: match.2.map(String.init), client: String(match.3))
   }
 
-  package var description: String { "pod \(pod) on \(node) to \(client)" }
+  package var description: String { "pod \(pod)\(node.map { " on \($0)" } ?? ""), client \(client)" }
 }

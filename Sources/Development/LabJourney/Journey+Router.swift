@@ -89,7 +89,7 @@ extension Journey {
             what: "every node answers the client", after: .stepTimeout,
             last: "only \(answers.keys.sorted().joined(separator: ", ")) did")
         }
-        if let answer = try await host.fetch("\(address)") { answers[answer.node, default: 0] += 1 }
+        if let answer = try await host.fetch("\(address)") { answers[answer.node ?? "unknown", default: 0] += 1 }
       }
       let counts = answers.sorted { $0.key < $1.key }
       return (

@@ -1,35 +1,40 @@
 package import LabCluster
 internal import NetworkLab
 
-/// The images of a lab: this very program under the names by which containers call it, and FRR.
+/// The container images that a lab imports on its nodes: MetalLB, the echo server and FRR.
 package enum ProgramImage {
   /// Paths of commands as upstream's images have them.
   static let commands = ["controller", "speaker", "manager", "metallb-operator"]
   /// Paths of what the containers beside FRR get from the speaker's image.
   static let tools = ["cp-tool", "frr-metrics", "frr-reloader.sh"]
 
-  /// The image of the test server, which `metallb lab-echo` is.
+  /// The image of the echo server, which runs `metallb-lab echo`.
   package static let echo = "docker.io/lab/echo:1"
+  /// The image in `samples/service.yaml`. Nodes cannot pull images, so the echo server is also imported under this name.
+  static let sampleWebServer = "docker.io/nginxinc/nginx-unprivileged:stable"
 
+  /// Describes the archive with all images. The running executable must be `metallb-lab`.
+  ///
   /// - Parameters:
-  ///   - names: by which manifests call the image of the program.
-  ///   - hasFRR: whether FRR's own image comes with it, made of the machine's FRR.
-  package static func archive(names: [String], hasFRR: Bool) async throws -> ProgramArchive {
-    guard let program = LabFiles.target(ofLink: "/proc/self/exe") else {
-      throw LabError.fileFailed(path: "/proc/self/exe", operation: "read", code: 0)
-    }
-    var layer = ProgramArchive.Layer(files: ["/metallb": program])
-    for name in commands + tools { layer.links["/\(name)"] = "/metallb" }
-    layer.texts["/etc/passwd"] = "root:x:0:0:root:/:\nnobody:x:65534:65534:nobody:/:\n"
+  ///   - metallb: The path of the `metallb` executable.
+  ///   - names: The names of the MetalLB image.
+  ///   - hasFRR: Whether to add an FRR image, which is built from the FRR installation on this machine.
+  package static func archive(metallb: String, names: [String], hasFRR: Bool) async throws -> ProgramArchive {
+    var base = ProgramArchive.Layer(files: ["/metallb": metallb])
+    for name in commands + tools { base.links["/\(name)"] = "/metallb" }
+    base.texts["/etc/passwd"] = "root:x:0:0:root:/:\nnobody:x:65534:65534:nobody:/:\n"
+    // Every node unpacks every layer. The echo image stays small by sharing the base layer's libraries and omitting symbols.
+    var server = ProgramArchive.Layer(files: ["/metallb-lab": try LabFiles.resolve("/proc/self/exe")])
+    server.keepsSymbols = false
     var archive = ProgramArchive(
-      layers: [layer],
+      layers: [base, server],
       images: names.map { .init(name: $0, entrypoint: ["/metallb"]) }
-        + [.init(name: echo, entrypoint: ["/metallb", "lab-echo"])])
+        + [echo, sampleWebServer].map { .init(name: $0, entrypoint: ["/metallb-lab", "echo"], topLayer: 1) })
     if hasFRR {
-      // Programs of this project are copied into its containers, and find their libraries in the layer below.
+      // `metallb` is copied into FRR containers, where it needs the libraries of the base layer.
       archive.layers.append(try await FRRImage.layer())
       archive.images.append(
-        .init(name: FRRImage.name, entrypoint: FRRImage.entrypoint, layers: 2))
+        .init(name: FRRImage.name, entrypoint: FRRImage.entrypoint, topLayer: 2))
     }
     return archive
   }

@@ -3,7 +3,7 @@ private import Glibc
 private import Subprocess
 
 /// Real networks on one machine, from network namespaces and veth pairs: what end-to-end tests and
-/// `metallb lab` run in.
+/// `metallb-lab` run in.
 ///
 /// `withLab` makes a lab and removes all of it at the end: also when the body throws, when
 /// its task is cancelled, and, through a guardian process, when this process is killed. Whatever a

@@ -123,6 +123,18 @@ package enum LabFiles {
     return String(decoding: buffer[..<count].map { UInt8(bitPattern: $0) }, as: UTF8.self)
   }
 
+  /// Returns the absolute path of an existing file, with all symbolic links resolved.
+  package static func resolve(_ path: String) throws(LabError) -> String {
+    guard let resolved = realpath(path, nil) else { throw failure(path, "resolve") }
+    defer { free(resolved) }
+    return String(cString: resolved)
+  }
+
+  /// Returns the directory that contains the running executable.
+  package static func executableDirectory() throws(LabError) -> String {
+    try resolve("/proc/self/exe").split(separator: "/").dropLast().map { "/\($0)" }.joined()
+  }
+
   package static func changeMode(_ path: String, _ mode: UInt32) throws(LabError) {
     guard chmod(path, mode) == 0 else { throw failure(path, "change the mode of") }
   }

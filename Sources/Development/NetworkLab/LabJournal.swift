@@ -17,6 +17,11 @@ package struct LabJournal: Sendable, Hashable {
   package static let defaultFolder = "/run/metallb-lab"
   static let suffix = ".journal"
 
+  /// The name of the lab that wrote the journal, such as `mlab-3f2a`.
+  package var labName: String {
+    String((path.split(separator: "/").last ?? "").dropLast(Self.suffix.count))
+  }
+
   package enum Entry: Sendable, Hashable {
     case process(id: Int32, startTime: UInt64)
     case directory(String)

@@ -55,7 +55,7 @@ package struct LabRouter: Sendable {
         .joined(separator: "\n"))
   }
 
-  /// The prefix that runs a command of ``RouterSoftware/questions`` in the router. Waits until the router runs.
+  /// The prefix that runs a command of ``RouterSoftware/showCommands`` in the router. Waits until the router runs.
   package func enterCommand() async throws -> String {
     while true {
       if let process = try await namespace.processes().first {

@@ -22,7 +22,7 @@ package enum RouterSoftware: String, Sendable, Hashable, CaseIterable {
   }
 
   /// Commands that show sessions and routes.
-  package var questions: [String] {
+  package var showCommands: [String] {
     switch self {
     case .frr: ["vtysh -c 'show bgp summary'", "vtysh -c 'show bgp ipv4 unicast'"]
     case .bird: ["birdc show protocols", "birdc show route all"]

@@ -69,7 +69,7 @@ package struct Sandbox: Sendable, Hashable {
   }
 
   /// One word for a POSIX shell, whatever is in it.
-  static func quoted(_ text: String) -> String {
+  package static func quoted(_ text: String) -> String {
     "'" + text.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "'\\''")
       + "'"
   }

@@ -5,33 +5,41 @@ import KubernetesAPI
 import LabJourney
 import NetworkLab
 
-/// Goes through the steps of a typical user of MetalLB, and measures each of them.
-struct LabDemoCommand: AsyncParsableCommand {
+/// Runs through the typical life cycle of a MetalLB installation, and times each step.
+struct DemoCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "demo",
-    abstract: "Install, use, break and uninstall MetalLB on a cluster of this machine.")
+    abstract: "Install MetalLB on a temporary cluster, test a Service and a failover, and uninstall it.",
+    discussion: """
+      Examples:
+        # Test layer 2 mode
+        hack/lab demo
+
+        # Also test BGP, and save the results
+        hack/lab demo --router frr --json demo.json
+      """)
 
   @OptionGroup var lab: LabOptions
-  @OptionGroup var routing: LabRouterOptions
+  @OptionGroup var routing: RouterOptions
 
-  @Option(help: "Where to write every step with its figures, as JSON.")
+  @Option(help: .init("Also write the steps and their results to this file, as JSON.", valueName: "file"))
   var json: String?
 
-  @Option(help: "The installation to apply, instead of the one that is shipped.")
+  @Option(help: .init("Install MetalLB from this manifest instead of the built-in one.", valueName: "file"))
   var manifest: String?
 
-  @Flag(help: "With a router: have FRR speak BGP on the nodes, and the speakers again.")
+  @Flag(help: "Also switch the BGP backend from native to frr and back. Requires --router.")
   var switchBackends = false
 
-  @Flag(help: "Change the mode of kube-proxy in the running cluster, and use the Service again.")
+  @Flag(help: "Also change the kube-proxy mode while the cluster is running, and test the Service again.")
   var switchProxy = false
 
-  @Flag(help: "Leave the cluster running after the last step, until a signal.")
+  @Flag(help: "Keep the cluster running after the last step, until you press Ctrl-C.")
   var keep = false
 
   func validate() throws {
     guard !switchBackends || routing.router != nil else {
-      throw ValidationError("--switch-backends needs a router: add --router frr or --router bird.")
+      throw ValidationError("--switch-backends requires --router frr or --router bird.")
     }
   }
 
@@ -49,19 +57,13 @@ struct LabDemoCommand: AsyncParsableCommand {
           let summary = try await journey.walk()
           try report(timeline, summary, isComplete: true)
           writeToStandardOutput("\n\(TerminalStyle.standardOutput().strong(summary.text))\n")
-          if keep { try await stayUp(session) }
+          if keep { try await lab.keepRunning(session) }
         } catch {
           try report(timeline, JourneySummary(), isComplete: false)
           throw error
         }
       }
     }
-  }
-
-  private func stayUp(_ session: LabSession) async throws {
-    let invitation = try await LabUpCommand.invitation(session)
-    writeToStandardOutput("\nThe cluster stays up: \(invitation)\n")
-    try await Task.sleep(for: .seconds(Int64.max / 1_000_000_000))
   }
 
   private func report(_ timeline: Timeline, _ summary: JourneySummary, isComplete: Bool) throws {

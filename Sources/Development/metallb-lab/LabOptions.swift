@@ -1,0 +1,144 @@
+import ArgumentParser
+import ClusterInspection
+import KubectlPlugin
+import LabCluster
+import LabJourney
+import NetworkLab
+import OperatorRendering
+
+/// The options of all commands that start a cluster.
+struct LabOptions: ParsableArguments {
+  @Option(help: .init("The number of nodes.", valueName: "count"))
+  var nodes = 3
+
+  @Option(help: .init("The kube-proxy mode.", valueName: "mode"))
+  var proxy = ProxyMode.nftables
+
+  @Flag(help: "Assign both IPv4 and IPv6 addresses to nodes, Pods and Services.")
+  var dualStack = false
+
+  @Option(
+    help: .init(
+      "How long a node can miss heartbeats before it is marked NotReady. Defaults to the Kubernetes default.",
+      valueName: "seconds"))
+  var nodeGracePeriod: Int?
+
+  @Option(
+    help: .init(
+      "The file to write the administrator's kubeconfig to. Defaults to a file in the lab's directory.",
+      valueName: "file"))
+  var kubeconfig: String?
+
+  @Option(
+    help: .init(
+      "The directory that contains the Kubernetes binaries. Defaults to .build/kubernetes/bin, where hack/kubernetes installs them.",
+      valueName: "directory"))
+  var kubernetes: String?
+
+  @Option(
+    help: .init(
+      "The metallb executable to run on the nodes. Defaults to the one in the same directory as metallb-lab.",
+      valueName: "file"))
+  var metallb: String?
+
+  @Option(
+    help: .init(
+      "An additional name for the MetalLB image on the nodes. Can be repeated.", valueName: "name"))
+  var image: [String] = []
+
+  @Option(
+    help: .init(
+      """
+      A directory that contains upstream MetalLB's controller and speaker binaries. They are imported as images that are tagged \
+      with the name of the directory, such as localhost/speaker:v0.16.1.
+      """, valueName: "directory"))
+  var upstream: String?
+
+  func validate() throws {
+    guard 1...ClusterTopology.nodeLimit ~= nodes else {
+      throw ValidationError("--nodes must be between 1 and \(ClusterTopology.nodeLimit).")
+    }
+    guard 4...3600 ~= nodeGracePeriod ?? 4 else {
+      throw ValidationError("--node-grace-period must be between 4 and 3600.")
+    }
+  }
+
+  private struct MetalLBNotFound: Error, CustomStringConvertible {
+    let path: String
+    var description: String {
+      "the metallb executable was not found at \(path): use hack/lab to build it, or set --metallb to its path"
+    }
+  }
+
+  /// Returns the absolute path of the `metallb` executable.
+  func metallbPath() throws -> String {
+    let path = try metallb ?? "\(LabFiles.executableDirectory())/metallb"
+    guard LabFiles.exists(path) else { throw MetalLBNotFound(path: path) }
+    return try LabFiles.resolve(path)
+  }
+
+  /// Locates the Kubernetes binaries.
+  func programs() throws -> KubernetesPrograms { try KubernetesPrograms(folder: kubernetes) }
+
+  /// Checks that this machine can run a lab, and returns the options for starting it.
+  ///
+  /// - Parameter hasFRR: Whether the nodes need the FRR image.
+  func sessionOptions(
+    router: RouterSoftware? = nil, hasFRR: Bool = false
+  ) async throws -> LabSession.Options {
+    let hasFRR = hasFRR || router == .frr
+    if let unmet = LabSession.unmet(router: router, hasFRR: hasFRR) { throw unmet }
+    var cluster = KubernetesCluster.Settings(
+      programs: try programs(),
+      images: [
+        try await ProgramImage.archive(
+metallb: metallbPath(), names: [Installation.defaultImage] + image, hasFRR: hasFRR)
+      ] + (upstream.map { [ProgramImage.archive(ofUpstream: $0)] } ?? []))
+    cluster.proxyMode = proxy
+    cluster.nodeGracePeriod = nodeGracePeriod.map { .seconds($0) }
+    var options = LabSession.Options(cluster: cluster)
+    options.nodes = nodes
+    options.isDualStack = dualStack
+    options.kubeconfig = kubeconfig
+    options.router = router
+    for journal in LabJournal.all() where (try? journal.owner()) == nil {
+      writeToStandardError(
+        "Warning: lab \(journal.labName) was not shut down cleanly. To remove it, run: hack/lab down \(journal.labName)")
+    }
+    writeToStandardError("Starting a \(nodes)-node Kubernetes cluster. This takes about 30 seconds.")
+    return options
+  }
+
+  /// Runs a scenario in a new lab, and prints the state of the cluster if the scenario fails.
+  func withJourney<Value: Sendable>(
+    _ timeline: Timeline, router: RouterSoftware? = nil, manifest: String? = nil,
+    changes: Set<Journey.Change> = [],
+    _ body: @escaping @Sendable (Journey, LabSession) async throws -> Value
+  ) async throws -> Value {
+    let options = try await sessionOptions(router: router, hasFRR: changes.contains(.backend))
+    let manifest =
+      try manifest
+      ?? Installation(
+        platform: .kubernetes, image: ImageReference(Installation.defaultImage)
+      ).manifest()
+    return try await withLabSession(options) { session in
+      do {
+        let journey = try Journey(
+          session: session, timeline: timeline, manifest: manifest, changes: changes)
+        return try await body(journey, session)
+      } catch {
+        if !Task.isCancelled { writeToStandardError(await session.diagnosis()) }
+        throw error
+      }
+    }
+  }
+}
+
+/// The options of the commands that can add a router to the lab.
+struct RouterOptions: ParsableArguments {
+  @Option(help: .init("Add a BGP router that runs this software.", valueName: "software"))
+  var router: RouterSoftware?
+}
+
+extension RouterSoftware: ExpressibleByArgument {}
+extension ProxyMode: ExpressibleByArgument {}

@@ -1,0 +1,45 @@
+import ArgumentParser
+import KubectlPlugin
+import LabCluster
+import LabJourney
+
+/// Runs a cluster until the process is stopped.
+struct UpCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "up", abstract: "Start a cluster and keep it running until you press Ctrl-C.",
+    discussion: """
+      The nodes have the MetalLB image, but MetalLB is not installed. To use the cluster, run eval "$(hack/lab env)" in another \
+      terminal.
+
+      Examples:
+        # Start three nodes and a BGP router
+        hack/lab up --router bird
+
+        # Start five dual-stack nodes with kube-proxy in iptables mode
+        hack/lab up --nodes 5 --dual-stack --proxy iptables
+      """)
+
+  @OptionGroup var lab: LabOptions
+  @OptionGroup var routing: RouterOptions
+
+  func run() async throws {
+    try await untilSignalled {
+      let options = try await lab.sessionOptions(router: routing.router)
+      try await withLabSession(options) { session in
+        try await session.waitUntilReady()
+        try await lab.keepRunning(session)
+      }
+    }
+  }
+}
+
+extension LabOptions {
+  /// Makes the lab available to `hack/lab env`, prints how to use it, and waits until the task is cancelled.
+  func keepRunning(_ session: LabSession) async throws {
+    let environment = try await LabEnvironment(
+      session, metallb: metallbPath(), kubectl: programs().path("kubectl"))
+    try environment.write()
+    writeToStandardOutput("\n\(environment.instructions)\n")
+    try await Task.sleep(for: .seconds(Int64.max / 1_000_000_000))
+  }
+}
