@@ -1,5 +1,5 @@
 internal import KubernetesAPI
-internal import NetworkLab
+package import NetworkLab
 
 /// Container images that are made of programs of this machine with their shared libraries, as an OCI archive that
 /// `ctr images import` takes.
@@ -43,13 +43,17 @@ package struct ProgramArchive: Sendable {
     self.images = images
   }
 
-  /// Makes the archive. The folder must not exist; it holds what the archive is made of.
-  package func write(to archive: String, folder: String) async throws {
+  /// Writes the archive.
+  ///
+  /// - Parameters:
+  ///   - folder: A temporary directory, which must not exist yet.
+  ///   - namespace: Where to run the commands that copy files, so that they are killed when the lab is removed.
+  package func write(to archive: String, folder: String, in namespace: LabNamespace) async throws {
     let blobs = "\(folder)/layout/blobs/sha256"
     try LabFiles.makeDirectory(blobs)
     var layers: [Blob] = []
     for (index, layer) in self.layers.enumerated() {
-      layers.append(try await write(layer, folder: "\(folder)/\(index)", blobs: blobs))
+      layers.append(try await write(layer, folder: "\(folder)/\(index)", blobs: blobs, in: namespace))
     }
     var manifests: [JSONValue] = []
     for image in images {
@@ -78,7 +82,7 @@ package struct ProgramArchive: Sendable {
     let index: JSONValue = ["schemaVersion": 2, "manifests": .array(manifests)]
     try LabFiles.write(index.jsonText, to: "\(folder)/layout/index.json")
     try LabFiles.write(#"{"imageLayoutVersion": "1.0.0"}"#, to: "\(folder)/layout/oci-layout")
-    try await Tool.run(["tar", "-C", "\(folder)/layout", "-cf", archive, "."])
+    try await namespace.run(["tar", "-C", "\(folder)/layout", "-cf", archive, "."])
     try LabFiles.remove(folder)
   }
 
@@ -117,7 +121,7 @@ package struct ProgramArchive: Sendable {
     sha256sum "$layer"
     """#
 
-  private func write(_ layer: Layer, folder: String, blobs: String) async throws -> Blob {
+  private func write(_ layer: Layer, folder: String, blobs: String, in namespace: LabNamespace) async throws -> Blob {
     let root = "\(folder)/root"
     func makeParent(of path: String) throws {
       try LabFiles.makeDirectory(root + path.prefix(upTo: path.lastIndex(of: "/") ?? path.endIndex))
@@ -132,7 +136,7 @@ package struct ProgramArchive: Sendable {
       try LabFiles.link(root + path, to: target)
     }
     try LabFiles.makeDirectory(root)
-    let output = try await Tool.run(
+    let output = try await namespace.run(
       ["sh", "-c", Self.script, "sh", folder, layer.keepsSymbols ? "--strip-debug" : "--strip-all"],
       input: layer.files.sorted { $0.key < $1.key }.map { "\($0.key)\t\($0.value)\n" }.joined())
     return try await move("\(folder)/layer", output: output, to: blobs)
@@ -149,7 +153,7 @@ package struct ProgramArchive: Sendable {
   private func move(_ file: String, output: String, to blobs: String) async throws -> Blob {
     let words = output.split(whereSeparator: \.isWhitespace)
     guard words.count > 1, let size = Int(words[0]) else {
-      throw LabError.commandFailed(command: "sha256sum", status: "no digest", message: output)
+      throw LabError.commandFailed(command: "sha256sum", status: "unexpected output", message: output)
     }
     try await Tool.run(["mv", file, "\(blobs)/\(words[1])"])
     return Blob(digest: "sha256:\(words[1])", size: size)

@@ -87,34 +87,17 @@ package func withLabSession<Value: Sendable>(
 }
 
 extension LabSession {
-  /// Returns once the API server says that it is ready.
+  /// Waits until the API server reports that it is ready.
   fileprivate func waitUntilServing() async throws {
-    let limit = Duration.stepTimeout
-    let begin = ContinuousClock.now
-    while (try? await client.timeout(.seconds(2)).text("/readyz")) == nil {
-      let passed = ContinuousClock.now - begin
-      if passed > .seconds(20), try await answersInLab() {
-        throw ClusterObstacle.firewall("\(topology.control.address)")
-      }
-      guard passed < limit else {
-        throw JourneyError.timedOut(what: "the API server is ready", after: limit, last: "")
-      }
-      try await Task.sleep(for: .milliseconds(200))
+    try await network.waitForAPIServer(at: topology.control.address, port: 6443, timeout: .stepTimeout) {
+      _ = try await client.timeout(.seconds(2)).text("/readyz")
     }
-  }
-
-  /// Whether the API server answers a host on its own network, while this machine does not hear it.
-  private func answersInLab() async throws -> Bool {
-    try await network.client.attempt([
-      "curl", "--silent", "--insecure", "--noproxy", "*", "--max-time", "2", "--fail",
-      "https://\(topology.control.address):6443/readyz",
-    ]).status.isSuccess
   }
 
   /// Returns once all nodes are ready and take Pods.
   package func waitUntilReady() async throws {
     for node in topology.nodes {
-      _ = try await client.wait(for: Node.self, node.name, until: "is ready") {
+      _ = try await client.wait(for: Node.self, node.name, until: "become ready") {
         $0?.condition("Ready") == "True" && ($0?.spec?.taints ?? []).isEmpty
       }
     }

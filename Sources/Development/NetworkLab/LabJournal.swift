@@ -90,7 +90,8 @@ package struct LabJournal: Sendable, Hashable {
     else { return nil }
     // After the name, which may hold spaces, comes field 3.
     let fields = stat[end...].dropFirst().split(separator: " ")
-    return fields.count > 19 ? UInt64(fields[19]) : nil
+    // A zombie has exited, even if its parent has not collected it yet.
+    return fields.count > 19 && fields[0] != "Z" ? UInt64(fields[19]) : nil
   }
 }
 
@@ -103,6 +104,8 @@ extension LabJournal {
   static let cleanUpScript = #"""
     export PATH="$PATH:/usr/sbin:/sbin:/usr/bin:/bin"
     journal=$1
+    # After a lab is killed, its guardian and `metallb-lab down` can both get here. Only the first one cleans up.
+    { command exec 9<"$journal"; } 2>/dev/null && flock 9
     [ -e "$journal" ] || exit 0
     processes() {
       while read -r kind name _; do
@@ -117,6 +120,7 @@ extension LabJournal {
       [ $tries -lt 3 ] || sleep 0.02
     done
     status=0
+    # In reverse order, so that containers have exited before their files are removed, and the subnet is released last.
     while read -r kind name _; do
       case $kind in
         interface)
@@ -139,7 +143,9 @@ extension LabJournal {
             done
           done ;;
       esac
-    done < "$journal"
+    done <<END
+    $(tac "$journal")
+    END
     [ $status -ne 0 ] || rm -f "$journal"
     exit $status
     """#
@@ -153,7 +159,7 @@ extension LabJournal {
     let result = try await Tool.attempt(["sh", "-c", Self.cleanUpScript, "sh", path])
     guard result.status.isSuccess else {
       throw LabError.commandFailed(
-        command: "removing what \(path) names", status: "\(result.status)",
+        command: "cleaning up lab \(labName)", status: "\(result.status)",
         message: result.error.trimmingTrailingNewlines)
     }
   }
@@ -174,7 +180,6 @@ extension LabJournal {
       if ContinuousClock.now >= deadline { kill(owner, SIGKILL) }
       try await Task.sleep(for: .milliseconds(50))
     }
-    // Its guardian may be at work on the same list; both only remove what is still there.
     try await cleanUp()
     return true
   }

@@ -20,6 +20,7 @@ package enum LabRequirements {
     RequiredTool(name: "tcpdump", package: "tcpdump"),
     RequiredTool(name: "nsenter", package: "util-linux"),
     RequiredTool(name: "unshare", package: "util-linux"),
+    RequiredTool(name: "flock", package: "util-linux"),
     RequiredTool(name: "pivot_root", package: "util-linux"),
   ]
 

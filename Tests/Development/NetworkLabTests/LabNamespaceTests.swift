@@ -207,6 +207,39 @@ struct LabNamespaceTests {
     #expect(LabFiles.list(folder).isEmpty)
   }
 
+  @Test func `Concurrent cleanups of the same lab all succeed`() async throws {
+    let folder = "/run/metallb-lab-test-concurrent-\(getpid())"
+    defer { rmdir(folder) }
+    let lab = try Lab(name: "mlab-twice-\(getpid())", folder: folder)
+    var namespaces: [LabNamespace] = []
+    for index in 1...8 { namespaces.append(try await lab.addNamespace("n\(index)")) }
+    try await withThrowingTaskGroup(of: Void.self) { group in
+      for _ in 1...4 { group.addTask { try await lab.journal.cleanUp() } }
+      try await group.waitForAll()
+    }
+    #expect(namespaces.filter { LabFiles.exists($0.path) }.isEmpty)
+    #expect(LabFiles.list(folder).isEmpty)
+  }
+
+  @Test func `A killed process no longer owns its lab, even before it is reaped`() async throws {
+    try await withLab { lab in
+      // `sleep` never reaps the child that it inherits from the shell.
+      let namespace = try await lab.addNamespace("a")
+      let output = try await namespace.run([
+        "setsid", "--fork", "sh", "-c", "sleep 1000 >&- 2>&- & echo $!; exec sleep 1000 >&- 2>&-",
+      ])
+      let owner = try #require(Int32(output.trimmingTrailingNewlines))
+      // The shell itself would reap it, so wait until both processes run `sleep`.
+      while try await !namespace.processes().allSatisfy({ LabFiles.arguments(ofProcess: $0).first == "sleep" }) {}
+      let journal = LabJournal(path: "\(lab.directory)/killed.journal")
+      try journal.append(.process(id: owner, startTime: #require(LabJournal.startTime(ofProcess: owner))))
+      #expect(try journal.owner() == owner)
+      kill(owner, SIGKILL)
+      while try !LabFiles.read("/proc/\(owner)/stat").contains(") Z ") { await Task.yield() }
+      #expect(try journal.owner() == nil)
+    }
+  }
+
   @Test(arguments: ["", "a/b", "a b", "ä"])
   func `Names that would not do are refused`(_ label: String) async throws {
     try await withLab { lab in

@@ -1,0 +1,40 @@
+package import NetworkAddresses
+internal import NetworkLab
+
+extension ClusterNetwork {
+  /// Waits until the API server passes a readiness check that runs on this machine.
+  ///
+  /// - Parameters:
+  ///   - diagnosisDelay: How long to wait before testing whether a firewall blocks this machine.
+  ///   - checkReadiness: Throws while the server is not ready.
+  /// - Throws: ``ClusterObstacle/firewall(_:)`` if only hosts in the lab can connect, or `LabError.timedOut`.
+  package func waitForAPIServer(
+    at address: IPAddress, port: Int, diagnosisDelay: Duration = .seconds(20), timeout: Duration,
+    checkReadiness: () async throws -> Void
+  ) async throws {
+    let start = ContinuousClock.now
+    while true {
+      do {
+        return try await checkReadiness()
+      } catch {
+        let elapsed = ContinuousClock.now - start
+        if elapsed >= diagnosisDelay, try await isBlockedFromMachine(address, port: port) {
+          throw ClusterObstacle.firewall("\(address)")
+        }
+        guard elapsed < timeout else {
+          throw LabError.timedOut("the API server to become ready: \(error)")
+        }
+      }
+      try await Task.sleep(for: .milliseconds(200))
+    }
+  }
+
+  /// Returns whether the client host can open a TCP connection to a port, but this machine cannot.
+  ///
+  /// The machine must be tested second. An earlier failure proves nothing, because the server may have started since then.
+  private func isBlockedFromMachine(_ address: IPAddress, port: Int) async throws -> Bool {
+    let connect = ["timeout", "5", "bash", "-c", "exec 3<>/dev/tcp/\(address)/\(port)"]
+    guard try await client.attempt(connect).status.isSuccess else { return false }
+    return try await !Tool.attempt(connect).status.isSuccess
+  }
+}
