@@ -464,7 +464,8 @@ let wings: [[Target]] = [
       .executableTarget(
         name: "metallb-lab",
         dependencies: [
-          "ErrorText", "KubernetesAPI", "KubernetesClient", "OperatorRendering", "ClusterInspection",
+          "ErrorText", "KubernetesAPI", "KubernetesClient", "OperatorRendering",
+          "ClusterInspection",
           "KubectlPlugin", "NetworkLab", "LabCluster", "LabJourney", argumentParser, logging,
           serviceLifecycle, unixSignals,
         ],
@@ -472,7 +473,11 @@ let wings: [[Target]] = [
       tests("NetworkLab", ["NetworkAddresses"]),
       tests("LabCluster", ["NetworkAddresses", "NetworkLab"]),
       tests(
-        "LabJourney", ["NetworkAddresses", "KubernetesAPI", "ClusterInspection", "NetworkLab"]),
+        "LabJourney",
+        [
+          "NetworkAddresses", "KubernetesAPI", "ClusterInspection", "NetworkLab", "LabCluster",
+          "GoldenFiles",
+        ], exclude: ["Golden"]),
     ]),
   [
     // Shared by tests, and the tests of everything together
@@ -532,7 +537,8 @@ let wings: [[Target]] = [
       name: "EndToEndTests",
       dependencies: [
         "KubernetesAPI", "KubernetesYAML", "KubernetesClient", "KubernetesTesting", "MetalLBAPI",
-        "OperatorRendering", "NetworkLab", "LabCluster", "LabJourney", "metallb", "metallb-lab", subprocess,
+        "OperatorRendering", "NetworkLab", "LabCluster", "LabJourney", "metallb", "metallb-lab",
+        subprocess,
       ],
       exclude: [
         "Releases", "chart.py", "host-rules.sh", "load.py", "release-faults.sh", "requirements.txt",

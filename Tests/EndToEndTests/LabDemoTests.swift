@@ -25,9 +25,8 @@ struct LabDemoTests {
     for figures in switches { #expect(figures["withoutRouteSeconds"] == 0) }
     let failover = try #require(summary["failoverSeconds"]?.doubleValue)
     #expect(failover < 30, "speakers notice a dead one by themselves")
-    let names = steps.compactMap { $0["step"]?.stringValue }
-    let proxy = try #require(names.firstIndex(of: "kube-proxy to iptables"))
-    #expect(names[proxy...].contains("fetch it from the client"))
+    let proxy = try #require(steps.firstIndex { $0[path: ["figures", "proxyMode"]] == "iptables" })
+    #expect(steps[proxy...].contains { $0[path: ["figures", "reachableSeconds"]] != nil })
   }
 
   @Test(.timeLimit(.minutes(10)))

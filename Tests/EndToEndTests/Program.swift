@@ -26,7 +26,8 @@ enum Program {
   ///   - name: of a link to start it by; `nil` starts it as itself.
   ///   - variables: added to the environment.
   static func run(
-    executable: String = "metallb", as name: String? = nil, _ arguments: [String], variables: [String: String] = [:]
+    executable: String = "metallb", as name: String? = nil, _ arguments: [String],
+    variables: [String: String] = [:]
   ) async throws -> Outcome {
     var program = try path(of: executable)
     let folder = FileManager.default.temporaryDirectory.appending(

@@ -38,7 +38,8 @@ struct RunningProgram: Sendable {
     executable: String = "metallb", _ arguments: [String], variables: [String: String] = [:],
     _ body: @escaping @Sendable (RunningProgram) async throws -> Void
   ) async throws -> End {
-    let words = variables.map { "\($0.key)=\($0.value)" } + [try Program.path(of: executable)] + arguments
+    let words =
+      variables.map { "\($0.key)=\($0.value)" } + [try Program.path(of: executable)] + arguments
     let outcome = try await Subprocess.run(
       .name("env"), arguments: Arguments(words), input: .none, output: .sequence,
       error: .discarded

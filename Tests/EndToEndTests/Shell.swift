@@ -58,7 +58,8 @@ struct Shell: Sendable {
         ("CLIENT", "/run/netns/$LAB_CLIENT_NETNS"), ("ADDRESSES", "$LAB_ADDRESSES"),
         ("ADDRESSES6", "$LAB_IPV6_ADDRESSES"), ("ROUTER_OBJECTS", "$LAB_ROUTER_MANIFEST"),
       ] {
-        variables[variable] = try await output("eval \"$(hack/lab env \(name))\" && printf %s \(value)")
+        variables[variable] = try await output(
+          "eval \"$(hack/lab env \(name))\" && printf %s \(value)")
       }
       return
     }

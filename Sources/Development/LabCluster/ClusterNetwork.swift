@@ -25,10 +25,10 @@ package struct ClusterNetwork: Sendable {
     package var description: String {
       switch self {
       case .noFreeNetwork:
-        "every network that a cluster could use (172.29.0.0/16 with a part of 10.128.0.0/9) "
-          + "overlaps with a route of this machine"
+        "no subnet is available for the lab: all candidates in 172.29.0.0/18 and 10.180.0.0-10.243.255.255 "
+          + "overlap with a route on this machine or are used by another lab"
       case .tooManyNodes(let count):
-        "a cluster has 1 to \(ClusterTopology.nodeLimit) nodes, not \(count)"
+        "cannot create \(count) nodes: the number must be between 1 and \(ClusterTopology.nodeLimit)"
       }
     }
   }

@@ -1,27 +1,28 @@
-/// Why this machine cannot run a cluster. Each says what to do.
+/// A reason why this machine cannot run a cluster. Each description includes a fix.
 package enum ClusterObstacle: Error, Sendable, Hashable, CustomStringConvertible {
-  /// The kernel offers no control groups of these kinds, or another program has taken them all.
+  /// These cgroup controllers are not available.
   case controlGroupsMissing([String])
-  /// Control groups belong to another program, as in a container.
+  /// This cgroup path is not writable, which is common in a container.
   case controlGroupsLocked(String)
-  /// No folder for the files of containers will do; each with its reason.
+  /// No directory can store the containers' files. There is one reason for each directory that was tried.
   case noDisk([String])
-  /// The API server runs, and this machine does not reach it.
+  /// The API server at this address accepts connections from inside the lab, but not from this machine.
   case firewall(String)
 
   package var description: String {
     switch self {
     case .controlGroupsMissing(let kinds):
-      "this machine has no control groups for \(kinds.joined(separator: ", ")), which containers need: "
-        + "enable them in its kernel (cgroup_enable=memory), or in a container, start that with --privileged --cgroupns=host"
+      "required cgroup controllers are not available: \(kinds.joined(separator: ", ")). "
+        + "Enable them in the kernel (for example, with cgroup_enable=memory). "
+        + "If the lab runs in a container, start the container with --privileged --cgroupns=host."
     case .controlGroupsLocked(let path):
-      "\(path) cannot be changed, and containers need control groups: run the lab as root of the machine, "
-        + "or in a container that was started with --privileged --cgroupns=host"
+      "cannot create cgroups because \(path) is not writable. Run the lab as root on the host, "
+        + "or in a container that was started with --privileged --cgroupns=host."
     case .noDisk(let reasons):
-      "no folder can hold the files of containers: \(reasons.joined(separator: "; "))"
+      "no directory is suitable for container storage: \(reasons.joined(separator: "; "))"
     case .firewall(let address):
-      "the API server answers in the lab, and this machine does not reach it at \(address): "
-        + "let its firewall accept packets on interfaces mlab-*"
+      "the API server at \(address) accepts connections from inside the lab, but not from this machine. "
+        + "Check that the firewall allows traffic on the mlab-* interfaces."
     }
   }
 }

@@ -74,7 +74,7 @@ final class KubernetesNode: Sendable {
         failures = ContinuousClock.now - begin > .seconds(60) ? 0 : failures + 1
         guard failures < 3 else {
           throw LabError.commandFailed(
-            command: plan.name, status: "it ends again and again",
+            command: plan.name, status: "exited three times in a row",
             message: lastLines(of: "node", count: 5))
         }
         try await Task.sleep(for: .milliseconds(200))

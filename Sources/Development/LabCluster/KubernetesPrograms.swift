@@ -25,8 +25,8 @@ package struct KubernetesPrograms: Sendable, Hashable {
     package var folder: String
 
     package var description: String {
-      "\(folder) lacks \(names.joined(separator: ", ")): run hack/kubernetes, which brings the programs of Kubernetes and "
-        + "prints their folder for --kubernetes"
+      "Kubernetes binaries not found in \(folder): \(names.joined(separator: ", ")). "
+        + "Run hack/kubernetes to download them, or set --kubernetes to the directory that contains them."
     }
   }
 

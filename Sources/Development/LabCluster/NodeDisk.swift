@@ -32,7 +32,8 @@ enum NodeDisk {
   static func fault(of folder: String, need: UInt64) async throws -> String? {
     let free = LabFiles.freeBytes(in: folder)
     guard free >= need else {
-      return "\(folder) has \(free / 1_000_000) MB free, and \(need / 1_000_000) MB are needed"
+      return
+        "\(folder) has \(free / 1_000_000) MB free, but the lab requires \(need / 1_000_000) MB"
     }
     let overlay = try await Tool.attempt([
       "unshare", "--mount", "sh", "-c",
@@ -45,6 +46,6 @@ enum NodeDisk {
       """, folder,
     ])
     return overlay.status.isSuccess
-      ? nil : "\(folder) does not take overlayfs: mount another file system there"
+      ? nil : "\(folder) does not support overlayfs (mount a different file system there)"
   }
 }

@@ -162,7 +162,7 @@ enum NodeScript {
       while :; do
         "$@" >>"$STATE/$name.log" 2>&1 &
         wait $!
-        echo "$name ended: $?" >>"$STATE/$name.log"
+        echo "$name exited with status $?" >>"$STATE/$name.log"
         sleep 1
       done
     }

@@ -53,7 +53,8 @@ package struct ProgramArchive: Sendable {
     try LabFiles.makeDirectory(blobs)
     var layers: [Blob] = []
     for (index, layer) in self.layers.enumerated() {
-      layers.append(try await write(layer, folder: "\(folder)/\(index)", blobs: blobs, in: namespace))
+      layers.append(
+        try await write(layer, folder: "\(folder)/\(index)", blobs: blobs, in: namespace))
     }
     var manifests: [JSONValue] = []
     for image in images {
@@ -121,7 +122,9 @@ package struct ProgramArchive: Sendable {
     sha256sum "$layer"
     """#
 
-  private func write(_ layer: Layer, folder: String, blobs: String, in namespace: LabNamespace) async throws -> Blob {
+  private func write(_ layer: Layer, folder: String, blobs: String, in namespace: LabNamespace)
+    async throws -> Blob
+  {
     let root = "\(folder)/root"
     func makeParent(of path: String) throws {
       try LabFiles.makeDirectory(root + path.prefix(upTo: path.lastIndex(of: "/") ?? path.endIndex))
@@ -137,7 +140,9 @@ package struct ProgramArchive: Sendable {
     }
     try LabFiles.makeDirectory(root)
     let output = try await namespace.run(
-      ["sh", "-c", Self.script, "sh", folder, layer.keepsSymbols ? "--strip-debug" : "--strip-all"],
+      [
+        "sh", "-c", Self.script, "sh", folder, layer.keepsSymbols ? "--strip-debug" : "--strip-all",
+      ],
       input: layer.files.sorted { $0.key < $1.key }.map { "\($0.key)\t\($0.value)\n" }.joined())
     return try await move("\(folder)/layer", output: output, to: blobs)
   }
@@ -153,7 +158,8 @@ package struct ProgramArchive: Sendable {
   private func move(_ file: String, output: String, to blobs: String) async throws -> Blob {
     let words = output.split(whereSeparator: \.isWhitespace)
     guard words.count > 1, let size = Int(words[0]) else {
-      throw LabError.commandFailed(command: "sha256sum", status: "unexpected output", message: output)
+      throw LabError.commandFailed(
+        command: "sha256sum", status: "unexpected output", message: output)
     }
     try await Tool.run(["mv", file, "\(blobs)/\(words[1])"])
     return Blob(digest: "sha256:\(words[1])", size: size)

@@ -66,8 +66,8 @@ struct ClientHost: Sendable {
       failures += 1
     }
     throw JourneyError.timedOut(
-      what: "http://\(address):\(port)/ answers the client", after: limit,
-      last: "\(failures) attempts failed")
+      what: "a response from http://\(address):\(port)/", after: limit,
+      last: "\(failures) requests failed")
   }
 
   /// The MAC address in the client's neighbour table. Nil when it has none.

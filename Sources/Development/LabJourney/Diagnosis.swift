@@ -13,7 +13,7 @@ extension LabSession {
         "\(status.name) restarts=\(status.restartCount) \(status.state?.jsonText ?? "")"
       }
       lines.append(
-        "pod \(pod.namespacedName) on \(pod.spec?.nodeName ?? "no node") "
+        "pod \(pod.namespacedName) on \(pod.spec?.nodeName ?? "<none>") "
           + "\(pod.status?.phase ?? "?") ready=\(pod.isReady) \(states.joined(separator: "; "))")
     }
     let events = (try? await client.list(Event.self).items) ?? []
@@ -28,7 +28,7 @@ extension LabSession {
           "/api/v1/namespaces/\(pod.metadata.namespace ?? "")/pods/\(pod.metadata.name)/log"
           + "?tailLines=15&container=\(status.name)"
         lines.append("--- \(pod.namespacedName) \(status.name)")
-        lines.append((try? await client.timeout(.seconds(5)).text(path)) ?? "no log")
+        lines.append((try? await client.timeout(.seconds(5)).text(path)) ?? "no logs available")
       }
     }
     let nodes = (try? await client.list(Node.self).items) ?? []

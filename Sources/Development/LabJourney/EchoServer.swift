@@ -71,9 +71,13 @@ package struct EchoAnswer: Sendable, Hashable, CustomStringConvertible {
   }
 
   package init?(_ text: String) {
-    guard let match = text.wholeMatch(of: /pod (\S+)(?: on (\S+))?, client (\S+)\n?/) else { return nil }
+    guard let match = text.wholeMatch(of: /pod (\S+)(?: on (\S+))?, client (\S+)\n?/) else {
+      return nil
+    }
     self.init(pod: String(match.1), node: match.2.map(String.init), client: String(match.3))
   }
 
-  package var description: String { "pod \(pod)\(node.map { " on \($0)" } ?? ""), client \(client)" }
+  package var description: String {
+    "pod \(pod)\(node.map { " on \($0)" } ?? ""), client \(client)"
+  }
 }

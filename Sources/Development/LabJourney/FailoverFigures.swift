@@ -60,7 +60,10 @@ package struct FailoverFigures: Sendable, Hashable {
       return sum
     }
 
-    var text: String { "\(unanswered) lost, \(broken) broken" }
+    var text: String { "\(unanswered) failed to connect, \(broken) interrupted" }
+
+    /// Describes the losses together with the total number of requests.
+    func text(of attempts: Int) -> String { "\(attempts) requests, \(text)" }
   }
 
   package var trials: [Trial] = []
@@ -101,18 +104,16 @@ package struct FailoverFigures: Sendable, Hashable {
     for cause in Cause.allCases where trials.contains(where: { $0.cause == cause }) {
       let name = cause.rawValue
       rows += [
-        ("\(name) to announcement", announced(cause).text),
-        ("\(name) to answer", answered(cause).text),
-        (
-          "\(name) fetches",
-          "\(losses(cause).text) of \(attempts(cause)); on return \(lossesOnReturn(cause).text)"
-        ),
+        ("\(name): time to announcement", announced(cause).text),
+        ("\(name): time to response", answered(cause).text),
+        ("\(name): during failover", losses(cause).text(of: attempts(cause))),
+        ("\(name): during failback", lossesOnReturn(cause).text),
       ]
     }
     for fault in Fault.allCases where faultTrials.contains(where: { $0.fault == fault }) {
       let (rounds, attempts, losses) = endured(fault)
       rows.append(
-        ("\(fault.rawValue) fetches", "\(losses.text) of \(attempts) in \(rounds) rounds"))
+        (fault.rawValue, "\(losses.text(of: attempts)) (rounds: \(rounds))"))
     }
     return TimelineText.table(rows)
   }
@@ -169,7 +170,7 @@ package struct Distribution: Sendable, Hashable {
       return "-"
     }
     return
-      "p50 \(p50.millisecondsText), p99 \(p99.millisecondsText), longest \(last.millisecondsText) of \(durations.count)"
+      "p50 \(p50.millisecondsText), p99 \(p99.millisecondsText), max \(last.millisecondsText) (n=\(durations.count))"
   }
 
   var json: JSONValue {

@@ -15,7 +15,7 @@ extension Journey {
     var switches: [RouterFigures.Switch] = []
     for backend in ["frr", "native"] {
       switches.append(
-        try await timeline.step("switch to \(backend)") {
+        try await timeline.step("switch backend to \(backend)") {
           let figures = try await change(to: backend, address, router)
           return (figures, .init(figures.text, figures.figures))
         })
@@ -45,7 +45,7 @@ extension Journey {
         let sessions = CapturedSessions(in: capture.frames, with: router.configuration.address)
         guard sessions.doubled.isEmpty, sessions.counts.count == session.topology.nodes.count else {
           throw JourneyError.failed(
-            "\(sessions.counts.count) nodes began sessions, and these had two at once: "
+            "expected one BGP session at a time from each node, but \(sessions.counts.count) nodes connected; nodes with overlapping sessions: "
               + sessions.doubled.sorted().map(\.description).joined(separator: ", "))
         }
         return RouterFigures.Switch(
@@ -69,7 +69,7 @@ extension Journey {
     }
     _ = try await client.wait(
       for: MetalLB.self, metalLB.name, namespace: metalLB.namespace,
-      until: "is available with \(backend)"
+      until: "become available with the \(backend) backend"
     ) { holds("Available", "True", $0) && holds("Progressing", "False", $0) }
   }
 }

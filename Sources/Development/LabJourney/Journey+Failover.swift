@@ -23,7 +23,7 @@ extension Journey {
         let took = moment - begin
         let next = try await self.owner(of: address)
         guard next.node != owner else {
-          throw JourneyError.failed("\(address) still belongs to the crashed \(owner)")
+          throw JourneyError.failed("\(address) still resolves to \(owner), which has crashed")
         }
         let announcement = capture.frames.first { frame in
           guard let packet = ObservedARP(frame: frame.bytes), frame.time >= wall else {
@@ -32,13 +32,13 @@ extension Journey {
           return packet.isGratuitous && packet.senderAddress.description == address
             && packet.senderHardware != oldHardware
         }
-        var text = "\"\(answer)\" after \(took.secondsText) and \(failures) failed attempts"
+        var text = "response after \(took.secondsText) and \(failures) failed requests: \(answer)"
         var figures: JSONObject = [
           "ownerBefore": .string(owner), "ownerAfter": .string(next.node),
           "failoverSeconds": .double(took.inMilliseconds),
           "failedAttempts": .integer(Int64(failures)),
         ]
-        text += "\nARP: \(address) is at \(next.hardware), \(next.node)"
+        text += "\nARP: \(address) is at \(next.hardware) (\(next.node))"
         if let announcement {
           let delay = announcement.time - wall
           text += ", announced after \(delay.secondsText)"
@@ -53,11 +53,11 @@ extension Journey {
 
   /// Gives the crashed node its power back and waits until everything runs on it again.
   func bringBack(_ node: String, _ address: String) async throws {
-    try await timeline.step("bring \(node) back") {
+    try await timeline.step("restart \(node)") {
       try await restore(node)
       _ = try await host.fetchUntilSuccess(address)
       let owner = try await self.owner(of: address)
-      return ((), .init("ready; \(address) is at \(owner.hardware), \(owner.node)"))
+      return ((), .init("ready; \(address) is at \(owner.hardware) (\(owner.node))"))
     }
   }
 
@@ -73,11 +73,11 @@ extension Journey {
       if run.isReady, run.id != last.id { break }
       guard ContinuousClock.now < end else {
         throw JourneyError.timedOut(
-          what: "the speaker of \(node) runs again", after: .stepTimeout, last: "")
+          what: "the speaker on \(node) to restart", after: .stepTimeout, last: "")
       }
       try await Task.sleep(for: .milliseconds(200))
     }
-    _ = try await client.wait(for: Node.self, node, until: "is ready again") {
+    _ = try await client.wait(for: Node.self, node, until: "become ready again") {
       $0?.condition("Ready") == "True" && ($0?.spec?.taints ?? []).isEmpty
     }
     try await awaitSpeakers()
@@ -98,7 +98,7 @@ extension Journey {
     _ metalLB: MetalLB, _ before: ObjectCensus, _ address: String,
     _ summary: inout JourneySummary
   ) async throws {
-    let left = try await timeline.step("delete the MetalLB object") {
+    let left = try await timeline.step("delete MetalLB resource") {
       let begin = ContinuousClock.now
       try await client.delete(metalLB)
       let left = try await awaitNothing(of: metalLB, before)
@@ -106,23 +106,24 @@ extension Journey {
       let programs = programs()
       guard left.isEmpty, programs.isEmpty else {
         let names = left.map(\.description) + programs.map { "process \($0)" }
-        throw JourneyError.failed("left behind: \(names.sorted().joined(separator: ", "))")
+        throw JourneyError.failed(
+          "the following were not removed: \(names.sorted().joined(separator: ", "))")
       }
       let repliers = try await host.resolve(address)
       guard repliers.isEmpty else {
         throw JourneyError.failed(
-          "\(repliers.map(\.description).sorted().joined(separator: ", ")) still answers for "
-            + address)
+          "ARP requests for \(address) still get replies from "
+            + repliers.map(\.description).sorted().joined(separator: ", "))
       }
       // The nodes would still pass it on to a client that remembers one of them.
       try await host.forget(address)
       guard try await host.fetch(address) == nil else {
-        throw JourneyError.failed("\(address) can still be fetched")
+        throw JourneyError.failed("\(address) is still reachable")
       }
       return (
         left.count,
         .init(
-          "after \(took.secondsText): 0 objects, 0 processes, and nobody answers for \(address)",
+          "removed after \(took.secondsText); no objects or processes remain, and no host replies to ARP for \(address)",
           [
             "goneSeconds": .double(took.inMilliseconds), "objectsLeft": 0, "processesLeft": 0,
             "arpReplies": 0,

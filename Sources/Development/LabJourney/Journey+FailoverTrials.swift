@@ -31,7 +31,7 @@ extension Journey {
           return (
             trial,
             .init(
-              "announced after \(trial.announced.millisecondsText), answered after \(trial.answered.millisecondsText); of \(trial.attempts) fetches \(trial.losses.text); on return \(trial.lossesOnReturn.text)"
+              "announced after \(trial.announced.millisecondsText), response after \(trial.answered.millisecondsText)\nfailover: \(trial.losses.text(of: trial.attempts))\nfailback: \(trial.lossesOnReturn.text)"
             )
           )
         }
@@ -44,7 +44,7 @@ extension Journey {
           let trial = try await self.endure(fault, address, owner)
           return (
             trial,
-            .init("no speaker ended; of \(trial.attempts) fetches \(trial.losses.text)")
+            .init("no speaker exited; \(trial.losses.text(of: trial.attempts))")
           )
         }
         figures.faultTrials.append(trial)
@@ -116,7 +116,7 @@ extension Journey {
         let repliers = try await host.resolve(address)
         guard repliers == [hardware] else {
           throw JourneyError.failed(
-            "\(address) is answered for by \(repliers.map(\.description).sorted()) instead of \(hardware) alone"
+            "expected ARP replies for \(address) only from \(hardware), but received them from \(repliers.map(\.description).sorted())"
           )
         }
         return FailoverFigures.Trial(
@@ -150,7 +150,7 @@ extension Journey {
     }
     guard let frame else {
       throw JourneyError.timedOut(
-        what: "\(address) is announced by its next node", after: .stepTimeout, last: "silence")
+        what: "a gratuitous ARP packet for \(address)", after: .stepTimeout, last: "")
     }
     return frame.time
   }
@@ -171,7 +171,7 @@ extension Journey {
       try await Task.sleep(for: .milliseconds(100))
     }
     throw JourneyError.timedOut(
-      what: "the Service leads to other nodes", after: .stepTimeout, last: "its endpoints stay")
+      what: "the endpoints of the Service to change", after: .stepTimeout, last: "")
   }
 
   // MARK: Speakers
@@ -181,7 +181,7 @@ extension Journey {
     let speaker = session.cluster.processes(on: node).first {
       LabFiles.arguments(ofProcess: $0).first == "/speaker"
     }
-    guard let speaker else { throw JourneyError.failed("no speaker runs on \(node)") }
+    guard let speaker else { throw JourneyError.failed("no speaker is running on \(node)") }
     return speaker
   }
 
@@ -193,7 +193,7 @@ extension Journey {
       try await Task.sleep(for: .milliseconds(20))
     }
     throw JourneyError.timedOut(
-      what: "the speaker ends", after: .seconds(30), last: "process \(process) runs")
+      what: "the speaker to exit", after: .seconds(30), last: "process \(process) is still running")
   }
 
   /// Has the DaemonSet make a new Pod, so that no delay grows with the number of restarts.
@@ -209,7 +209,7 @@ extension Journey {
     let wanted = session.topology.nodes.count
     _ = try await client.wait(
       for: DaemonSet.self, "speaker", namespace: objects.operatorNamespace,
-      until: "is ready on all nodes"
+      until: "become ready on all nodes"
     ) { $0?.status?.numberReady == wanted }
   }
 }

@@ -41,12 +41,13 @@ extension Journey {
       group.cancelAll()
       let now = try speakerProcesses()
       for (node, process) in speakers where now[node] != process {
-        throw JourneyError.failed("the speaker on \(node) ended")
+        throw JourneyError.failed("the speaker on \(node) exited")
       }
       for (name, before) in services {
         let after = try await addresses()[name]
         guard after == before else {
-          throw JourneyError.failed("\(name) had \(before) and has \(after ?? "no address")")
+          throw JourneyError.failed(
+            "the address of Service \(name) changed from \(before) to \(after ?? "<none>")")
         }
       }
       try await requireOneOwner(of: address)
@@ -102,7 +103,7 @@ extension Journey {
     }
     _ = try await client.wait(
       for: Service.self, service.metadata.name, namespace: service.metadata.namespace,
-      until: "has an address"
+      until: "get an address"
     ) { $0?.status?.loadBalancer?.ingress?.first?.ip != nil }
     let given = try await address()
     try await withThrowingTaskGroup(of: Void.self) { group in
@@ -118,7 +119,7 @@ extension Journey {
     let kept = try await address()
     guard let given, kept == given else {
       throw JourneyError.failed(
-        "the Service had \(given ?? "no address") and has \(kept ?? "none") since the interface appeared"
+        "the address of the Service changed from \(given ?? "<none>") to \(kept ?? "<none>") when the interface appeared"
       )
     }
     _ = try await host.fetchUntilSuccess(given)
@@ -137,7 +138,8 @@ extension Journey {
     let repliers = try await host.resolve(address)
     guard repliers.count == 1 else {
       throw JourneyError.failed(
-        "\(address) is answered for by \(repliers.map(\.description).sorted())")
+        "expected ARP replies for \(address) from one host, but received them from \(repliers.map(\.description).sorted())"
+      )
     }
   }
 

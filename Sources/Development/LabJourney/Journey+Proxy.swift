@@ -7,12 +7,17 @@ internal import NetworkLab
 extension Journey {
   func switchProxies(_ address: String) async throws {
     let mode = session.proxyMode.other
-    try await timeline.step("kube-proxy to \(mode.rawValue)") {
+    try await timeline.step("switch kube-proxy mode") {
       let begin = ContinuousClock.now
       try await session.cluster.setProxyMode(mode)
       for node in session.topology.nodes { try await awaitProxy(of: node.name, mode) }
       let took = ContinuousClock.now - begin
-      return ((), .init("on all nodes after \(took.secondsText), without a rule of the other mode"))
+      return (
+        (),
+        .init(
+          "all nodes use only \(mode.rawValue) rules after \(took.secondsText)",
+          ["proxyMode": .string(mode.rawValue)])
+      )
     }
     var again = JourneySummary()
     let owner = try await reach(address, since: nil, &again)
@@ -36,8 +41,8 @@ extension Journey {
       }
       guard ContinuousClock.now < end else {
         throw JourneyError.timedOut(
-          what: "kube-proxy of \(node) uses \(mode.rawValue)", after: .stepTimeout,
-          last: "it says \"\(answer)\"")
+          what: "kube-proxy on \(node) to switch to \(mode.rawValue) mode", after: .stepTimeout,
+          last: "it reports mode \"\(answer)\"")
       }
       try await Task.sleep(for: .milliseconds(200))
     }

@@ -34,7 +34,7 @@ extension Journey {
   }
 
   func announce(to router: LabRouter) async throws -> (IPAddress, Duration) {
-    try await timeline.step("announce to a \(router.software.title) router") {
+    try await timeline.step("advertise to \(router.software.title)") {
       let objects = routed
       _ = try await create(objects.profile)
       _ = try await create(objects.peer)
@@ -43,7 +43,7 @@ extension Journey {
       let service = try await client.create(objects.service(like: self.objects.service))
       let (object, assigned) = try await client.wait(
         for: Service.self, service.metadata.name, namespace: service.metadata.namespace,
-        until: "has an address"
+        until: "get an address"
       ) { $0?.status?.loadBalancer?.ingress?.first?.ip != nil }
       guard let text = object?.status?.loadBalancer?.ingress?.first?.ip,
         let address = IPAddress(text)
@@ -55,7 +55,7 @@ extension Journey {
       return (
         (address, took),
         .init(
-          "\(address) has \(session.topology.nodes.count) next hops \(took.secondsText) after it was given",
+          "the route to \(address) has \(session.topology.nodes.count) next hops \(took.secondsText) after the address was assigned",
           ["address": .string(text), "routesSeconds": .double(took.inMilliseconds)])
       )
     }
@@ -72,7 +72,8 @@ extension Journey {
       if watched == session.topology.nodes.count { return }
       guard ContinuousClock.now < end else {
         throw JourneyError.timedOut(
-          what: "all nodes have BFD sessions", after: .stepTimeout, last: "\(watched) have one")
+          what: "BFD sessions to come up on all nodes", after: .stepTimeout,
+          last: "sessions that are up: \(watched)")
       }
       try await Task.sleep(for: .milliseconds(100))
     }
@@ -80,22 +81,24 @@ extension Journey {
 
   /// Fetches until every node has answered.
   private func shareConnections(_ address: IPAddress) async throws {
-    try await timeline.step("fetch it over ECMP") {
+    try await timeline.step("send requests over ECMP") {
       var answers: [String: Int] = [:]
       let end = ContinuousClock.now + .stepTimeout
       while answers.count < session.topology.nodes.count {
         guard ContinuousClock.now < end else {
           throw JourneyError.timedOut(
-            what: "every node answers the client", after: .stepTimeout,
-            last: "only \(answers.keys.sorted().joined(separator: ", ")) did")
+            what: "a response from every node", after: .stepTimeout,
+            last: "nodes that responded: \(answers.keys.sorted())")
         }
-        if let answer = try await host.fetch("\(address)") { answers[answer.node ?? "unknown", default: 0] += 1 }
+        if let answer = try await host.fetch("\(address)") {
+          answers[answer.node ?? "unknown", default: 0] += 1
+        }
       }
       let counts = answers.sorted { $0.key < $1.key }
       return (
         (),
         .init(
-          counts.map { "\($0.key) answered \($0.value)" }.joined(separator: ", "),
+          "responses: " + counts.map { "\($0.value) from \($0.key)" }.joined(separator: ", "),
           [
             "answers": .object(
               JSONObject(counts.map { ($0.key, .integer(Int64($0.value))) }))
@@ -131,12 +134,12 @@ extension Journey {
       }
       return (loss, .init(loss.text, loss.figures))
     }
-    try await timeline.step("bring \(node) back") {
+    try await timeline.step("restore \(node)") {
       let begin = ContinuousClock.now
       try await restore(node)
       let back = try await awaitNextHops(
         of: address, router, nodes: session.topology.nodes.map(\.name))
-      return ((), .init("a next hop again after \((back - begin).secondsText)"))
+      return ((), .init("next hop restored after \((back - begin).secondsText)"))
     }
     return loss
   }
@@ -159,9 +162,12 @@ extension Journey {
       if present == wanted { return .now }
       guard ContinuousClock.now < end else {
         throw JourneyError.timedOut(
-          what: "the router sends packets for \(address) to \(nodes.joined(separator: ", "))",
+          what: nodes.isEmpty
+            ? "the route to \(address) to be withdrawn"
+            : "a route to \(address) through \(nodes.joined(separator: ", "))",
           after: .stepTimeout,
-          last: present.isEmpty ? "it has no route" : "it sends them to \(present.sorted())")
+          last: present.isEmpty
+            ? "the router has no route" : "the next hops are \(present.sorted())")
       }
       try await Task.sleep(for: .milliseconds(20))
     }
@@ -169,10 +175,12 @@ extension Journey {
 
   /// Waits until the router has no route after the uninstallation.
   func forget(_ address: IPAddress, _ router: LabRouter) async throws {
-    try await timeline.step("look at the router") {
+    try await timeline.step("check the router") {
       let begin = ContinuousClock.now
       let gone = try await awaitNextHops(of: address, router, nodes: [])
-      return ((), .init("no route to \(address) is left after \((gone - begin).secondsText)"))
+      return (
+        (), .init("the route to \(address) was withdrawn after \((gone - begin).secondsText)")
+      )
     }
   }
 }

@@ -64,10 +64,10 @@ extension Journey {
         let quiet = try await counts()
         figures.quiet += quiet
         round += 1
-        try await timeline.step("\(round): \(cause.rawValue)") {
+        try await timeline.step("\(round): \(cause.title)") {
           (
             (),
-            .init("lost or broken: \(disturbed.text), then \(quiet.text)\n" + Self.text(of: sample))
+            .init("during: \(disturbed.text)\nafter: \(quiet.text)\n" + Self.text(of: sample))
           )
         }
       }
@@ -78,7 +78,7 @@ extension Journey {
 
   private static func text(of sample: [ProcessUsage]) -> String {
     sample.map {
-      "\($0.program) \(ProgramMemory.text($0.memory.own)) \($0.descriptors) descriptors"
+      "\($0.program) (\(ProgramMemory.text($0.memory.own)) private, \($0.descriptors) file descriptors)"
     }.sorted().joined(separator: ", ")
   }
 

@@ -50,9 +50,9 @@ package struct Journey: Sendable {
     var summary = JourneySummary()
     try await awaitNodes()
     try await installOperator()
-    let before = try await timeline.step("look around") {
+    let before = try await timeline.step("list existing objects") {
       let census = try await ObjectCensus.take(client, label: Inventory.label, owner: nil)
-      return (census, .init("\(census.entries.count) objects before MetalLB"))
+      return (census, .init("\(census.entries.count) objects exist before MetalLB is deployed"))
     }
     let metalLB = try await createMetalLB(&summary)
     try await addPool()
@@ -74,7 +74,7 @@ package struct Journey: Sendable {
   // MARK: Installation
 
   func awaitNodes() async throws {
-    try await timeline.step("nodes") {
+    try await timeline.step("wait for the nodes") {
       try await session.waitUntilReady()
       let names = session.topology.nodes.map { "\($0.name) \($0.address.address)" }
       return ((), .init("ready: \(names.joined(separator: ", "))"))
@@ -94,16 +94,19 @@ package struct Journey: Sendable {
         }
       }
       guard !deployments.isEmpty else {
-        throw JourneyError.failed("the manifest has no Deployment")
+        throw JourneyError.failed("the manifest does not contain a Deployment")
       }
       for name in deployments {
         _ = try await client.wait(
-          for: Deployment.self, name, namespace: objects.operatorNamespace, until: "is available"
+          for: Deployment.self, name, namespace: objects.operatorNamespace,
+          until: "become available"
         ) { ($0?.status?.availableReplicas ?? 0) > 0 }
       }
       let figures: JSONObject = ["documents": .integer(Int64(documents.count))]
       let names = deployments.joined(separator: ", ")
-      return ((), .init("\(documents.count) objects applied, available: \(names)", figures))
+      return (
+        (), .init("\(documents.count) objects applied; available Deployments: \(names)", figures)
+      )
     }
   }
 
@@ -114,7 +117,7 @@ package struct Journey: Sendable {
     let kinds = ObjectCensus.kinds(inDiscovery: try await client.json(root + apiVersion))
     let name = document["kind"]?.stringValue ?? ""
     guard let kind = kinds.first(where: { $0.kind == name }) else {
-      throw JourneyError.failed("the API server does not know \(apiVersion) \(name)")
+      throw JourneyError.failed("the API server does not serve kind \(name) in \(apiVersion)")
     }
     return kind
   }
@@ -123,7 +126,7 @@ package struct Journey: Sendable {
     let group = definition[path: ["spec", "group"]]?.stringValue ?? ""
     let plural = definition[path: ["spec", "names", "plural"]]?.stringValue ?? ""
     _ = try await client.wait(
-      for: DefinitionConditions.self, "\(plural).\(group)", until: "is established"
+      for: DefinitionConditions.self, "\(plural).\(group)", until: "be established"
     ) { object in
       (object?.status?.conditions ?? []).contains {
         $0["type"]?.stringValue == "Established" && $0["status"]?.stringValue == "True"
@@ -146,12 +149,12 @@ package struct Journey: Sendable {
   }
 
   func createMetalLB(_ summary: inout JourneySummary) async throws -> MetalLB {
-    let (created, took) = try await timeline.step("create the MetalLB object") {
+    let (created, took) = try await timeline.step("create MetalLB resource") {
       let begin = ContinuousClock.now
       let created = try await create(objects.metalLB)
       let (_, moment) = try await client.wait(
         for: MetalLB.self, created.metadata.name, namespace: created.metadata.namespace,
-        until: "is available"
+        until: "become available"
       ) {
         $0?.status?.conditions?.contains { $0.type == "Available" && $0.status == "True" } == true
       }
@@ -172,25 +175,25 @@ package struct Journey: Sendable {
   // MARK: Configuration and use
 
   func addPool() async throws {
-    try await timeline.step("add an AddressPool") {
+    try await timeline.step("create an AddressPool") {
       let pool = try await create(objects.addressPool)
       _ = try await client.wait(
         for: AddressPool.self, pool.metadata.name, namespace: pool.metadata.namespace,
-        until: "is accepted"
+        until: "be accepted"
       ) {
         $0?.status?.conditions?.contains { $0.type == "Accepted" && $0.status == "True" } == true
       }
-      return ((), .init("\(pool.metadata.name): \(objects.addresses), layer 2, accepted"))
+      return ((), .init("pool \(pool.metadata.name) accepted: \(objects.addresses) (layer 2)"))
     }
   }
 
   func startEcho() async throws {
-    try await timeline.step("start an echo Deployment") {
+    try await timeline.step("deploy the echo server") {
       _ = try await client.create(objects.userNamespace)
       let deployment = try await client.create(objects.deployment)
       _ = try await client.wait(
         for: Deployment.self, deployment.metadata.name, namespace: JourneyObjects.namespace,
-        until: "is available"
+        until: "become available"
       ) { $0?.status?.availableReplicas == objects.replicas }
       return ((), .init("\(objects.replicas) Pods are ready"))
     }
@@ -199,21 +202,21 @@ package struct Journey: Sendable {
   func expose(
     _ summary: inout JourneySummary
   ) async throws -> (address: String, assigned: ContinuousClock.Instant) {
-    let (address, begin, assigned) = try await timeline.step("expose it as a Service") {
+    let (address, begin, assigned) = try await timeline.step("create a Service") {
       let begin = ContinuousClock.now
       let service = try await client.create(objects.service)
       let (object, moment) = try await client.wait(
         for: Service.self, service.metadata.name, namespace: JourneyObjects.namespace,
-        until: "has an address"
+        until: "get an address"
       ) { $0?.status?.loadBalancer?.ingress?.first?.ip != nil }
       guard let address = object?.status?.loadBalancer?.ingress?.first?.ip,
         let parsed = IPAddress(address), objects.addresses.contains(parsed)
-      else { throw JourneyError.failed("the Service got an address from outside of the pool") }
+      else { throw JourneyError.failed("the Service was assigned an address outside the pool") }
       let took = moment - begin
       return (
         (address, begin, moment),
         .init(
-          "\(address) after \(took.secondsText)",
+          "\(address) assigned after \(took.secondsText)",
           ["address": .string(address), "addressSeconds": .double(took.inMilliseconds)])
       )
     }
@@ -228,28 +231,28 @@ package struct Journey: Sendable {
   func reach(
     _ address: String, since assigned: ContinuousClock.Instant?, _ summary: inout JourneySummary
   ) async throws -> String {
-    let (owner, took) = try await timeline.step("fetch it from the client") {
+    let (owner, took) = try await timeline.step("send a request") {
       try await host.watchingARP { capture -> ((String, Duration), Timeline.Outcome) in
         let begin = ContinuousClock.now
         let (answer, moment, _) = try await host.fetchUntilSuccess(address)
         let owner = try await self.owner(of: address)
         let took = moment - (assigned ?? begin)
-        var text = "\"\(answer)\" after \(took.secondsText)"
+        var text = "response after \(took.secondsText): \(answer)"
         var figures: JSONObject = [
           "owner": .string(owner.node), "reachableSeconds": .double(took.inMilliseconds),
         ]
-        text += "\nARP: \(address) is at \(owner.hardware), \(owner.node)"
+        text += "\nARP: \(address) is at \(owner.hardware) (\(owner.node))"
         if let exchange = ARPExchange(capture.frames, address: address) {
-          text += ", answered in \(exchange.duration.millisecondsText)"
+          text += ", reply in \(exchange.duration.millisecondsText)"
           figures["arpMilliseconds"] = .double((exchange.duration.inSeconds * 1e5).rounded() / 100)
         }
         let repliers = try await host.resolve(address)
         guard repliers == [owner.hardware] else {
           throw JourneyError.failed(
-            "\(repliers.count) hosts answer for \(address): "
+            "expected ARP replies for \(address) only from \(owner.hardware), but received \(repliers.count): "
               + repliers.map(\.description).sorted().joined(separator: ", "))
         }
-        return ((owner.node, took), .init(text + ", and by nobody else", figures))
+        return ((owner.node, took), .init(text + ", no other host replied", figures))
       }
     }
     summary.ownerBefore = owner
@@ -260,7 +263,9 @@ package struct Journey: Sendable {
   func owner(of address: String) async throws -> (node: String, hardware: MACAddress) {
     guard let hardware = try await host.neighbor(address),
       let node = try await session.network.node(owning: hardware)
-    else { throw JourneyError.failed("the client does not know which node has \(address)") }
+    else {
+      throw JourneyError.failed("the client's neighbor table does not map \(address) to a node")
+    }
     return (node, hardware)
   }
 }

@@ -27,25 +27,25 @@ package struct JourneySummary: Sendable, Hashable {
     func text(_ duration: Duration?) -> String { duration?.secondsText ?? "-" }
     let routed = router.map {
       [
-        ("lost by a crash, BGP", "\($0.crash.losses.text) of \($0.crash.attempts)"),
-        ("lost by a drain, BGP", "\($0.drain.losses.text) of \($0.drain.attempts)"),
+        ("BGP node crash", $0.crash.losses.text(of: $0.crash.attempts)),
+        ("BGP node drain", $0.drain.losses.text(of: $0.drain.attempts)),
       ]
         + $0.switches.map {
-          ("lost by a switch to \($0.backend)", "\($0.losses.text) of \($0.attempts)")
+          ("Switch to \($0.backend) backend", $0.losses.text(of: $0.attempts))
         }
     }
     return TimelineText.table(
       [
-        ("address", address ?? "-"),
-        ("owner before", ownerBefore ?? "-"),
-        ("owner after", ownerAfter ?? "-"),
-        ("time to available", text(timeToAvailable)),
-        ("time to address", text(timeToAddress)),
-        ("time to reachable", text(timeToReachable)),
-        ("failover time", text(failoverTime)),
+        ("Service address", address ?? "-"),
+        ("Node before failover", ownerBefore ?? "-"),
+        ("Node after failover", ownerAfter ?? "-"),
+        ("Time to deploy MetalLB", text(timeToAvailable)),
+        ("Time to assign address", text(timeToAddress)),
+        ("Time to first response", text(timeToReachable)),
+        ("Failover time", text(failoverTime)),
       ] + (routed ?? []) + [
-        ("operator memory", operatorMemory.map(ProgramMemory.text) ?? "-"),
-        ("objects left", objectsLeft.map(String.init) ?? "-"),
+        ("Operator memory", operatorMemory.map(ProgramMemory.text) ?? "-"),
+        ("Objects remaining", objectsLeft.map(String.init) ?? "-"),
       ])
   }
 

@@ -89,7 +89,8 @@ package struct LabEnvironment: Sendable {
       "LAB_ROUTER_MANIFEST": router.map { _ in routerObjectsPath },
     ]
     let sudo = #"$([ "$(id -u)" = 0 ] || echo sudo)"#
-    let noRouter = "echo 'This lab has no router. Start it with --router bird or --router frr.' >&2; return 1"
+    let noRouter =
+      "echo 'This lab has no router. Start it with --router bird or --router frr.' >&2; return 1"
     let lines =
       variables.map { name, value in
         value.map { "export \(name)=\(Sandbox.quoted($0))" } ?? "unset \(name)"

@@ -89,7 +89,9 @@ package func withLabSession<Value: Sendable>(
 extension LabSession {
   /// Waits until the API server reports that it is ready.
   fileprivate func waitUntilServing() async throws {
-    try await network.waitForAPIServer(at: topology.control.address, port: 6443, timeout: .stepTimeout) {
+    try await network.waitForAPIServer(
+      at: topology.control.address, port: 6443, timeout: .stepTimeout
+    ) {
       _ = try await client.timeout(.seconds(2)).text("/readyz")
     }
   }

@@ -5,7 +5,7 @@ internal import Logging
 
 /// Why a journey ends early.
 package enum JourneyError: Error, Sendable, CustomStringConvertible {
-  /// Something did not come true in time; `last` is what was seen last.
+  /// A wait timed out. `what` completes the phrase "waiting for", and `last` describes the last observed state.
   case timedOut(what: String, after: Duration, last: String)
   /// Something came out otherwise than it has to.
   case failed(String)
@@ -13,7 +13,7 @@ package enum JourneyError: Error, Sendable, CustomStringConvertible {
   package var description: String {
     switch self {
     case .timedOut(let what, let limit, let last):
-      "\(what): not within \(limit.secondsText)\(last.isEmpty ? "" : "; \(last)")"
+      "timed out after \(limit.secondsText) waiting for \(what)\(last.isEmpty ? "" : "; \(last)")"
     case .failed(let what): what
     }
   }
@@ -47,8 +47,8 @@ extension APIClient {
       group.addTask {
         try await Task.sleep(for: limit)
         throw JourneyError.timedOut(
-          what: "\(R.resource.kind) \(name) \(what)", after: limit,
-          last: informer.store.count == 0 ? "it does not exist" : "")
+          what: "\(R.resource.kind) \(name) to \(what)", after: limit,
+          last: informer.store.count == 0 ? "the object does not exist" : "")
       }
       defer { group.cancelAll() }
       while let result = try await group.next() {

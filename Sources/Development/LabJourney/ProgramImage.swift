@@ -19,17 +19,23 @@ package enum ProgramImage {
   ///   - metallb: The path of the `metallb` executable.
   ///   - names: The names of the MetalLB image.
   ///   - hasFRR: Whether to add an FRR image, which is built from the FRR installation on this machine.
-  package static func archive(metallb: String, names: [String], hasFRR: Bool) async throws -> ProgramArchive {
+  package static func archive(metallb: String, names: [String], hasFRR: Bool) async throws
+    -> ProgramArchive
+  {
     var base = ProgramArchive.Layer(files: ["/metallb": metallb])
     for name in commands + tools { base.links["/\(name)"] = "/metallb" }
     base.texts["/etc/passwd"] = "root:x:0:0:root:/:\nnobody:x:65534:65534:nobody:/:\n"
     // Every node unpacks every layer. The echo image stays small by sharing the base layer's libraries and omitting symbols.
-    var server = ProgramArchive.Layer(files: ["/metallb-lab": try LabFiles.resolve("/proc/self/exe")])
+    var server = ProgramArchive.Layer(files: [
+      "/metallb-lab": try LabFiles.resolve("/proc/self/exe")
+    ])
     server.keepsSymbols = false
     var archive = ProgramArchive(
       layers: [base, server],
       images: names.map { .init(name: $0, entrypoint: ["/metallb"]) }
-        + [echo, sampleWebServer].map { .init(name: $0, entrypoint: ["/metallb-lab", "echo"], topLayer: 1) })
+        + [echo, sampleWebServer].map {
+          .init(name: $0, entrypoint: ["/metallb-lab", "echo"], topLayer: 1)
+        })
     if hasFRR {
       // `metallb` is copied into FRR containers, where it needs the libraries of the base layer.
       archive.layers.append(try await FRRImage.layer())

@@ -30,9 +30,9 @@ struct ProgramMemory: Sendable, Hashable {
   /// Megabytes: `42 MB`.
   static func text(_ bytes: Int) -> String { "\((bytes + 500_000) / 1_000_000) MB" }
 
-  /// `/speaker 24 MB (8 MB its own), 25 MB (9 MB its own)`
+  /// `/speaker 24 MB (8 MB private), 25 MB (9 MB private)`
   var text: String {
-    let amounts = processes.map { "\(Self.text($0.resident)) (\(Self.text($0.own)) its own)" }
+    let amounts = processes.map { "\(Self.text($0.resident)) (\(Self.text($0.own)) private)" }
     return "\(program) \(amounts.joined(separator: ", "))"
   }
 }
@@ -53,7 +53,7 @@ extension ProgramMemory.Amount {
 extension Journey {
   /// Looks at the memory of everything that was installed.
   func weigh(_ summary: inout JourneySummary) async throws {
-    summary.operatorMemory = try await timeline.step("weigh it") {
+    summary.operatorMemory = try await timeline.step("measure resident memory") {
       let programs = ProgramMemory.measure(in: session)
       func figures(_ bytes: (ProgramMemory.Amount) -> Int) -> JSONValue {
         .object(
@@ -65,7 +65,7 @@ extension Journey {
       return (
         programs.first?.processes.first?.resident,
         .init(
-          programs.map(\.text).joined(separator: "; ") + " resident",
+          programs.map(\.text).joined(separator: "\n"),
           ["residentBytes": figures(\.resident), "ownBytes": figures(\.own)])
       )
     }

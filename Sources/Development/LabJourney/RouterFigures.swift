@@ -13,8 +13,8 @@ package struct RouterFigures: Sendable, Hashable {
     package var lasted: Duration
 
     var text: String {
-      "no next hop any more after \(routed.secondsText); of \(attempts) fetches \(losses.text)"
-        + (lasted == .zero ? "" : ", the last one after \(lasted.secondsText)")
+      "next hop removed after \(routed.secondsText); \(losses.text(of: attempts))"
+        + (lasted == .zero ? "" : "; last failure after \(lasted.secondsText)")
     }
 
     var figures: JSONObject {
@@ -37,9 +37,9 @@ package struct RouterFigures: Sendable, Hashable {
     package var losses: FailoverFigures.Losses
 
     var text: String {
-      "all nodes after \(took.secondsText), one session of each node at a time; "
-        + "of \(attempts) fetches \(losses.text)"
-        + (withoutRoute == .zero ? "" : ", without a route for \(withoutRoute.secondsText)")
+      "completed after \(took.secondsText) with no overlapping sessions; "
+        + losses.text(of: attempts)
+        + (withoutRoute == .zero ? "" : "; the router had no route for \(withoutRoute.secondsText)")
     }
 
     var figures: JSONObject {

@@ -10,6 +10,15 @@ package struct SoakFigures: Sendable, Hashable {
     case nodeCrash = "node crash"
     /// The router ends all BGP sessions.
     case sessionReset = "sessions reset"
+
+    /// The name in the text output. The raw value is the key in the JSON report.
+    var title: String {
+      switch self {
+      case .serverAway: "API server outage"
+      case .nodeCrash: "node crash"
+      case .sessionReset: "BGP session reset"
+      }
+    }
   }
 
   struct Fetches: Sendable, Hashable {
@@ -21,7 +30,7 @@ package struct SoakFigures: Sendable, Hashable {
       left.losses = left.losses + right.losses
     }
 
-    var text: String { "\(losses.text) of \(attempts)" }
+    var text: String { losses.text(of: attempts) }
 
     var json: JSONValue {
       [
@@ -77,32 +86,54 @@ package struct SoakFigures: Sendable, Hashable {
     }
   }
 
-  /// Everything that a product for years must not show, in words; empty when it was steady.
-  package var faults: [String] {
-    var faults: [String] = []
+  /// A result that fails the soak test. `process` names the component and its node.
+  package enum Fault: Sendable, Hashable, CustomStringConvertible {
+    case exited(process: String)
+    case memoryGrowth(process: String)
+    case descriptorGrowth(process: String)
+    case threadGrowth(process: String)
+    case failedRequests(count: Int)
+    case unassignedServices(count: Int)
+
+    package var description: String {
+      switch self {
+      case .exited(let process): "\(process) exited during the test"
+      case .memoryGrowth(let process): "the memory usage of \(process) increased"
+      case .descriptorGrowth(let process): "the number of file descriptors of \(process) increased"
+      case .threadGrowth(let process): "the number of threads of \(process) increased"
+      case .failedRequests(let count):
+        "requests that failed to connect between disruptions: \(count)"
+      case .unassignedServices(let count): "Services that had no address after 20 seconds: \(count)"
+      }
+    }
+  }
+
+  /// The results that fail the soak test. The array is empty if the test passed.
+  package var faults: [Fault] {
+    var faults: [Fault] = []
     for usage in samples.first ?? []
     where steadyNodes.contains(usage.node)
       && samples.last?.contains(where: { $0.process == usage.process }) != true
     {
-      faults.append("\(usage.program) on \(usage.node) did not live to the end")
+      faults.append(.exited(process: "\(usage.program) on \(usage.node)"))
     }
     for life in lives {
       let name = "\(life.program) on \(life.node)"
       if life.memory.late > life.memory.early + max(life.memory.early / 10, 2_000_000) {
-        faults.append("the memory of \(name) grows")
+        faults.append(.memoryGrowth(process: name))
       }
       if life.descriptors.late > life.descriptors.early + 5 {
-        faults.append("\(name) holds more and more descriptors")
+        faults.append(.descriptorGrowth(process: name))
       }
       if life.threads.late > life.threads.early + 2 {
-        faults.append("\(name) has more and more threads")
+        faults.append(.threadGrowth(process: name))
       }
     }
     if quiet.losses.unanswered > 0 {
-      faults.append("\(quiet.losses.unanswered) fetches were lost without cause")
+      faults.append(.failedRequests(count: quiet.losses.unanswered))
     }
     if servicesWithoutAddress > 0 {
-      faults.append("\(servicesWithoutAddress) Services waited 20 s for an address")
+      faults.append(.unassignedServices(count: servicesWithoutAddress))
     }
     return faults
   }
@@ -114,18 +145,18 @@ package struct SoakFigures: Sendable, Hashable {
     var rows = lives.map { life in
       (
         "\(life.program) on \(life.node)",
-        "\(text(life.memory, ProgramMemory.text)) its own, \(text(life.descriptors)) descriptors, "
+        "\(text(life.memory, ProgramMemory.text)) private, \(text(life.descriptors)) file descriptors, "
           + "\(text(life.threads)) threads"
       )
     }
-    rows.append(("fetches while quiet", quiet.text))
+    rows.append(("Between disruptions", quiet.text))
     for cause in Disturbance.allCases {
       if let fetches = disturbed[cause] {
-        rows.append(("fetches, \(cause.rawValue)", fetches.text))
+        rows.append(("During \(cause.title)", fetches.text))
       }
     }
-    rows.append(("Services", "\(services), \(servicesWithoutAddress) without an address"))
-    rows += faults.map { ("FAULT", $0) }
+    rows.append(("Services", "\(services) created, \(servicesWithoutAddress) without an address"))
+    rows += faults.map { ("FAILED", "\($0)") }
     return TimelineText.table(rows)
   }
 
@@ -148,7 +179,7 @@ package struct SoakFigures: Sendable, Hashable {
             ($0.key.rawValue, $0.value.json)
           })), "services": .integer(Int64(services)),
       "servicesWithoutAddress": .integer(Int64(servicesWithoutAddress)),
-      "faults": .array(faults.map { .string($0) }),
+      "faults": .array(faults.map { .string("\($0)") }),
     ]
   }
 }

@@ -6,9 +6,8 @@ private import Synchronization
 /// The output of a journey while it goes on: one line for each step, with the time at which it ended, its length and its
 /// result.
 ///
-///        at     took
-///     2.31 s   2.31 s  cluster of 3 nodes        node-1, node-2 and node-3 are ready
-///     3.02 s   0.71 s  operator                  runs on node-2
+///     ELAPSED  DURATION  STEP                      RESULT
+///      9.31 s    0.71 s  deploy the echo server    3 Pods are ready
 ///
 /// On a terminal, the step that is going on is shown with its running time. Without one, or with
 /// `NO_COLOR`, there are neither colours nor moving lines.
@@ -142,7 +141,10 @@ extension Duration {
 enum TimelineText {
   static let titleWidth = 26
 
-  static var header: String { pad("at", 9, right: true) + pad("took", 10, right: true) }
+  static var header: String {
+    pad("ELAPSED", 9, right: true) + pad("DURATION", 10, right: true) + "  "
+      + pad("STEP", titleWidth) + "RESULT"
+  }
 
   static func line(
     at end: Duration, took duration: Duration, _ title: String, _ result: String

@@ -1,3 +1,5 @@
+private import Glibc
+
 /// An error while a lab is built or used.
 package enum LabError: Error, Sendable, Equatable {
   /// This process may not make network namespaces. `missing` names the capabilities.
@@ -20,21 +22,20 @@ extension LabError: CustomStringConvertible {
   package var description: String {
     switch self {
     case .notPrivileged(let missing):
-      "a lab makes network namespaces, which takes \(missing.joined(separator: " and ")): "
-        + "run it as root"
+      "the lab requires \(missing.joined(separator: " and ")) to create network namespaces: run it as root"
     case .missingTools(let tools):
-      "missing \(tools.map(\.name).joined(separator: ", ")): "
-        + "install \(Set(tools.map(\.package)).sorted().joined(separator: " ")) with apt-get"
+      "required commands not found: \(tools.map(\.name).joined(separator: ", ")). "
+        + "To install them, run: apt-get install \(Set(tools.map(\.package)).sorted().joined(separator: " "))"
     case .commandFailed(let command, let status, let message):
       "\(command) failed (\(status))\(message.isEmpty ? "" : ": \(message)")"
     case .invalidName(let name):
-      "\"\(name)\" is no name for a namespace or an interface"
+      "\"\(name)\" is not a valid namespace or interface name"
     case .fileFailed(let path, let operation, let code):
-      "could not \(operation) \(path): errno \(code)"
+      "could not \(operation) \(path): \(String(cString: strerror(code)))"
     case .malformedCapture(let reason):
-      "unreadable capture: \(reason)"
+      "invalid packet capture: \(reason)"
     case .timedOut(let what):
-      "timed out: \(what)"
+      "timed out waiting for \(what)"
     }
   }
 }

@@ -64,7 +64,7 @@ package enum LabFiles {
     for part in path.split(separator: "/") {
       prefix += "/\(part)"
       guard mkdir(prefix, mode) == 0 || errno == EEXIST else {
-        throw failure(prefix, "make the folder")
+        throw failure(prefix, "create the directory")
       }
     }
   }
@@ -104,14 +104,14 @@ package enum LabFiles {
   package static func link(_ path: String, to target: String) throws(LabError) {
     let temporary = "\(path).new"
     unlink(temporary)
-    guard symlink(target, temporary) == 0 else { throw failure(temporary, "link") }
+    guard symlink(target, temporary) == 0 else { throw failure(temporary, "create the link") }
     guard rename(temporary, path) == 0 else { throw failure(path, "replace") }
   }
 
   /// Makes a symbolic link. Returns whether nothing had that name before.
   static func linkUnlessThere(_ path: String, to target: String) throws(LabError) -> Bool {
     if symlink(target, path) == 0 { return true }
-    guard errno == EEXIST else { throw failure(path, "link") }
+    guard errno == EEXIST else { throw failure(path, "create the link") }
     return false
   }
 

@@ -67,7 +67,7 @@ package struct LabCommand: Sendable, Hashable {
     } catch let error as SubprocessError {
       process.hasEnded()
       throw LabError.commandFailed(
-        command: command.joined(separator: " "), status: "not started",
+        command: command.joined(separator: " "), status: "could not be started",
         message: String(describing: error))
     }
   }
@@ -180,6 +180,6 @@ extension LabNamespace {
       for process in processes where process != getpid() { kill(process, SIGKILL) }
       if attempt > 2 { try await Task.sleep(for: .milliseconds(10)) }
     }
-    throw LabError.timedOut("processes in \(name) do not end")
+    throw LabError.timedOut("the processes in \(name) to exit")
   }
 }

@@ -115,13 +115,14 @@ extension LabNamespace {
         }
         guard await begun.contains(where: { true }) else {
           throw LabError.commandFailed(
-            command: command.joined(separator: " "), status: "no capture", message: "")
+            command: command.joined(separator: " "), status: "the capture did not start",
+            message: "")
         }
         let result: Result<Value, any Error>
         do { result = .success(try await body(capture)) } catch { result = .failure(error) }
         if case .success = result, capture.hasEnded {
           throw LabError.commandFailed(
-            command: command.joined(separator: " "), status: "ended early", message: "")
+            command: command.joined(separator: " "), status: "exited unexpectedly", message: "")
         }
         try? execution.send(signal: .terminate)
         try await group.waitForAll()

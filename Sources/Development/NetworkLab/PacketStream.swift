@@ -44,7 +44,7 @@ package struct PacketStream: Sendable {
     while buffer.count - offset >= 16 {
       let length = Int(word(at: offset + 8, header))
       guard length <= Self.longestFrame else {
-        throw .malformedCapture("a frame of \(length) bytes")
+        throw .malformedCapture("unexpected frame length of \(length) bytes")
       }
       guard buffer.count - offset - 16 >= length else { break }
       let seconds = Int64(word(at: offset, header))
@@ -66,7 +66,7 @@ package struct PacketStream: Sendable {
     case [0xd4, 0xc3, 0xb2, 0xa1]: return Header(isBigEndian: false, nanosecondsPerUnit: 1000)
     case [0xa1, 0xb2, 0x3c, 0x4d]: return Header(isBigEndian: true, nanosecondsPerUnit: 1)
     case [0x4d, 0x3c, 0xb2, 0xa1]: return Header(isBigEndian: false, nanosecondsPerUnit: 1)
-    default: throw .malformedCapture("no pcap header")
+    default: throw .malformedCapture("the pcap header is missing")
     }
   }
 

@@ -9,7 +9,8 @@ import NetworkLab
 struct DemoCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "demo",
-    abstract: "Install MetalLB on a temporary cluster, test a Service and a failover, and uninstall it.",
+    abstract:
+      "Install MetalLB on a temporary cluster, test a Service and a failover, and uninstall it.",
     discussion: """
       Examples:
         # Test layer 2 mode
@@ -22,16 +23,21 @@ struct DemoCommand: AsyncParsableCommand {
   @OptionGroup var lab: LabOptions
   @OptionGroup var routing: RouterOptions
 
-  @Option(help: .init("Also write the steps and their results to this file, as JSON.", valueName: "file"))
+  @Option(
+    help: .init("Also write the steps and their results to this file, as JSON.", valueName: "file"))
   var json: String?
 
-  @Option(help: .init("Install MetalLB from this manifest instead of the built-in one.", valueName: "file"))
+  @Option(
+    help: .init(
+      "Install MetalLB from this manifest instead of the built-in one.", valueName: "file"))
   var manifest: String?
 
   @Flag(help: "Also switch the BGP backend from native to frr and back. Requires --router.")
   var switchBackends = false
 
-  @Flag(help: "Also change the kube-proxy mode while the cluster is running, and test the Service again.")
+  @Flag(
+    help:
+      "Also change the kube-proxy mode while the cluster is running, and test the Service again.")
   var switchProxy = false
 
   @Flag(help: "Keep the cluster running after the last step, until you press Ctrl-C.")

@@ -33,7 +33,8 @@ struct FailoverCommand: AsyncParsableCommand {
   @Option(help: .init("Measure only this cause.", valueName: "name"))
   var cause: String?
 
-  @Option(help: .init("Also write the steps and their results to this file, as JSON.", valueName: "file"))
+  @Option(
+    help: .init("Also write the steps and their results to this file, as JSON.", valueName: "file"))
   var json: String?
 
   func validate() throws {
@@ -42,7 +43,9 @@ struct FailoverCommand: AsyncParsableCommand {
     guard
       FailoverFigures.Cause(rawValue: cause) != nil || FailoverFigures.Fault(rawValue: cause) != nil
     else {
-      let names = FailoverFigures.Cause.allCases.map(\.rawValue) + FailoverFigures.Fault.allCases.map(\.rawValue)
+      let names =
+        FailoverFigures.Cause.allCases.map(\.rawValue)
+        + FailoverFigures.Fault.allCases.map(\.rawValue)
       throw ValidationError("--cause must be one of: \(names.joined(separator: ", ")).")
     }
   }

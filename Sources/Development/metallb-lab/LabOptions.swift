@@ -92,7 +92,7 @@ struct LabOptions: ParsableArguments {
       programs: try programs(),
       images: [
         try await ProgramImage.archive(
-metallb: metallbPath(), names: [Installation.defaultImage] + image, hasFRR: hasFRR)
+          metallb: metallbPath(), names: [Installation.defaultImage] + image, hasFRR: hasFRR)
       ] + (upstream.map { [ProgramImage.archive(ofUpstream: $0)] } ?? []))
     cluster.proxyMode = proxy
     cluster.nodeGracePeriod = nodeGracePeriod.map { .seconds($0) }
@@ -103,9 +103,11 @@ metallb: metallbPath(), names: [Installation.defaultImage] + image, hasFRR: hasF
     options.router = router
     for journal in LabJournal.all() where (try? journal.owner()) == nil {
       writeToStandardError(
-        "Warning: lab \(journal.labName) was not shut down cleanly. To remove it, run: hack/lab down \(journal.labName)")
+        "Warning: lab \(journal.labName) was not shut down cleanly. To remove it, run: hack/lab down \(journal.labName)"
+      )
     }
-    writeToStandardError("Starting a \(nodes)-node Kubernetes cluster. This takes about 30 seconds.")
+    writeToStandardError(
+      "Starting a \(nodes)-node Kubernetes cluster. This takes about 30 seconds.")
     return options
   }
 

@@ -21,11 +21,14 @@ struct SoakCommand: AsyncParsableCommand {
   @Option(help: .init("The duration of the test in hours, from 0.1 to 1000.", valueName: "number"))
   var hours = 1.0
 
-  @Option(help: .init("Also write the steps and their results to this file, as JSON.", valueName: "file"))
+  @Option(
+    help: .init("Also write the steps and their results to this file, as JSON.", valueName: "file"))
   var json: String?
 
   func validate() throws {
-    guard 0.1...1000 ~= hours else { throw ValidationError("--hours must be between 0.1 and 1000.") }
+    guard 0.1...1000 ~= hours else {
+      throw ValidationError("--hours must be between 0.1 and 1000.")
+    }
   }
 
   func run() async throws {

@@ -6,7 +6,7 @@ import Testing
 struct NodeDiskTests {
   @Test func `A full disk is named with what is missing`() async throws {
     let fault = try await NodeDisk.fault(of: "/nowhere", need: 2_000_000_000)
-    #expect(fault == "/nowhere has 0 MB free, and 2000 MB are needed")
+    for detail in ["/nowhere", " 0 MB", " 2000 MB"] { #expect(fault?.contains(detail) == true) }
   }
 
   @Test func `Nodes tell of themselves four times in their grace period`() {

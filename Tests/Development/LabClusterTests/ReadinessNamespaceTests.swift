@@ -32,7 +32,9 @@ struct ReadinessNamespaceTests {
     }
   }
 
-  @Test func `A server that starts right after a failed check is not reported as blocked`() async throws {
+  @Test func `A server that starts right after a failed check is not reported as blocked`()
+    async throws
+  {
     try await withListener { network, _, address in
       var checks = 0
       try await network.waitForAPIServer(

@@ -1,3 +1,4 @@
+import GoldenFiles
 import Testing
 
 @testable import LabJourney
@@ -29,10 +30,12 @@ struct SoakFiguresTests {
     }
     #expect(figures.faults.isEmpty)
     #expect(figures.lives.map(\.program) == ["/controller"])
-    #expect(figures.text.contains("18 MB → 18 MB its own, 30 → 30 descriptors, 8 → 8 threads"))
+    #expect(figures.lives.map(\.memory) == [.init(early: 18_000_000, late: 18_000_000)])
+    #expect(figures.lives.map(\.descriptors) == [.init(early: 30, late: 30)])
+    #expect(figures.lives.map(\.threads) == [.init(early: 8, late: 8)])
   }
 
-  @Test func `What grows without end is named`() {
+  @Test func `Steady growth in memory, file descriptors and threads is reported`() throws {
     let figures = figures { minute in
       [
         usage(
@@ -42,10 +45,11 @@ struct SoakFiguresTests {
     }
     #expect(
       figures.faults == [
-        "the memory of /controller on node-1 grows",
-        "/controller on node-1 holds more and more descriptors",
-        "/controller on node-1 has more and more threads",
+        .memoryGrowth(process: "/controller on node-1"),
+        .descriptorGrowth(process: "/controller on node-1"),
+        .threadGrowth(process: "/controller on node-1"),
       ])
+    try expectGolden(figures.text + "\n", "soak-summary.txt")
   }
 
   @Test func `A process that ended by itself, lost fetches and Services without address are named`()
@@ -55,8 +59,8 @@ struct SoakFiguresTests {
     figures.servicesWithoutAddress = 1
     #expect(
       figures.faults == [
-        "/controller on node-1 did not live to the end", "2 fetches were lost without cause",
-        "1 Services waited 20 s for an address",
+        .exited(process: "/controller on node-1"), .failedRequests(count: 2),
+        .unassignedServices(count: 1),
       ])
   }
 }

@@ -1,4 +1,5 @@
 import ClusterInspection
+import GoldenFiles
 import KubernetesAPI
 import Synchronization
 import Testing
@@ -53,14 +54,12 @@ struct TimelineTests {
     #expect(colored.strong("x") == "\u{1B}[1mx\u{1B}[0m")
   }
 
-  @Test func `The summary names what was not measured`() {
+  @Test func `The summary names what was not measured`() throws {
     var summary = JourneySummary()
     summary.address = "172.29.0.200"
     summary.failoverTime = .milliseconds(3410)
     summary.objectsLeft = 0
-    #expect(summary.text.contains("address            172.29.0.200\n"))
-    #expect(summary.text.contains("failover time      3.41 s\n"))
-    #expect(summary.text.contains("time to address    -\n"))
+    try expectGolden(summary.text + "\n", "demo-summary.txt")
     #expect(summary.json["failoverSeconds"] == 3.41)
     #expect(summary.json["addressSeconds"] == .null)
   }

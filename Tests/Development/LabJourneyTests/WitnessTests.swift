@@ -29,8 +29,9 @@ struct WitnessTests {
     #expect(ClientHost.repliers(inArping: "Received 0 response(s)").isEmpty)
   }
 
-  @Test func `An answer says who gave it and to whom`() {
-    let answer = EchoAnswer(pod: "echo-1", node: "node-2", client: "172.29.0.2")
+  @Test(arguments: ["node-2", nil])
+  func `An echo response can be parsed with and without a node name`(node: String?) {
+    let answer = EchoAnswer(pod: "echo-1", node: node, client: "172.29.0.2")
     #expect(EchoAnswer("\(answer)\n") == answer)
     #expect(EchoAnswer("something else") == nil)
   }
@@ -86,6 +87,6 @@ struct WitnessTests {
     let memory = ProgramMemory(
       program: "/speaker",
       processes: [.init(resident: 42_000_384, own: 8_192_000), .init(resident: 43_600_000, own: 0)])
-    #expect(memory.text == "/speaker 42 MB (8 MB its own), 44 MB (0 MB its own)")
+    #expect(memory.text.matches(of: /\d+ MB/).map(\.output) == ["42 MB", "8 MB", "44 MB", "0 MB"])
   }
 }

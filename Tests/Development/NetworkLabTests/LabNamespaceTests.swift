@@ -230,9 +230,12 @@ struct LabNamespaceTests {
       ])
       let owner = try #require(Int32(output.trimmingTrailingNewlines))
       // The shell itself would reap it, so wait until both processes run `sleep`.
-      while try await !namespace.processes().allSatisfy({ LabFiles.arguments(ofProcess: $0).first == "sleep" }) {}
+      while try await !namespace.processes().allSatisfy({
+        LabFiles.arguments(ofProcess: $0).first == "sleep"
+      }) {}
       let journal = LabJournal(path: "\(lab.directory)/killed.journal")
-      try journal.append(.process(id: owner, startTime: #require(LabJournal.startTime(ofProcess: owner))))
+      try journal.append(
+        .process(id: owner, startTime: #require(LabJournal.startTime(ofProcess: owner))))
       #expect(try journal.owner() == owner)
       kill(owner, SIGKILL)
       while try !LabFiles.read("/proc/\(owner)/stat").contains(") Z ") { await Task.yield() }

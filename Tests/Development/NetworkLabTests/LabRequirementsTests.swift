@@ -17,15 +17,14 @@ struct LabRequirementsTests {
         == ["CAP_NET_ADMIN", "CAP_SYS_ADMIN"])
   }
 
-  @Test func `The refusal says what to do`() {
+  @Test func `Errors name the missing capabilities, commands and packages`() {
     #expect(
-      LabError.notPrivileged(missing: ["CAP_SYS_ADMIN"]).description
-        == "a lab makes network namespaces, which takes CAP_SYS_ADMIN: run it as root")
-    #expect(
-      LabError.missingTools([
-        RequiredTool(name: "ip", package: "iproute2"),
-        RequiredTool(name: "nft", package: "nftables"),
-      ]).description == "missing ip, nft: install iproute2 nftables with apt-get")
+      LabError.notPrivileged(missing: ["CAP_SYS_ADMIN"]).description.contains("CAP_SYS_ADMIN"))
+    let error = LabError.missingTools([
+      RequiredTool(name: "ip", package: "iproute2"), RequiredTool(name: "nft", package: "nftables"),
+    ])
+    #expect(error.description.contains("ip, nft"))
+    #expect(error.description.contains("apt-get install iproute2 nftables"))
   }
 
   @Test func `Tools are looked for as executable files`() {

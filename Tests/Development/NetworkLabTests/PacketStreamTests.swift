@@ -38,11 +38,11 @@ struct PacketStreamTests {
 
   @Test func `What is no capture is refused`() {
     var stream = PacketStream()
-    #expect(throws: LabError.malformedCapture("no pcap header")) {
+    #expect(throws: LabError.malformedCapture("the pcap header is missing")) {
       try stream.append([UInt8](repeating: 1, count: 24))
     }
     var damaged = PacketStream()
-    #expect(throws: LabError.malformedCapture("a frame of 4294967295 bytes")) {
+    #expect(throws: LabError.malformedCapture("unexpected frame length of 4294967295 bytes")) {
       try damaged.append(
         Self.littleEndian[..<24] + [UInt8](repeating: 0, count: 8)
           + [UInt8](repeating: 0xff, count: 8))
