@@ -8,13 +8,14 @@ import KubernetesClient
 package struct ClusterOptions: ParsableArguments {
   @Option(
     name: .customLong("metallb-namespace"),
-    help: "Where MetalLB runs, if it is not found; also METALLB_NAMESPACE.")
+    help: ArgumentHelp(
+"Namespace in which MetalLB is installed. Defaults to $METALLB_NAMESPACE, or is detected automatically.", valueName: "namespace"))
   package var metalLBNamespace: String?
 
-  @Option(help: "A context of the kubeconfig.")
+  @Option(help: ArgumentHelp("Name of the kubeconfig context to use.", valueName: "name"))
   package var context: String?
 
-  @Option(help: "A kubeconfig.")
+  @Option(help: ArgumentHelp("Path to the kubeconfig file to use.", valueName: "file"))
   package var kubeconfig: String?
 
   package init() {}
@@ -59,7 +60,7 @@ package struct ClusterOptions: ParsableArguments {
     guard location.isKnown || reader.unanswered.isEmpty else {
       let kinds = reader.unanswered.map(\.plural).sorted().inWords()
       throw InspectionError(
-        "no answer of the API server about \(kinds), which would say where MetalLB runs: try again, or give --metallb-namespace"
+        "cannot detect the MetalLB namespace: failed to list \(kinds); try again, or specify --metallb-namespace"
       )
     }
     return location.namespace
@@ -77,30 +78,33 @@ package struct ClusterOptions: ParsableArguments {
 /// The format of an output.
 package enum OutputFormat: String, ExpressibleByArgument, CaseIterable, Sendable {
   case table, wide, json, yaml
+
+  static var help: ArgumentHelp { ArgumentHelp("Output format.", valueName: "format") }
 }
 
 /// The common options of `status`, `explain` and `peers`.
 struct InspectionOptions: ParsableArguments {
   @OptionGroup var cluster: ClusterOptions
 
-  @Option(name: .shortAndLong, help: "table, wide, json or yaml.")
+  @Option(name: .shortAndLong, help: OutputFormat.help)
   var output = OutputFormat.table
 
   @Flag(
     name: .customLong("no-probe"),
-    help: "Read the API only: send nothing on any network, and ask no speaker.")
+    help: "Only read from the Kubernetes API. Do not query speakers or send network probes.")
   var noProbe = false
 
   @Option(
-    help: "Look again every second until the result is \"works\", or the time is over: 30s, 2m.")
+    help: ArgumentHelp(
+"Repeat the check every second until it passes or the timeout expires, for example 30s or 2m.", valueName: "duration"))
   var wait: WaitDuration?
 
-  @Flag(name: .shortAndLong, help: "Show it again on every change.")
+  @Flag(name: .shortAndLong, help: "Watch for changes and update the output.")
   var watch = false
 
   func validate() throws {
     guard wait == nil || !watch else {
-      throw ValidationError("--wait ends by itself, --watch does not: give one of them.")
+      throw ValidationError("--wait and --watch cannot be used together.")
     }
   }
 
@@ -133,9 +137,9 @@ struct WaitDuration: ExpressibleByArgument, Sendable {
 /// The namespace of Services, with kubectl's options.
 struct ServiceScope: ParsableArguments {
   @Option(
-    name: .shortAndLong, help: "The namespace of Services; by default that of the context.")
+    name: .shortAndLong, help: "Namespace of the Services. Defaults to the namespace of the current context.")
   var namespace: String?
 
-  @Flag(name: [.customShort("A"), .long], help: "Services of all namespaces.")
+  @Flag(name: [.customShort("A"), .long], help: "Include Services in all namespaces.")
   var allNamespaces = false
 }

@@ -8,46 +8,52 @@ import LegacyConfiguration
 package struct ConvertCommand: AsyncParsableCommand {
   package static let configuration = CommandConfiguration(
     commandName: "convert",
-    abstract:
-      "Turn the configuration of the ConfigMap era, and AddressPools, into current objects.",
+    abstract: "Convert a legacy ConfigMap and AddressPools to current MetalLB resources.",
     discussion: """
-      A live cluster moves without a Service changing its address: `metallb convert --from-cluster | kubectl apply -f -`, \
-      then `kubectl delete configmap config`. Until then the ConfigMap and the objects that say the same count as one; \
-      `metallb plan --delete configmap/config` says whether anything would be missing without it.
+      Prints the equivalent resources as YAML. Services keep their addresses during the migration, because MetalLB \
+      treats a ConfigMap entry and an equivalent resource as the same configuration. If a pool name is not a valid \
+      Kubernetes name, the pool is renamed and the Services that request it are listed.
 
-      Services in the input that ask for a pool by a name that no object can have are listed.
+      Examples:
+        # Convert a ConfigMap manifest
+        kubectl metallb convert -f config.yaml -o resources.yaml
+
+        # Migrate a running cluster, and check that the ConfigMap can be deleted
+        kubectl metallb convert --from-cluster | kubectl apply -f -
+        kubectl metallb plan --delete configmap/config
+        kubectl -n metallb-system delete configmap config
       """)
 
   @Option(
-    name: [.customShort("f"), .long], help: "A manifest with the ConfigMap; - for standard input.")
+    name: [.customShort("f"), .long], help: ArgumentHelp("Manifest that contains the ConfigMap or AddressPools. Use - for standard input.", valueName: "file"))
   var filename: String?
 
-  @Flag(name: .customLong("only-data"), help: "The file is the text under the ConfigMap's key.")
+  @Flag(name: .customLong("only-data"), help: "Treat the input as the value of the ConfigMap's \"config\" key instead of a manifest.")
   var onlyData = false
 
   @Flag(
-    name: .customLong("from-cluster"), help: "Read the ConfigMap and AddressPools of a cluster.")
+    name: .customLong("from-cluster"), help: "Read the ConfigMap and AddressPools from the cluster.")
   var fromCluster = false
 
-  @OptionGroup(title: "The cluster, for --from-cluster") var cluster: ClusterOptions
+  @OptionGroup(title: "Cluster options (with --from-cluster)") var cluster: ClusterOptions
 
-  @Option(help: "The namespace of all objects; by default the ConfigMap's.")
+  @Option(help: "Namespace of the generated resources. Defaults to the namespace of the ConfigMap.")
   var namespace: String?
 
-  @Flag(help: "Put passwords into Secrets.")
+  @Flag(help: "Store BGP passwords in Secrets instead of in the BGPPeers.")
   var secrets = false
 
-  @Option(name: [.customShort("o"), .long], help: "Write to this file, not to standard output.")
+  @Option(name: [.customShort("o"), .long], help: ArgumentHelp("Write to this file instead of standard output.", valueName: "file"))
   var output: String?
 
   package init() {}
 
   package func validate() throws {
     guard (filename != nil) != fromCluster else {
-      throw ValidationError("Give either -f FILE or --from-cluster.")
+      throw ValidationError("Specify either --filename or --from-cluster.")
     }
     guard !onlyData || !fromCluster else {
-      throw ValidationError("--only-data is about a file.")
+      throw ValidationError("--only-data cannot be used with --from-cluster.")
     }
   }
 
@@ -85,7 +91,7 @@ package struct ConvertCommand: AsyncParsableCommand {
 package struct ConfigMapToCRsCommand: ParsableCommand {
   package static let configuration = CommandConfiguration(
     commandName: "configmaptocrs",
-    abstract: "Convert a ConfigMap below /var/input, as upstream's tool of this name.",
+    abstract: "Convert a ConfigMap in /var/input. Compatible with upstream's configmaptocrs tool.",
     shouldDisplay: false)
 
   // Go accepts one dash or two.
@@ -95,17 +101,17 @@ package struct ConfigMapToCRsCommand: ParsableCommand {
 
   @Option(
     name: [.customLong("source", withSingleDash: true), .customLong("source")],
-    help: "The input file, below /var/input.")
+    help: ArgumentHelp("Input file, relative to /var/input.", valueName: "file"))
   var source = "./config.yaml"
 
   @Flag(
     name: [.customLong("only-data", withSingleDash: true), .customLong("only-data")],
-    help: "The file is the text under the ConfigMap's key.")
+    help: "Treat the input as the value of the ConfigMap's \"config\" key instead of a manifest.")
   var onlyData = false
 
   @Flag(
     name: [.customLong("stdout", withSingleDash: true), .customLong("stdout")],
-    help: "Write to standard output, not to /var/input/resources.yaml.")
+    help: "Write to standard output instead of /var/input/resources.yaml.")
   var stdout = false
 
   package init() {}
@@ -114,7 +120,7 @@ package struct ConfigMapToCRsCommand: ParsableCommand {
     do {
       let url = Self.folder.appending(path: source).standardizedFileURL.resolvingSymlinksInPath()
       guard url.pathComponents.starts(with: Self.folder.pathComponents) else {
-        throw ValidationError("\(source) is not below \(Self.folder.path)")
+        throw ValidationError("--source \(source) is outside \(Self.folder.path)")
       }
       let text = try readText(url.path)
       let input = onlyData ? ConversionInput(data: text) : try ConversionInput(manifests: text)

@@ -9,37 +9,48 @@ import NetworkAddresses
 package struct ExplainCommand: AsyncParsableCommand {
   package static let configuration = CommandConfiguration(
     commandName: "explain",
-    abstract: "Say why a Service works, or why not, and what mends it.",
+    abstract: "Diagnose a Service, address, pool or node and suggest fixes.",
     discussion: """
-      Follows the whole way from the Service's class to an answer from the network. Exits with 0 when it works, with 2 when \
-      some link is broken, and with 1 when that cannot be told.
+      For a Service, checks each step from address assignment to announcement, and then probes the address from other \
+      nodes and from this machine.
 
-      kubectl metallb explain web -n shop    a Service; shop/web and svc/web mean the same
-      kubectl metallb explain 192.0.2.3      the Services that have an address
-      kubectl metallb explain pool/gold      the Services with an address of a pool, and those that wait
-      kubectl metallb explain node/worker-1  what a node announces, and why not more
+      Exits with 0 if no check fails, 2 if a check fails, and 1 if the result cannot be determined.
+
+      Examples:
+        # Diagnose Service web in namespace shop
+        kubectl metallb explain web -n shop
+
+        # Diagnose the Services that use an address
+        kubectl metallb explain 192.0.2.3
+
+        # Show when and why the address of a Service moved between nodes
+        kubectl metallb explain shop/web --history
+
+        # Show the usage of a pool, or the Services that a node announces
+        kubectl metallb explain pool/gold
+        kubectl metallb explain node/worker-1
       """)
 
-  @Argument(help: "A Service, an address, pool/NAME or node/NAME.")
+  @Argument(help: ArgumentHelp("A Service (NAME, NAMESPACE/NAME or svc/NAME), an IP address, pool/NAME or node/NAME.", valueName: "target"))
   var what: String
 
   @OptionGroup var scope: ServiceScope
   @OptionGroup var options: InspectionOptions
 
-  @Flag(help: "From node to node: when the addresses of a Service moved, and why.")
+  @Flag(help: "Show when and why the addresses of the Service moved between nodes.")
   var history = false
 
-  @Option(help: "Write the ARP and NDP frames around the last move to this file, for Wireshark.")
+  @Option(help: ArgumentHelp("Save the ARP and NDP packets captured around the last move to a pcapng file.", valueName: "file"))
   var save: String?
 
   package init() {}
 
   package func validate() throws {
     guard save == nil || !options.noProbe && !options.watch else {
-      throw ValidationError("--save asks speakers once: leave out --no-probe and --watch.")
+      throw ValidationError("--save cannot be used with --no-probe or --watch.")
     }
     guard !history || !options.noProbe else {
-      throw ValidationError("--history asks speakers: leave out --no-probe.")
+      throw ValidationError("--history cannot be used with --no-probe.")
     }
   }
 
@@ -53,7 +64,7 @@ package struct ExplainCommand: AsyncParsableCommand {
       switch subject {
       case .service, .address: break
       case .pool, .node:
-        writeToStandardError("error: only Services and their addresses have a history")
+        writeToStandardError("error: --history and --save require a Service or an IP address")
         throw ExitCode(InspectionResult.unclear.exitStatus)
       }
     }
@@ -92,7 +103,7 @@ package struct ExplainCommand: AsyncParsableCommand {
       }
     }
     try await options.present(
-      "explaining \(what)", changes: changes, preview: { try await look(inspector.reader) }
+      "Checking \(what)", changes: changes, preview: { try await look(inspector.reader) }
     ) { try await look(inspector) }
   }
 }
@@ -127,8 +138,8 @@ extension Finding {
     _ capture: PacketCapture?, _ silence: WireProof.Silence?, to path: String
   ) throws {
     guard let capture, !capture.frames.isEmpty else {
-      let reason = silence?.historyText ?? "no speaker has frames of a move"
-      throw InspectionError("\(reason): \(path) is not written")
+      let reason = silence?.historyText ?? "no speaker has captured packets for a move"
+      throw InspectionError("cannot save \(path): \(reason)")
     }
     do {
       try Data(capture.file).write(to: URL(filePath: path), options: .atomic)
@@ -136,7 +147,7 @@ extension Finding {
       throw InspectionError("cannot write \(path): \(error.plainText)")
     }
     writeToStandardError(
-      "\(capture.frames.count.counted("frame")) of the speaker on \(capture.node) written to \(path)"
+      "Saved \(capture.frames.count.counted("packet")) captured on \(capture.node) to \(path)"
     )
   }
 }

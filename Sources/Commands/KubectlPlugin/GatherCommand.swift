@@ -7,16 +7,24 @@ import KubernetesAPI
 package struct GatherCommand: AsyncParsableCommand {
   package static let configuration = CommandConfiguration(
     commandName: "gather",
-    abstract: "Write one archive for a support case.",
+    abstract: "Collect diagnostic data into an archive for a support case.",
     discussion: """
-      It holds what status and peers say, MetalLB's objects, the states of all speakers, the rules of their nodes, events, and logs. Secrets are not read, and \
-      passwords in other objects are removed. What you may not read is named in missing.txt.
+      The archive contains the output of status and peers, the MetalLB resources, the state of each speaker, the \
+      packet filter rules of each node, events and logs. Secrets are never read, and passwords in other objects are \
+      redacted. Anything that could not be collected is listed in missing.txt.
+
+      Examples:
+        # Write metallb-TIMESTAMP.tar to the current directory
+        kubectl metallb gather
+
+        # Collect at most 10 MB
+        kubectl metallb gather --limit 10 -o case.tar
       """)
 
-  @Option(name: .shortAndLong, help: "The archive; by default metallb-TIME.tar.")
+  @Option(name: .shortAndLong, help: ArgumentHelp("Path of the archive. Defaults to metallb-TIMESTAMP.tar.", valueName: "file"))
   var output: String?
 
-  @Option(help: "The size of all files together, in MB. Logs are cut first.")
+  @Option(help: ArgumentHelp("Maximum total size of the collected files. Logs are truncated first.", valueName: "megabytes"))
   var limit = 50
 
   @OptionGroup var cluster: ClusterOptions
@@ -24,14 +32,14 @@ package struct GatherCommand: AsyncParsableCommand {
   package init() {}
 
   package func validate() throws {
-    guard 1...4000 ~= limit else { throw ValidationError("--limit is from 1 to 4000.") }
+    guard 1...4000 ~= limit else { throw ValidationError("--limit must be between 1 and 4000.") }
   }
 
   package func run() async throws {
     do {
       let inspector = try cluster.inspector("gather")
       let bytes = limit * 1_000_000
-      let files = try await Progress.showing("reading the cluster") {
+      let files = try await Progress.showing("Collecting diagnostic data") {
         try await inspector.gather(limit: bytes)
       }
       let now = Timestamp(seconds: Int64(Date().timeIntervalSince1970))
@@ -41,7 +49,7 @@ package struct GatherCommand: AsyncParsableCommand {
       let path = output ?? "\(name).tar"
       try Data(archive.bytes).write(to: URL(filePath: path), options: .atomic)
       writeToStandardError(
-        "\(files.files.count) files are in \(path). Look at them before you send them.")
+        "Wrote \(files.files.count.counted("file")) to \(path). Review the contents before you share the archive.")
     } catch {
       writeToStandardError("error: \(cluster.text(of: error))")
       throw ExitCode(1)

@@ -6,16 +6,26 @@ import MetalLBAPI
 package struct PeersCommand: AsyncParsableCommand {
   package static let configuration = CommandConfiguration(
     commandName: "peers",
-    abstract: "Say whether the routers are connected, and what they were told.",
+    abstract: "Show the state of BGP sessions and the advertised routes.",
     discussion: """
-      Exits with 0 when every session is established or none is configured, with 2 when one is not, and with 1 when \
-      no state is known. Sessions carry the routes of all Services; with --routes, --namespace shows those of one namespace.
+      Exits with 0 if all sessions are established or none are configured, 2 if a session is down, and 1 if the \
+      state cannot be determined.
+
+      Examples:
+        # List all BGP sessions
+        kubectl metallb peers
+
+        # Show details of the sessions of one node
+        kubectl metallb peers worker-1 -o wide
+
+        # List the advertised routes of the Services in namespace shop
+        kubectl metallb peers --routes -n shop
       """)
 
-  @Argument(help: "A router's address, the name of a BGPPeer, or a node: only its sessions.")
+  @Argument(help: ArgumentHelp("Show only the sessions of this BGPPeer, node or router address.", valueName: "name"))
   var selection: String?
 
-  @Flag(help: "What the routers were told: one line for each prefix and peer.")
+  @Flag(help: "List the routes advertised to each peer. Includes all namespaces unless --namespace is specified.")
   var routes = false
 
   @OptionGroup var scope: ServiceScope
@@ -30,7 +40,7 @@ package struct PeersCommand: AsyncParsableCommand {
     let style = TerminalStyle.standardOutput()
     let changes = ClusterChanges(
       client: inspector.client, kinds: [BGPSessionState.resource, BGPPeer.resource, Node.resource])
-    try await options.present("asking the speakers", changes: changes) {
+    try await options.present("Querying the speakers", changes: changes) {
       let (found, unreadable) = try await inspector.sessions()
       var report = found
       if let selection { try report.filter(selection) }

@@ -9,39 +9,44 @@ import KubernetesYAML
 package struct PlanCommand: AsyncParsableCommand {
   package static let configuration = CommandConfiguration(
     commandName: "plan",
-    abstract: "Say which Services a change would touch, before it is made.",
+    abstract: "Preview how a configuration change or a node drain would affect Services.",
     discussion: """
-      Exits with 0 when no Service loses or changes an address, with 2 when some do or an object would not be taken, \
-      and with 1 when that cannot be told.
+      Does not modify the cluster.
 
-      After `metallb convert | kubectl apply`, --delete configmap/config says whether the ConfigMap can go.
+      Exits with 0 if the change is safe, 2 if it is disruptive, and 1 if the result cannot be determined. A change is \
+      disruptive if a Service would lose or change its address or stop being announced, or if an object would be \
+      rejected. A drain is disruptive if an address has no other eligible node.
 
-      --drain NODE says where the addresses of a node would go, before it is cordoned or switched off. Exits with 2 when some \
-      would have no other node.
+      Examples:
+        # Preview the effect of a changed pool
+        kubectl metallb plan -f pool.yaml
+
+        # Preview the deletion of a pool
+        kubectl metallb plan --delete ipaddresspool/gold
+
+        # Show where the addresses of a node would move
+        kubectl metallb plan --drain worker-1
       """)
 
   @Option(
     name: [.customShort("f"), .long], parsing: .singleValue,
-    help: """
-      A manifest with changed objects, such as the output of kustomize build; - for standard input; may be given several \
-      times.
-      """)
+    help: ArgumentHelp("Manifest with the objects to create or update. Use - for standard input. Can be repeated.", valueName: "file"))
   var filename: [String] = []
 
   @Option(
     parsing: .singleValue,
-    help: "An object that would be deleted, as KIND/NAME; may be given several times.")
+    help: ArgumentHelp("Preview the deletion of this object. Can be repeated.", valueName: "kind/name"))
   var delete: [String] = []
 
-  @Option(help: "A node that would be drained.")
+  @Option(help: ArgumentHelp("Preview draining this node.", valueName: "node"))
   var drain: String?
 
-  @Option(help: "The same as --metallb-namespace.")
+  @Option(help: "Alias for --metallb-namespace.")
   var namespace: String?
 
   @OptionGroup var cluster: ClusterOptions
 
-  @Option(name: .shortAndLong, help: "table, wide, json or yaml.")
+  @Option(name: .shortAndLong, help: OutputFormat.help)
   var output = OutputFormat.table
 
   package init() {}
@@ -49,13 +54,13 @@ package struct PlanCommand: AsyncParsableCommand {
   package func validate() throws {
     guard drain != nil || !filename.isEmpty || !delete.isEmpty else {
       throw ValidationError(
-        "Give a change: -f FILE or --delete KIND/NAME; or a node: --drain NODE.")
+        "Specify --filename, --delete or --drain.")
     }
     guard drain == nil || filename.isEmpty && delete.isEmpty else {
-      throw ValidationError("Give --drain alone.")
+      throw ValidationError("--drain cannot be used with --filename or --delete.")
     }
     guard delete.allSatisfy({ $0.split(separator: "/").count == 2 }) else {
-      throw ValidationError("--delete takes KIND/NAME, as in ipaddresspool/gold.")
+      throw ValidationError("--delete must have the form KIND/NAME, for example ipaddresspool/gold.")
     }
   }
 
@@ -108,7 +113,7 @@ package struct PlanCommand: AsyncParsableCommand {
       {
         let name = object[path: ["metadata", "name"]]?.stringValue ?? ""
         writeToStandardError(
-          "warning: \(path): \(object["kind"]?.stringValue ?? "") \(name) is left out: only a cluster knows what it makes"
+          "warning: \(path): skipping \(object["kind"]?.stringValue ?? "") \(name): cannot preview a Helm release; pass the rendered manifests instead"
         )
       }
     }

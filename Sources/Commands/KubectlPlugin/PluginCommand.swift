@@ -12,7 +12,15 @@ package struct PluginCommand: AsyncParsableCommand {
 
   package static let configuration = CommandConfiguration(
     commandName: "kubectl metallb",
-    abstract: "Say why an address of MetalLB works or not.",
+    abstract: "Inspect, troubleshoot and install MetalLB.",
+    discussion: """
+      Examples:
+        # Check the health of the installation
+        kubectl metallb status
+
+        # Find out why a Service is not reachable
+        kubectl metallb explain web -n shop
+      """,
     version: ProductVersion.current,
     subcommands: subcommands)
 

@@ -129,8 +129,8 @@ struct PluginCompletion {
           .map { $0.prefixed("\(place)/") }
       }
       return await names(of: Service.resource, in: namespace) + [
-        Candidate(word: "pool/", description: "the Services with an address of a pool"),
-        Candidate(word: "node/", description: "what a node announces"),
+        Candidate(word: "pool/", description: "Show the usage of a pool"),
+        Candidate(word: "node/", description: "Show the Services that a node announces"),
       ]
     case is StatusCommand.Type:
       switch positions.last {

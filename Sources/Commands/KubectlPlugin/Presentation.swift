@@ -80,7 +80,7 @@ extension InspectionOptions {
       writeToStandardOutput(style.isTerminal ? "\u{1B}[H\u{1B}[J\(text)" : "\(text)\n")
     }
     try await changes.forEach(
-      onInterruption: { writeToStandardError("\($0.plainText): trying again") }
+      onInterruption: { writeToStandardError("warning: \($0.plainText); retrying") }
     ) {
       if let preview {
         let finding = try await preview()

@@ -7,21 +7,29 @@ import KubernetesYAML
 package struct RebalanceCommand: AsyncParsableCommand {
   package static let configuration = CommandConfiguration(
     commandName: "rebalance",
-    abstract: "Give every node its share of the addresses again.",
+    abstract: "Redistribute layer 2 addresses evenly across nodes.",
     discussion: """
-      For advertisements with ownership: Balanced, where an address stays with its node until there is a reason to move it. \
-      Says which addresses move, and moves them with --yes only. The next node announces before the last one stops; \
-      connections that are open may break.
+      Applies to L2Advertisements with Balanced ownership, where addresses do not move back automatically when a node \
+      returns. Without --yes, the command only lists the moves. The new node starts announcing an address before the \
+      old node stops, but open connections may break.
 
-      Exits with 0 when every node has its share, or gets it; with 2 when addresses would move; with 1 when that cannot be told.
+      Exits with 0 if the addresses are already balanced or the moves were requested, 2 if moves are needed and --yes \
+      was not specified, and 1 on error.
+
+      Examples:
+        # Preview the moves
+        kubectl metallb rebalance
+
+        # Move the addresses
+        kubectl metallb rebalance --yes
       """)
 
-  @Flag(help: "Move them.")
+  @Flag(help: "Move the addresses instead of only listing the moves.")
   var yes = false
 
   @OptionGroup var cluster: ClusterOptions
 
-  @Option(name: .shortAndLong, help: "table, wide, json or yaml.")
+  @Option(name: .shortAndLong, help: OutputFormat.help)
   var output = OutputFormat.table
 
   package init() {}
@@ -43,7 +51,7 @@ package struct RebalanceCommand: AsyncParsableCommand {
       throw ExitCode(1)
     }
     guard isLeft else { return }
-    writeToStandardError("Nothing has moved yet: metallb rebalance --yes moves them.")
+    writeToStandardError("No addresses were moved. Run the command again with --yes to move them.")
     throw ExitCode(2)
   }
 }

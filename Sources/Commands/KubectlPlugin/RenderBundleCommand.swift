@@ -5,7 +5,12 @@ import OperatorRendering
 struct RenderBundleCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "bundle",
-    abstract: "Print the bundle for the Operator Lifecycle Manager, or write it into a folder.")
+    abstract: "Generate the Operator Lifecycle Manager (OLM) bundle.",
+    discussion: """
+      Examples:
+        # Write the bundle to a directory
+        kubectl metallb render bundle --output bundle
+      """)
 
   @OptionGroup var options: RenderOptions
   @OptionGroup var destination: RenderDestination
@@ -17,7 +22,7 @@ struct RenderBundleCommand: ParsableCommand {
 
 /// The folder for several files.
 struct RenderDestination: ParsableArguments {
-  @Option(help: "The folder to write the files into; without one they are printed.")
+  @Option(help: ArgumentHelp("Write the files to this directory instead of standard output.", valueName: "directory"))
   var output: String?
 
   func write(_ files: [OperatorBundle.File]) throws {

@@ -3,7 +3,12 @@ import OperatorRendering
 
 struct RenderChartCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "chart", abstract: "Print the Helm chart, or write it into a folder.")
+    commandName: "chart", abstract: "Generate the Helm chart.",
+    discussion: """
+      Examples:
+        # Write the chart to a directory
+        kubectl metallb render chart --output chart
+      """)
 
   @OptionGroup var destination: RenderDestination
 

@@ -9,7 +9,14 @@ import OperatorRendering
 package struct RenderCommand: ParsableCommand {
   package static let configuration = CommandConfiguration(
     commandName: "render",
-    abstract: "Print what would be installed or applied, as YAML.",
+    abstract: "Generate installation manifests and related files.",
+    discussion: """
+      Does not contact a cluster.
+
+      Examples:
+        # Install the operator
+        kubectl metallb render install | kubectl apply --server-side -f -
+      """,
     subcommands: [
       RenderInstallCommand.self, RenderBundleCommand.self, RenderWorkloadsCommand.self,
       RenderDashboardCommand.self,
@@ -21,43 +28,44 @@ package struct RenderCommand: ParsableCommand {
 
 /// The common options of `render`: platform, images and values.
 struct RenderOptions: ParsableArguments {
-  @Option(help: "What kind of cluster it is for: kubernetes or openshift.")
+  @Option(help: "Target platform: kubernetes or openshift.")
   var platform: Platform = .kubernetes
 
-  @Option(help: "The namespace of the operator and of everything that it runs.")
+  @Option(help: "Namespace for the operator and the components that it deploys.")
   var namespace: String?
 
-  @Option(help: "The image of operator, controller and speakers.")
+  @Option(help: "Container image for the operator, controller and speakers.")
   var image: ImageReference?
 
-  @Option(help: "Another image for the controller.") var controllerImage: ImageReference?
-  @Option(help: "Another image for the speakers.") var speakerImage: ImageReference?
-  @Option(help: "The image with FRR, for the backends that run it.") var frrImage: ImageReference?
-  @Option(name: .customLong("frr-k8s-image"), help: "The image of frr-k8s.")
+  @Option(help: ArgumentHelp("Override the controller image.", valueName: "image")) var controllerImage: ImageReference?
+  @Option(help: ArgumentHelp("Override the speaker image.", valueName: "image")) var speakerImage: ImageReference?
+  @Option(help: ArgumentHelp("FRR image for the BGP backends that use FRR.", valueName: "image")) var frrImage: ImageReference?
+  @Option(name: .customLong("frr-k8s-image"), help: ArgumentHelp("Image for frr-k8s.", valueName: "image"))
   var frrK8sImage: ImageReference?
 
   @Option(
     name: .customLong("api-port"),
-    help: """
-      A port of the API server, for network policies; may be given several times. Without it, operator and webhook \
-      server may reach every TCP port, and the operator finds out what the controller needs.
-      """)
+    help: ArgumentHelp(
+      """
+      API server port to allow in network policies. Can be repeated. By default, the operator and the webhook server \
+      can connect to any TCP port, and the operator detects the ports that the controller needs.
+      """, valueName: "port"))
   var apiPorts: [Int] = []
 
-  @Option(help: "How many operators and webhook servers run; of operators one acts.")
+  @Option(help: ArgumentHelp("Number of operator and webhook server replicas. Only one operator replica is active at a time.", valueName: "count"))
   var replicas = 1
 
-  @Option(help: "Helm values of MetalLB's chart, or of the pack around it.")
+  @Option(help: ArgumentHelp("Values file for the upstream MetalLB Helm chart, or for a pack that wraps the chart.", valueName: "file"))
   var values: String?
 
-  @Option(name: .shortAndLong, help: "A file with a MetalLB object.")
+  @Option(name: .shortAndLong, help: "Manifest that contains a MetalLB resource.")
   var file: String?
 
   func validate() throws {
     guard apiPorts.allSatisfy({ 1...65535 ~= $0 }) else {
-      throw ValidationError("A port is a number from 1 to 65535.")
+      throw ValidationError("--api-port must be between 1 and 65535.")
     }
-    guard replicas > 0 else { throw ValidationError("--replicas is a number from 1.") }
+    guard replicas > 0 else { throw ValidationError("--replicas must be at least 1.") }
   }
 
   /// The chart's values, if a file is given. Values without an effect are reported on standard error.
@@ -108,13 +116,13 @@ struct RenderOptions: ParsableArguments {
         guard let document = own.first, own.count == 1 else {
           throw ValidationError(
             own.isEmpty
-              ? "there is no MetalLB object in it" : "there are \(own.count) MetalLB objects in it")
+              ? "no MetalLB resource found" : "expected one MetalLB resource, but found \(own.count)")
         }
         object = try document.decode(MetalLB.self)
         for other in objects where other["kind"] != "MetalLB" {
           let name = other[path: ["metadata", "name"]]?.stringValue ?? ""
           writeToStandardError(
-            "warning: \(path): \(other["kind"]?.stringValue ?? "an object without kind") \(name) is left out: only the MetalLB object is read"
+            "warning: \(path): skipping \(other["kind"]?.stringValue ?? "object") \(name): only the MetalLB resource is used"
           )
         }
       } catch {
@@ -130,7 +138,7 @@ struct RenderOptions: ParsableArguments {
     do {
       return try ImageReference(text)
     } catch {
-      throw ValidationError("image \"\(text)\": \(error.plainText)")
+      throw ValidationError("invalid image \"\(text)\": \(error.plainText)")
     }
   }
 }

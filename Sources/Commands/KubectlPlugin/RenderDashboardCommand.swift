@@ -5,12 +5,20 @@ import OperatorRendering
 struct RenderDashboardCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "dashboard",
-    abstract: "Print the dashboard for Grafana, as JSON.")
+    abstract: "Print the Grafana dashboard as JSON.",
+    discussion: """
+      Examples:
+        # Save the dashboard to import it into Grafana
+        kubectl metallb render dashboard > metallb.json
 
-  @Flag(name: .customLong("config-map"), help: "As a ConfigMap that Grafana's side-car loads.")
+        # Install the dashboard as a ConfigMap
+        kubectl metallb render dashboard --config-map | kubectl apply -f -
+      """)
+
+  @Flag(name: .customLong("config-map"), help: "Wrap the dashboard in a ConfigMap for the Grafana sidecar.")
   var isConfigMap = false
 
-  @Option(help: "The ConfigMap's namespace.")
+  @Option(help: "Namespace of the ConfigMap.")
   var namespace = Installation.defaultNamespace
 
   func run() throws {

@@ -8,10 +8,18 @@ import OperatorRendering
 struct RenderInstallCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "install",
-    abstract: "Print the operator's installation, for kubectl apply -f -.",
+    abstract: "Print the manifest that installs the operator.",
     discussion: """
-      With --values or --file, the MetalLB object and the objects of the values come last: API \
-      servers take them once the rest is in place, so apply the output a second time.
+      With --values or --file, the output also contains the MetalLB resource and the resources that the values \
+      define. The API server accepts these resources only after the CRDs and webhooks are ready, so you may need to \
+      apply the output twice.
+
+      Examples:
+        # Install the operator
+        kubectl metallb render install | kubectl apply --server-side -f -
+
+        # Generate a manifest for OpenShift from existing Helm values
+        kubectl metallb render install --platform openshift --values values.yaml
       """)
 
   @OptionGroup var options: RenderOptions

@@ -4,7 +4,15 @@ import OperatorRendering
 struct RenderKustomizationCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "kustomization",
-    abstract: "Print what makes a folder with the manifest a base for kustomize.")
+    abstract: "Generate a Kustomize base for the installation manifest.",
+    discussion: """
+      The base expects the manifest in metallb-operator.yaml in the same directory.
+
+      Examples:
+        # Create a base in a directory
+        kubectl metallb render kustomization --output base
+        kubectl metallb render install > base/metallb-operator.yaml
+      """)
 
   @OptionGroup var destination: RenderDestination
 

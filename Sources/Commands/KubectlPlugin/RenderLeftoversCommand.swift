@@ -7,13 +7,20 @@ import OperatorRendering
 struct RenderLeftoversCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "leftovers",
-    abstract: "Print what another installation of MetalLB leaves behind, for kubectl delete -f -.",
+    abstract: "List the objects of a previous MetalLB installation that are no longer needed.",
     discussion: """
-      Pools, peers and CRDs are never printed. Of a Helm release: \
-      helm -n metallb-system get manifest metallb | metallb render leftovers -
+      Pass the output to kubectl delete after a migration. The output never includes pools, peers or CRDs.
+
+      Examples:
+        # List the leftovers of an installation from a manifest
+        kubectl metallb render leftovers metallb-native.yaml
+
+        # List the leftovers of a Helm release
+        helm -n metallb-system get manifest metallb > release.yaml
+        kubectl metallb render leftovers release.yaml
       """)
 
-  @Argument(help: "The manifest that was applied; - for standard input.") var manifest: String
+  @Argument(help: "Manifest of the previous installation. Use - for standard input.") var manifest: String
 
   @OptionGroup var options: RenderOptions
 
@@ -34,14 +41,14 @@ struct RenderLeftoversCommand: ParsableCommand {
     } catch let error as YAMLReadingError {
       throw ValidationError("\(manifest): \(error)")
     }
-    guard !objects.isEmpty else { throw ValidationError("\(manifest): there is no object in it") }
+    guard !objects.isEmpty else { throw ValidationError("\(manifest): no objects found") }
     for object in objects {
       guard let kind = object["kind"]?.stringValue else {
-        throw ValidationError("\(manifest): it is no manifest, as something in it has no kind")
+        throw ValidationError("\(manifest): not a Kubernetes manifest: a document has no kind")
       }
       guard !ChartValues.describesRelease(object) else {
         throw ValidationError(
-          "\(manifest): \(kind) only describes a release: give what helm get manifest prints of it")
+          "\(manifest): a \(kind) only references a Helm release; pass the output of \"helm get manifest\" instead")
       }
     }
     return objects

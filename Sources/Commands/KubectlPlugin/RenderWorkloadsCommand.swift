@@ -8,8 +8,14 @@ import OperatorRendering
 struct RenderWorkloadsCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "workloads",
-    abstract: "Print what the operator would apply for a MetalLB object.",
-    discussion: "Owners are left out: only a cluster knows them.")
+    abstract: "Print the objects that the operator would create for a MetalLB resource.",
+    discussion: """
+      Owner references are omitted, because they depend on the cluster.
+
+      Examples:
+        # Preview the objects for a MetalLB resource
+        kubectl metallb render workloads -f metallb.yaml
+      """)
 
   @OptionGroup var options: RenderOptions
 

@@ -6,12 +6,20 @@ import MetalLBAPI
 package struct ShadowCommand: AsyncParsableCommand {
   package static let configuration = CommandConfiguration(
     commandName: "shadow",
-    abstract: "Say what this version would do otherwise than the MetalLB that runs.",
+    abstract: "Compare this version's decisions with those of the running MetalLB.",
     discussion: """
-      For a cluster with upstream's MetalLB, before it is replaced. Reads the API only: it writes nothing, sends nothing, and takes part in \
-      no election. With --watch it goes on, and says so whenever the answer changes.
+      Run this command before you migrate from upstream MetalLB. It reports Services that would get a different \
+      address or layer 2 node, and objects that would be rejected. It only reads from the Kubernetes API, and does \
+      not announce addresses or take part in elections.
 
-      Exits with 0 when nothing would be different, with 2 when something would, and with 1 when that cannot be told.
+      Exits with 0 if there are no differences, 2 if there are differences, and 1 on error.
+
+      Examples:
+        # Compare once
+        kubectl metallb shadow
+
+        # Keep comparing as the cluster changes
+        kubectl metallb shadow --watch
       """)
 
   @OptionGroup var options: InspectionOptions
@@ -36,7 +44,7 @@ package struct ShadowCommand: AsyncParsableCommand {
         Service.resource, IPAddressPool.resource, L2Advertisement.resource,
         BGPAdvertisement.resource, ServiceL2Status.resource, Node.resource,
       ], news: news)
-    try await options.present("reading the cluster", changes: changes) {
+    try await options.present("Reading cluster state", changes: changes) {
       var report = try await inspector.shadow()
       report.hear(moves())
       return Finding(

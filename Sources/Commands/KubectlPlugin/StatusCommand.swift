@@ -6,26 +6,38 @@ import MetalLBAPI
 package struct StatusCommand: AsyncParsableCommand {
   package static let configuration = CommandConfiguration(
     commandName: "status",
-    abstract: "Say whether MetalLB is well, and if not, what is to be done.",
+    abstract: "Show the health of the installation and suggest fixes.",
     discussion: """
-      Exits with 0 when it works, with 2 when something is broken, and with 1 when that cannot be told. \
-      Warnings alone change nothing.
+      Exits with 0 if MetalLB is healthy, 2 if it is unhealthy, and 1 if its health cannot be determined. Warnings do \
+      not affect the exit status.
 
-      kubectl metallb status services -n shop    the nodes that announce each Service
-      kubectl metallb status pools gold          the Services with an address of it, and what is free
-      kubectl metallb status nodes               what each speaker sees
+      Examples:
+        # Show an overview and any problems
+        kubectl metallb status
+
+        # List the Services in namespace shop and the nodes that announce them
+        kubectl metallb status services -n shop
+
+        # Show the assigned and available addresses of pool gold
+        kubectl metallb status pools gold
+
+        # Show the state of each speaker
+        kubectl metallb status nodes
+
+        # Wait up to two minutes for MetalLB to become healthy
+        kubectl metallb status --wait 2m
       """)
 
-  @Argument(help: "services, pools or nodes: one line for each.")
+  @Argument(help: ArgumentHelp("Type of resource to list instead of the overview.", valueName: "type"))
   var view: StatusView?
 
-  @Argument(help: "One Service, pool or node alone.")
+  @Argument(help: "Show only the Service, pool or node with this name.")
   var name: String?
 
   @OptionGroup var scope: ServiceScope
   @OptionGroup var options: InspectionOptions
 
-  @Flag(help: "Only the problems, but all of them.")
+  @Flag(help: "List all problems and omit the overview.")
   var problems = false
 
   package init() {}
@@ -43,7 +55,7 @@ package struct StatusCommand: AsyncParsableCommand {
         BGPAdvertisement.resource, ServiceL2Status.resource, ServiceBGPStatus.resource,
         BGPSessionState.resource, Node.resource,
       ])
-    try await options.present("reading the cluster", changes: changes) {
+    try await options.present("Reading cluster state", changes: changes) {
       let report = try await inspector.status(asksSpeakers: view == .nodes, orIn: own)
       let text =
         if showsProblems {

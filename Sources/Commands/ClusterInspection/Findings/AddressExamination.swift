@@ -85,7 +85,7 @@ package struct AddressExamination: Sendable {
     guard let pool else {
       return Check(
         .address, .warning, .addressNotInPool,
-        "\(list) is in no pool any more, and stays while a pool is at fault")
+        "no valid pool contains \(list); the assignment is kept while a pool is invalid")
     }
     // The address may be one that the Service is about to lose or to change.
     if case .failed(let failure) = decision.outcome {
@@ -102,9 +102,9 @@ package struct AddressExamination: Sendable {
   /// Why this pool was chosen, if that can still be determined.
   private func origin(_ pool: String) -> String {
     guard let request else { return "" }
-    if !request.requestedAddresses.isEmpty { return ", as the service asks for" }
-    if request.requestedPool != nil { return ", which the service asks for" }
-    return verdicts.first { $0.refusal == nil }?.pool == pool ? ", the first that fits" : ""
+    if !request.requestedAddresses.isEmpty { return " (address requested by the Service)" }
+    if request.requestedPool != nil { return " (pool requested by the Service)" }
+    return verdicts.first { $0.refusal == nil }?.pool == pool ? " (first matching pool)" : ""
   }
 
   /// The pools that come before the one that the Service got.
@@ -124,28 +124,28 @@ package struct AddressExamination: Sendable {
     guard cluster.knowsPools else {
       return Check(
         .address, .unknown, .unreadable,
-        "it has none; " + cluster.gap("the pools", IPAddressPool.resource))
+        "no address assigned; " + cluster.gap("address pools", IPAddressPool.resource))
     }
     guard cluster.knowsNamespaces else {
       return Check(
         .address, .unknown, .unreadable,
-        "it has none; " + cluster.gap("the namespaces that pools select", Namespace.resource))
+        "no address assigned; " + cluster.gap("namespaces", Namespace.resource))
     }
     let age = age(events)
-    let headline = "it has no address" + (age.map { ", since \($0.ageText)" } ?? "")
+    let headline = "no address assigned" + (age.map { " (pending for \($0.ageText))" } ?? "")
     switch decision.outcome {
     case .ignored, .released, .kept:
       return Check(
-        .address, .failed, .controllerSilent, "the status says \(service.ingressIPs.inWords())",
+        .address, .failed, .controllerSilent, service.ingressIPs.isEmpty ? "the controller has not assigned an address" : "the Service status lists \(service.ingressIPs.inWords()), but no address from a MetalLB pool",
         headline: headline)
     case .assigned(let assignment):
       let offer = assignment.addresses.map(\.description).inWords()
       guard age ?? .zero >= Self.assignmentTimeout else {
-        return Check(.address, .unknown, "none yet; pool \(assignment.pool) has \(offer) for it")
+        return Check(.address, .unknown, "assignment is pending; pool \(assignment.pool) has \(offer) available")
       }
       return Check(
         .address, .failed, .controllerSilent,
-        "pool \(assignment.pool) has \(offer) for it, and the controller has not given it one",
+        "pool \(assignment.pool) has \(offer) available, but the controller has not assigned an address",
         fix: [commands.metallb("status")], headline: headline)
     case .failed(let failure):
       // Without a request for certain addresses, each pool has a reason of its own.
@@ -171,10 +171,7 @@ package struct AddressExamination: Sendable {
     let full = verdicts.first { $0.refusal?.row.remedy == .addAddresses }
     var fix: [String] = []
     if let full, let source = cluster.configuration.pool(named: full.pool)?.source.reference {
-      fix = [
-        commands.edit(source), "adds addresses; to free one, see which services have them:",
-        commands.metallb("status pools \(full.pool)"),
-      ]
+      fix = commands.fullPoolFix(full.pool, edit: commands.edit(source))
     } else if let manual = verdicts.first(where: { $0.refusal?.row.remedy == .askForPool }) {
       fix = [
         commands.kubectl(
@@ -187,7 +184,7 @@ package struct AddressExamination: Sendable {
       fix = [commands.edit(source)]
     }
     return Check(
-      .address, .failed, full == nil ? .noPoolFits : .poolsFull, "no pool has an address for it",
+      .address, .failed, full == nil ? .noPoolFits : .poolsFull, "no pool has an available address for this Service",
       details: verdicts.compactMap(\.refusalDetail) + quarantines, fix: fix,
       headline: headline)
   }
@@ -209,11 +206,21 @@ package struct AddressExamination: Sendable {
       annotation?.key ?? (service.spec?.loadBalancerIP == nil ? nil : "spec.loadBalancerIP")
     let edit = commands.kubectl(
       "edit service \(service.metadata.name)", in: service.metadata.namespace)
-    return [edit] + (place.map { ["\($0) says what it asks for"] } ?? [])
+    return (place.map { ["change the address request in \($0):"] } ?? []) + [edit]
   }
 }
 
 extension PastedCommands {
+  /// The steps that make an address available in a full pool.
+  ///
+  /// - Parameter edit: The command that edits the pool.
+  func fullPoolFix(_ pool: String, edit: String) -> [String] {
+    [
+      "add addresses to the pool:", edit,
+      "or release an address from one of the Services that use the pool:",
+      metallb("status pools \(pool)"),
+    ]
+  }
   /// The object for which the operator installs controller and speakers.
   func metalLBExample(in namespace: String) -> String {
     apply([
@@ -229,7 +236,7 @@ extension PastedCommands {
       "metadata": ["name": "first", "namespace": .string(namespace)],
       "spec": ["addresses": ["192.0.2.240-192.0.2.250"]],
     ])
-    return [command, "but with unused addresses of your network"]
+    return ["create a pool, replacing the example range with unused addresses on your network:", command]
   }
 
   /// An example of a BGP peer. The user replaces the address and the AS numbers.
@@ -239,7 +246,7 @@ extension PastedCommands {
       "metadata": ["name": "router", "namespace": .string(namespace)],
       "spec": ["myASN": 64_512, "peerASN": 64_513, "peerAddress": "192.0.2.1"],
     ])
-    return [command, "but with the address of your router, and the AS numbers of both sides"]
+    return ["create a BGPPeer, replacing the example address and ASNs with your own:", command]
   }
 }
 

@@ -34,11 +34,14 @@ package struct Check: Sendable, Hashable {
   package var details: [Detail] = []
   /// The steps that repair it. Each is a complete command or a sentence.
   package var fix: [String] = []
-  /// The consequence for the Service, as in `no node announces 192.0.2.3`.
+  /// The consequence for the Service, as in `no node is announcing 192.0.2.3`.
   package var headline: String?
-  /// The first word of the line: `address`, `owner`, or the name of a BGP peer.
+  /// The name in JSON output: `address`, `owner`, or the name of a BGP peer.
   package var name: String { peer ?? link.rawValue }
   package var isSession: Bool { peer != nil }
+
+  /// The name in text output. JSON output uses ``name``.
+  var label: String { link == .answer ? "ARP/NDP" : name }
 
   package struct Detail: Sendable, Hashable {
     package var subject: String

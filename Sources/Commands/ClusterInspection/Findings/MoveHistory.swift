@@ -76,18 +76,18 @@ package struct MoveHistory: Sendable {
 
 extension MoveHistory.Entry: ReportRow {
   static let fields: [ReportField<Self>] = [
-    .init(column: "AT") { .text($0.move.at.time.rfc3339) },
+    .init(column: "TIME") { .text($0.move.at.time.rfc3339) },
     .init(key: "at") { .text($0.move.at.time.rfc3339Micro) },
     .init(column: "FROM", key: "from") { .text($0.move.from) },
     .init(column: "TO", key: "to") { .text($0.node) },
     .init(column: "CAUSE", key: "cause") { .text($0.move.cause) },
     .init(key: "addresses") { .list($0.move.addresses) },
-    .init(column: "WITHOUT OWNER", placeholder: "unknown") { .text($0.gapText) },
+    .init(column: "DOWNTIME", placeholder: "unknown") { .text($0.gapText) },
     .init(key: "gapMilliseconds") { .number($0.move.gapMilliseconds) },
   ]
 
   private var gapText: String? {
-    move.gapMilliseconds.map { $0 == 0 ? "-" : "at most \(Duration.milliseconds($0).gapText)" }
+    move.gapMilliseconds.map { $0 == 0 ? "-" : "up to \(Duration.milliseconds($0).gapText)" }
   }
 }
 

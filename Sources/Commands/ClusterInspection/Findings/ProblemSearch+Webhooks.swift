@@ -11,26 +11,26 @@ extension ProblemSearch {
       let isRefusing = !webhook.refused.isEmpty
       let consequence =
         isRefusing
-        ? "no change of \(webhook.refused.inWords()) is accepted"
-        : "older versions of \(webhook.unconverted.inWords()) cannot be read"
+        ? "the API server rejects all changes to \(webhook.refused.inWords())"
+        : "older API versions of \(webhook.unconverted.inWords()) cannot be read"
       let cause: String
       let fix: String
       if let name = webhook.deployment {
         let isIdle = webhook.replicas == 0
         cause =
           isIdle
-          ? "Deployment \(name), whose webhooks are asked first, is scaled to 0 Pods"
-          : "no Pod of Deployment \(name) is ready, whose webhooks are asked first"
+          ? "webhook Deployment \(name) is scaled to 0 replicas"
+          : "webhook Deployment \(name) has no ready Pods"
         fix = commands.kubectl(
           isIdle ? "scale deployment \(name) --replicas=1" : "describe deployment \(name)",
           in: place)
       } else {
-        cause = "no Pod is ready behind the webhooks' Service \(webhook.service)"
+        cause = "webhook Service \(webhook.service) has no ready endpoints"
         fix = Self.reinstallation
       }
       return Problem(
         isRefusing ? .failed : .warning, .webhookUnserved, "Service \(webhook.service)",
-        "\(consequence): \(cause)", fix: [fix])
+        "\(cause), so \(consequence)", fix: [fix])
     }
   }
 }

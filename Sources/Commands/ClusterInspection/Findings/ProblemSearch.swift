@@ -42,11 +42,11 @@ struct ProblemSearch {
     }
     return Problem(
       .failed, .notInstalled, "MetalLB",
-      "MetalLB is not installed in \(namespace); it runs in \(cluster.location.others.inWords())",
+      "MetalLB is not installed in namespace \(namespace), but was found in \(cluster.location.others.inWords())",
       fix: [commands.metallb("status", installation: other)])
   }
 
-  static let reinstallation = "apply the manifests or the chart of this installation once more"
+  static let reinstallation = "reapply the manifest or Helm chart that installed MetalLB"
 
   private var installation: String {
     "kubectl metallb render install | \(commands.kubectl("apply --server-side -f -"))"
@@ -55,7 +55,7 @@ struct ProblemSearch {
   /// A controller and speakers that do not exist, although other objects of MetalLB do.
   private func absentParts() -> [Problem] {
     guard let parts = cluster.parts, !parts.missing.isEmpty else { return [] }
-    let text = "there is no \(parts.missing.joined(separator: " and no "))"
+    let text = "the \(parts.missing.inWords()) \(parts.missing.count == 1 ? "is" : "are") not deployed"
     func problem(_ cause: String, _ fix: String) -> [Problem] {
       [Problem(.failed, .partNotReady, "MetalLB", text + cause, fix: [fix])]
     }
@@ -66,10 +66,10 @@ struct ProblemSearch {
     }
     guard cluster.metalLB != nil || !cluster.knows(MetalLB.resource) else {
       return problem(
-        ": the operator waits for a MetalLB object", commands.metalLBExample(in: namespace))
+        ": the operator is waiting for a MetalLB resource", commands.metalLBExample(in: namespace))
     }
     return problem(
-      ": the operator has not made it",
+      "; check the conditions of the MetalLB resource",
       commands.kubectl("describe metallb \(MetalLB.singletonName)", in: namespace))
   }
 
@@ -80,13 +80,13 @@ struct ProblemSearch {
       case "controller":
         Problem(
           .failed, .partNotReady, "\(part.kind) \(part.object)",
-          "the controller is scaled to 0 Pods",
+          "the controller is scaled to 0 replicas",
           fix: [commands.kubectl("scale deployment \(part.object) --replicas=1", in: namespace)])
       case "speaker":
         Problem(
           .failed, .partNotReady, "\(part.kind) \(part.object)",
-          "no node is to run a speaker",
-          fix: [editSpeakers(part.object), "its node selector matches no node"])
+          "the speaker DaemonSet is not scheduled on any node",
+          fix: ["check the speaker's node selector and tolerations:", editSpeakers(part.object)])
       default: nil
       }
     }
@@ -97,10 +97,10 @@ struct ProblemSearch {
       .sorted { $0.metadata.name < $1.metadata.name }.map { pod in
         let name = pod.partName
         let place = name == "speaker" ? pod.spec?.nodeName.map { " on \($0)" } ?? "" : ""
-        let since = pod.unreadySince.map { " since \(cluster.now.duration(since: $0).ageText)" }
+        let state = pod.unreadySince.map { "has not been ready for \(cluster.now.duration(since: $0).ageText)" }
         return Problem(
           .failed, .partNotReady, "Pod \(pod.metadata.name)",
-          "\(name)\(place) is not ready\(since ?? ""): \(pod.trouble)",
+          "\(name)\(place) \(state ?? "is not ready"): \(pod.trouble)",
           fix: [commands.kubectl("describe pod \(pod.metadata.name)", in: namespace)])
       } + missingParts()
   }
@@ -112,7 +112,7 @@ struct ProblemSearch {
     }.map { part in
       Problem(
         .failed, .partNotReady, "\(part.kind) \(part.object)",
-        "\(part.name) has \(part.ready) of \(part.desired) Pods: the last event of \(part.kind) \(part.object) says what keeps them away",
+        "\(part.kind) \(part.object) has \(part.ready) of \(part.desired.counted("Pod")) ready; check its events for the cause",
         fix: [commands.kubectl("describe \(part.kind.lowercased()) \(part.object)", in: namespace)])
     }
   }
@@ -129,11 +129,11 @@ struct ProblemSearch {
     return [
       Problem(
         .warning, .nodesWithoutSpeaker, "DaemonSet speaker",
-        "no speaker runs on \(bare.count) of \(nodes.count.counted("node")): \(bare.map(\.metadata.name).inWords())"
+        "no speaker is running on \(bare.count) of \(nodes.count.counted("node")): \(bare.map(\.metadata.name).inWords())"
           + (taint.map { " (taint \($0.key))" } ?? ""),
         fix: [
-          editSpeakers(part.object),
-          "a toleration for speakers lets them run there; without one, leave it so",
+          "if these nodes should announce addresses, adjust the speaker's tolerations or node selector:",
+editSpeakers(part.object),
         ])
     ]
   }
@@ -159,7 +159,7 @@ struct ProblemSearch {
       let name = "\(reference.kind ?? "") \(reference.name ?? "")"
       return Problem(
         .failed, .objectRefused, name,
-        "\(name)\(problem.object.entry.map { ", \($0)," } ?? "") is left out: \(problem.fault)",
+        "\(name)\(problem.object.entry.map { ", \($0)," } ?? "") is invalid: \(problem.fault)",
         fix: [commands.edit(reference)])
     }
     if cluster.knowsPools, cluster.configuration.pools.isEmpty {
@@ -167,7 +167,7 @@ struct ProblemSearch {
       problems.append(
         Problem(
           isMissed ? .failed : .warning, .noPool, "IPAddressPool",
-          "there is no address pool\(isMissed ? ": services wait" : "")",
+          "no address pool is configured\(isMissed ? ", so Services cannot get an address" : "")",
           fix: commands.poolExample(in: namespace)))
     }
     problems += cluster.assessment.warnings.filter { $0.reason == .noNodeSelected }.map { warning in
@@ -193,7 +193,7 @@ struct ProblemSearch {
     }.map { pool in
       Problem(
         .warning, .poolNearlyFull, "pool \(pool.name)",
-        "pool \(pool.name) has \(pool.free) of \(pool.total) addresses left",
+        "pool \(pool.name) has \(pool.free) of \(pool.total) addresses available",
         fix: [editPool(pool.name)])
     }
   }
@@ -214,7 +214,7 @@ struct ProblemSearch {
         let list = row.addresses.map(\.description).inWords()
         return Problem(
           .failed, .noOwner, "service \(row.name)",
-          "service \(row.name) has \(list), and no node announces it\(cause(row))",
+          "no node is announcing \(list) for Service \(row.name)\(cause(row))",
           fix: [explain(row.name)])
       }
   }
@@ -244,7 +244,7 @@ struct ProblemSearch {
       guard let first = members.first else { return nil }
       let who =
         members.count == 1
-        ? "service \(first.name) waits" : "\(members.count) services wait, such as \(first.name),"
+        ? "Service \(first.name) is waiting" : "\(members.count) Services, including \(first.name), are waiting"
       guard let failure = first.failure else {
         let isNew = survey.rows.contains {
           $0.name == first.name && isYounger($0.service, than: AddressExamination.assignmentTimeout)
@@ -256,7 +256,7 @@ struct ProblemSearch {
         else { return nil }
         return Problem(
           .failed, .controllerSilent, "service \(first.name)",
-          "\(who) for an address, and the controller has not given it one",
+          "\(who) for an address, but the controller has not assigned one",
           fix: [
             commands.kubectl("logs deployment/\(controller?.object ?? "controller")", in: namespace)
           ])
@@ -265,18 +265,15 @@ struct ProblemSearch {
         let pool = cluster.configuration.pool(containing: address)?.name ?? ""
         return Problem(
           .failed, .quarantined, "pool \(pool)",
-          "\(who) for an address; \(address) of pool \(pool) would be free, but \(cluster.text(of: quarantine))",
-          fix: ["give that device another address, or take this one out of pool \(pool)"])
+          "\(who) for an address; \(address) in pool \(pool) is \(cluster.text(of: quarantine))",
+          fix: [Self.conflictFix(pool: pool)])
       }
       let full = pools.filter { $0.free == 0 && $0.used > 0 }
       if failure.isShortage, full.count == 1, let pool = full.first {
         return Problem(
           .failed, .poolsFull, "pool \(pool.name)",
-          "pool \(pool.name) is full, and \(members.count.counted("service")) \(members.count == 1 ? "waits" : "wait") for an address of it",
-          fix: [
-            editPool(pool.name), "adds addresses; to free one, see which services have them:",
-            commands.metallb("status pools \(pool.name)"),
-          ])
+          "pool \(pool.name) is full, and \(members.count.counted("service")) \(members.count == 1 ? "is" : "are") waiting for an address",
+fix: commands.fullPoolFix(pool.name, edit: editPool(pool.name)))
       }
       return Problem(
         .failed, .noPoolFits, "service \(first.name)", "\(who) for an address: \(reason)",
@@ -308,7 +305,7 @@ struct ProblemSearch {
         problems.append(
           Problem(
             .failed, .twoOwners, "service \(service)",
-            "service \(service) is announced by \(nodes.inWords())", fix: [explain(service)]))
+            "Service \(service) is announced by more than one node: \(nodes.inWords())", fix: [explain(service)]))
       }
       for conflict in statuses.flatMap({ $0.status?.extensions?.conflicts ?? [] }) {
         let pool = IPAddress(conflict.address)
@@ -316,11 +313,8 @@ struct ProblemSearch {
         problems.append(
           Problem(
             .failed, .otherHost, conflict.address,
-            "\(conflict.address) is also used by \(conflict.hardwareAddress)\(conflict.interface.map { " on \($0)" } ?? "")",
-            fix: [
-              "give that device another address"
-                + (pool.map { ", or take this one out of pool \($0)" } ?? "")
-            ]))
+            "\(conflict.address) is also in use by another host with MAC address \(conflict.hardwareAddress)\(conflict.interface.map { " on \($0)" } ?? "")",
+            fix: [Self.conflictFix(pool: pool)]))
       }
     }
     return problems
@@ -328,15 +322,22 @@ struct ProblemSearch {
 
   private func peers() -> [Problem] {
     sessions.sessions.filter(\.isDown).map { session in
-      let since = session.age.map { " since \($0.ageText)" } ?? ""
+      let state = session.age.map { "has been down for \($0.ageText)" } ?? "is down"
       return Problem(
         .failed, .sessionDown, "node \(session.node)",
-        "\(session.node) has no session with \(session.address)\(since)\(session.lastError.map { ": \($0)" } ?? "")",
+        "the BGP session from \(session.node) to \(session.address) \(state)\(session.lastError.map { ": \($0)" } ?? "")",
         fix: [commands.metallb("peers")])
     }
   }
 
-  private static let gossipFix = "open port 7946, TCP and UDP, between the nodes"
+  static let gossipFix = "allow TCP and UDP port 7946 (memberlist) between the nodes"
+
+  static let strictARPWarning = "kube-proxy runs in IPVS mode without strictARP, so every node replies to ARP requests for Service addresses"
+
+  /// The fix for an address that another host uses.
+  static func conflictFix(pool: String?) -> String {
+    "change the IP address of the conflicting host" + (pool.map { ", or remove the address from pool \($0)" } ?? "")
+  }
 
   /// Speakers that answered but do not see each other. The node with the most such pairs comes first, with all of them.
   private func apart() -> [Problem] {
@@ -354,7 +355,7 @@ struct ProblemSearch {
     }.sorted { $0.key < $1.key }.map { node, answer in
       Problem(
         .warning, .speakersApart, "node \(node)",
-        "\(node) sees \(answer.state?.members ?? 0) of at least \(speakers.count) speakers",
+        "the speaker on \(node) sees only \(answer.state?.members ?? 0) of at least \(speakers.count) speakers",
         fix: [Self.gossipFix])
     }
     while let (node, others) = pairs.max(by: { ($0.value.count, $1.key) < ($1.value.count, $0.key) }
@@ -368,8 +369,8 @@ struct ProblemSearch {
         Problem(
           .warning, .speakersApart, "node \(node)",
           list.count == 1
-            ? "\(node) and \(list[0]) do not see each other"
-            : "\(node) does not see \(list.inWords()), and they do not see it",
+            ? "the speakers on \(node) and \(list[0]) cannot reach each other"
+            : "the speaker on \(node) is partitioned from the speakers on \(list.inWords())",
           fix: [Self.gossipFix]))
     }
     return problems
@@ -382,7 +383,7 @@ struct ProblemSearch {
       problems.append(
         Problem(
           .warning, .strictARPMissing, "ConfigMap kube-proxy",
-          "kube-proxy in IPVS mode answers ARP on every node", fix: commands.strictARPFix))
+          Self.strictARPWarning, fix: commands.strictARPFix))
     }
     if let condition = cluster.metalLB?.status?.conditions?
       .first(where: { $0.type == "PlatformSupported" })
@@ -394,7 +395,7 @@ struct ProblemSearch {
     for provider in providers.sorted(by: { $0.rawValue < $1.rawValue }) {
       if case .fails(let advice) = provider.support {
         problems.append(
-          Problem(.warning, .platform, "nodes", "nodes are on \(provider.rawValue): \(advice)"))
+          Problem(.warning, .platform, "nodes", "the nodes run on \(provider.rawValue): \(advice)"))
       }
     }
     return problems

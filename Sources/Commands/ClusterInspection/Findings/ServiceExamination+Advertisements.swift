@@ -8,10 +8,10 @@ extension ServiceExamination {
   func advertisedCheck() -> Check {
     guard cluster.knowsPools else {
       return Check(
-        .advertised, .unknown, .unreadable, cluster.gap("the pools", IPAddressPool.resource))
+        .advertised, .unknown, .unreadable, cluster.gap("address pools", IPAddressPool.resource))
     }
     guard let pool = address.pool else { return Check(.advertised, .notLookedAt, "") }
-    let headline = "no node announces \(addressList)"
+    let headline = "no node is announcing \(addressList)"
     let advertisements =
       pool.l2Advertisements.map { AnyAdvertisement($0) }
       + pool.bgpAdvertisements.map { AnyAdvertisement($0) }
@@ -27,7 +27,7 @@ extension ServiceExamination {
     guard !suitable.isEmpty else {
       return Check(
         .advertised, .failed, .otherServicesOnly,
-        "\(advertisements.map(\.name).inWords()) \(advertisements.count == 1 ? "selects" : "select") other services of pool \(pool.name)",
+        "\(advertisements.map(\.name).inWords()) \(advertisements.count == 1 ? "selects" : "select") pool \(pool.name), but the serviceSelectors do not match this Service",
         fix: advertisements.prefix(1).map { commands.edit($0.source) }, headline: headline)
     }
     let picky = suitable.first { $0.isLayer2 && $0.hasServiceSelectors }
@@ -67,10 +67,10 @@ extension ServiceExamination {
         fix: [commands.edit(refused.object.reference)], headline: headline)
     }
     let others = cluster.sources.namedPools
-    let list = others.prefix(3).map { "\($0.name) selects pool \($0.pools.inWords()) only" }
+    let list = others.prefix(3).map { "\($0.name) selects only \($0.pools.inWords())" }
     return Check(
       .advertised, .failed, .notAdvertised,
-      "nothing advertises pool \(pool.name)"
+      "no L2Advertisement or BGPAdvertisement selects pool \(pool.name)"
         + (list.isEmpty ? "" : "; \(list.joined(separator: "; "))"),
       fix: [advertisementFix(pool.name, others.first)], headline: headline)
   }

@@ -11,7 +11,7 @@ extension ServiceExamination {
   mutating func nodesCheck() -> (Check, Layer2Standing?) {
     guard cluster.nodes != nil, cluster.speakers != nil, cluster.knowsPools else {
       let gap = cluster.gap(
-        "nodes, speakers or pools", Node.resource, Pod.resource, IPAddressPool.resource)
+        "nodes, speaker Pods or address pools", Node.resource, Pod.resource, IPAddressPool.resource)
       return (Check(.nodes, .unknown, .unreadable, gap), nil)
     }
     let standing: Layer2Standing
@@ -28,25 +28,25 @@ extension ServiceExamination {
     }.map { (nodes: $0.value.sorted(), text: $0.key) }
       .sorted { ($0.nodes.first ?? "") < ($1.nodes.first ?? "") }
     guard standing.order.isEmpty else {
-      let refused = groups.map { "\($0.nodes.asList) may not: \($0.text)" }
+      let refused = groups.map { "not eligible: \($0.nodes.asList) (\($0.text))" }
       return (
         Check(
           .nodes, .ok,
-          (["\(standing.order.sorted().asList) may announce it"] + refused).joined(separator: "; ")
+          (["eligible: \(standing.order.sorted().asList)"] + refused).joined(separator: "; ")
         ), standing
       )
     }
     return (
       Check(
-        .nodes, .failed, .noNode, "none of \(standing.refusals.count)",
+        .nodes, .failed, .noNode, "0 of \(standing.refusals.count.counted("node")) eligible",
         details: groups.prefix(10).map { group in
           let usual = group.text == NodeRefusal.excluded.row.sentence
           return Check.Detail(
             group.nodes.inWords(limit: 10),
-            group.text + (usual ? ", which kubeadm and Talos set on control planes" : ""))
+            group.text + (usual ? " (kubeadm and Talos set this label on control plane nodes)" : ""))
         },
         fix: fix(standing.refusals.mapValues(\.row), address.pool?.l2Advertisements.first?.source),
-        headline: "no node may announce \(addressList)"), standing
+        headline: "no node is eligible to announce \(addressList)"), standing
     )
   }
 
@@ -55,8 +55,8 @@ extension ServiceExamination {
   }
 
   private func speakerTrouble(_ node: String) -> String {
-    guard let pod = cluster.speaker(on: node) else { return "no speaker runs there" }
-    guard pod.isReady else { return "its speaker is not ready: \(pod.trouble)" }
+    guard let pod = cluster.speaker(on: node) else { return "no speaker is running on the node" }
+    guard pod.isReady else { return "the speaker is not ready: \(pod.trouble)" }
     return "the node is not ready"
   }
 
@@ -110,11 +110,11 @@ extension ServiceExamination {
     var fix = [
       commands.kubectl(
         "label nodes \(nodes.sorted().joined(separator: " ")) \(NodeFacts.exclusionLabel)-"),
-      "on Talos, take it out of machine.nodeLabels as well, or it comes back",
+      "on Talos, also remove the label from machine.nodeLabels, or Talos restores it",
     ]
     if let part = cluster.parts?["operator"] {
       fix += [
-        "or have the speakers ignore the label:",
+        "or configure the speakers to ignore the label:",
         commands.kubectl("set env deployment/\(part.object) IGNORE_EXCLUDE_LB=true", in: namespace),
       ]
     }
@@ -152,8 +152,8 @@ extension ServiceExamination {
     }
     return Check(
       .owner, .failed, .noOwner,
-      "\(expected) should announce it and does not" + (reason.map { ": \($0)" } ?? ""), fix: [fix],
-      headline: "no node announces \(addressList)")
+      "\(expected) was elected but is not announcing the Service" + (reason.map { ": \($0)" } ?? ""), fix: [fix],
+      headline: "no node is announcing \(addressList)")
   }
 
   mutating func ownerCheck(_ owners: Owners, _ standing: Layer2Standing?) -> Check {
@@ -161,23 +161,23 @@ extension ServiceExamination {
     guard let owner = owners.nodes.first else {
       guard let expected = order.first else {
         guard !cluster.knows(ServiceL2Status.resource, Node.resource, Pod.resource) else {
-          return Check(.owner, .unknown, "nothing says which node announces it")
+          return Check(.owner, .unknown, "cannot determine which node announces the Service")
         }
         return Check(
           .owner, .unknown, .unreadable,
           cluster.gap(
-            "what says who announces it", ServiceL2Status.resource, Node.resource, Pod.resource))
+            "ServiceL2Status objects, nodes or speaker Pods", ServiceL2Status.resource, Node.resource, Pod.resource))
       }
       isConverging = true
       return noOwner(expected)
     }
-    let since = owner.since.map { " since \(cluster.now.duration(since: $0).ageText)" } ?? ""
+    let since = owner.since.map { " (for \(cluster.now.duration(since: $0).ageText))" } ?? ""
     let next = order.filter { $0 != owner.name }.prefix(3)
     let successors =
-      (next.isEmpty ? "" : "; next would be \(next.joined(separator: ", "))") + upstreamOrder
+      (next.isEmpty ? "" : "; failover order: \(next.joined(separator: ", "))") + upstreamOrder
     switch owners.evidence {
-    case .election: return Check(.owner, .ok, "expected \(owner.name)\(successors)")
-    case .event: return Check(.owner, .ok, "\(owner.name)\(since), by its last event\(successors)")
+    case .election: return Check(.owner, .ok, "\(owner.name) (computed from the election rules)\(successors)")
+    case .event: return Check(.owner, .ok, "\(owner.name)\(since), according to the latest event\(successors)")
     case .status: break
     }
     guard !owners.isTakeover else {
@@ -189,17 +189,17 @@ extension ServiceExamination {
       isConverging = true
       let names = owners.nodes.map(\.name)
       return Check(
-        .owner, .failed, .twoOwners, "\(names.inWords()) announce it at the same time",
+        .owner, .failed, .twoOwners, "\(names.inWords()) are announcing the Service at the same time",
         fix: [
-          "open port 7946, TCP and UDP, between the nodes; who sees whom:",
+          ProblemSearch.gossipFix, "to check which speakers can reach each other:",
           commands.metallb("status nodes"),
         ],
-        headline: "\(addressList) is announced by \(names.inWords())")
+        headline: "more than one node is announcing \(addressList)")
     }
     guard owners.nodes.count == 1 else {
       return Check(
         .owner, .ok,
-        "\(owners.nodes.map(\.name).sorted().inWords()), each with addresses of its own")
+        "\(owners.nodes.map(\.name).sorted().inWords()), each announcing different addresses")
     }
     guard let expected = order.first, expected != owner.name else {
       return Check(.owner, .ok, "\(owner.name)\(since)\(successors)")
@@ -208,14 +208,14 @@ extension ServiceExamination {
       isConverging = true
       return Check(
         .owner, .warning, .otherOwner,
-        "\(owner.name)\(since), and \(expected) should: \(text(of: refusal, owner.name))")
+        "\(owner.name)\(since); \(expected) should take over because \(owner.name) is not eligible: \(text(of: refusal, owner.name))")
     }
     if owners.areRemembered {
-      return Check(.owner, .ok, "\(owner.name)\(since), which keeps it while it can")
+      return Check(.owner, .ok, "\(owner.name)\(since); with Balanced ownership, the node keeps the address while it is eligible")
     }
     // The speakers exchange facts about their interfaces, which may put another node first.
     return Check(
-      .owner, .ok, "\(owner.name)\(since); by hash alone it would be \(expected)")
+      .owner, .ok, "\(owner.name)\(since); the hash order alone would elect \(expected)")
   }
 }
 
@@ -225,6 +225,6 @@ extension ServiceExamination {
     let situation = cluster.situation(
       of: service.service, service.endpoints.map { UsableEndpoints($0) })
     guard let node = cluster.upstreamSpeakers.first, situation.remembersOwners else { return "" }
-    return "; upstream's order, as \(node) runs upstream's speaker"
+    return "; Balanced ownership is inactive because \(node) runs an upstream MetalLB speaker"
   }
 }

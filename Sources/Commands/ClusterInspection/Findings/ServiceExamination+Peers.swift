@@ -13,9 +13,9 @@ extension ServiceExamination {
     guard !peers.isEmpty else {
       return [
         Check(
-          .peer, .failed, .noPeer, "there is no BGPPeer, so no router learns \(addressList)",
+          .peer, .failed, .noPeer, "no BGPPeer is configured",
           fix: commands.peerExample(in: cluster.location.namespace),
-          headline: "no router is told of \(addressList)")
+          headline: "no router receives a route to \(addressList)")
       ]
     }
     let report = SessionReport(cluster, answers: wire.answers)
@@ -35,9 +35,9 @@ extension ServiceExamination {
     guard !lines.allSatisfy({ $0.state == .notLookedAt }) else {
       return [
         Check(
-          .peer, .failed, .noPeer, "the advertisements name no peer that there is",
+          .peer, .failed, .noPeer, "the BGPAdvertisements do not select any existing BGPPeer",
           fix: advertisements.prefix(1).map { commands.edit($0.source.reference) },
-          headline: "no router is told of \(addressList)")
+          headline: "no router receives a route to \(addressList)")
       ]
     }
     if lines.contains(where: { $0.reason == .sessionDown }),
@@ -61,16 +61,16 @@ extension ServiceExamination {
   ) -> Check {
     let name = peer.name
     guard let first = advertisements.first else {
-      return Check(.peer, .notLookedAt, "no advertisement names it")
+      return Check(.peer, .notLookedAt, "no BGPAdvertisement selects this peer")
     }
     let carried = address.addresses.filter { peer.families.contains($0.family) }
     if let unheard {
       return Check(
         .peer, .failed, .familyNotCarried,
-        "its session carries no \(unheard.family) routes without dualStackAddressFamily",
-        fix: [commands.edit(peer.source.reference)], headline: "no router is told of \(unheard)")
+        "the session does not carry \(unheard.family) routes; set dualStackAddressFamily on the BGPPeer",
+        fix: [commands.edit(peer.source.reference)], headline: "no router receives a route to \(unheard)")
     }
-    guard !carried.isEmpty else { return Check(.peer, .notLookedAt, "it gets the other family") }
+    guard !carried.isEmpty else { return Check(.peer, .notLookedAt, "the session carries only the other IP family") }
     let witnesses = nodesWithStatus(peer)
     let nodes = announcers.nodes(to: name).union(witnesses ?? [])
     guard !nodes.isEmpty else { return noNode(peer, announcers) }
@@ -87,18 +87,18 @@ extension ServiceExamination {
       let sent = prefixes.isEmpty ? carried.map { "\($0)" } : prefixes
       return Check(
         .peer, .ok,
-        (["sent \(sent.inWords()) from \(up.asList)", details.joined(separator: ", ")])
+        (["advertised \(sent.inWords()) from \(up.asList)", details.joined(separator: ", ")])
           .filter { !$0.isEmpty }.joined(separator: "; "))
     }
     guard established.isEmpty else {
       if let error = sessions.lazy.filter(\.isEstablished).compactMap(\.reported?.error).first {
         return Check(
           .peer, .failed, .familyNotCarried, error.message,
-          headline: "\(name) is not told of \(addressList)")
+          headline: "\(name) receives no route to \(addressList)")
       }
       return Check(
         .peer, .unknown, .sessionUnknown,
-        "it has a session with \(established.asList), and no node says yet that it has the route")
+        "session established from \(established.asList), but no node reports advertising the route yet")
     }
     // If the state is unknown, the session may be established.
     guard !sessions.isEmpty,
@@ -110,9 +110,9 @@ extension ServiceExamination {
     let worst = sessions.first { $0.reported?.error != nil } ?? sessions.first
     return Check(
       .peer, .failed, .sessionDown,
-      "no session: \(worst?.lastError ?? worst?.reported?.state ?? "down")",
+      "session not established: \(worst?.lastError ?? worst?.reported?.state ?? "down")",
       fix: worst?.fix.map { [$0] } ?? [commands.metallb("peers \(peer.name)")],
-      headline: "\(peer.name) is not connected")
+      headline: "no BGP session with \(peer.name) is established")
   }
 
   /// The nodes whose status object says that the peer has the Service's routes. Nil if there are no such objects.
@@ -135,7 +135,7 @@ extension ServiceExamination {
     let fix = fix(reasons, address.pool?.bgpAdvertisements.first?.source)
     let groups = Dictionary(grouping: reasons.keys.sorted()) { reasons[$0]?.sentence ?? "" }
     return Check(
-      .peer, .failed, .noNode, "no node announces to it",
+      .peer, .failed, .noNode, "no node advertises the Service to this peer",
       details: groups.sorted { $0.key < $1.key }.map { reason, nodes in
         Check.Detail(nodes.inWords(limit: 10), reason)
       },
@@ -144,24 +144,24 @@ extension ServiceExamination {
         : [
           groups.isEmpty ? commands.edit(peer.source.reference) : commands.metallb("status nodes")
         ],
-      headline: "no node announces \(addressList)")
+      headline: "no node is announcing \(addressList)")
   }
 
   /// Why the state of no session is known.
   private var sessionSilence: String {
     if cluster.sessions.isUnreadable {
-      return cluster.gap("the states of its sessions", BGPSessionState.resource)
+      return cluster.gap("BGP session states", BGPSessionState.resource)
     }
     return cluster.parts?.make == .upstream
-      ? "upstream's native and FRR modes tell sessions only in metrics"
-      : "no speaker has told the state of its sessions yet"
+      ? "upstream MetalLB reports session state only through metrics in native and FRR modes"
+      : "no speaker has reported its session state yet"
   }
 
   private var router: Check {
     let family = address.addresses.first?.family == .ipv6 ? "ipv6" : "ipv4"
     return Check(
       .router, .unknown, .onlyTheRouterKnows,
-      "whether it uses the route only the router knows: show bgp \(family) unicast \(address.addresses.first.map { "\($0)" } ?? "")"
+      "to verify that the router installed the route, run on the router: show bgp \(family) unicast \(address.addresses.first.map { "\($0)" } ?? "")"
     )
   }
 }

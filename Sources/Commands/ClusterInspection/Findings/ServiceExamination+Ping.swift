@@ -9,16 +9,16 @@ extension ServiceExamination {
     guard metalLB.spec?.extensions?.hostRules == "Enabled" else {
       return Check(
         .ping, .ok,
-        "never answered, and closed ports do not answer either: spec.extensions.hostRules of the MetalLB object changes that"
+        "ping and closed ports get no reply; to change this, set spec.extensions.hostRules in the MetalLB resource"
       )
     }
     let obstacles = ConfigurationState.hostRulesObstacles(in: cluster.states.items)
     guard obstacles.isEmpty else {
       return Check(
-        .ping, .warning, .withoutHostRules, "not answered by \(obstacles.joined(separator: "; "))")
+        .ping, .warning, .withoutHostRules, "host rules are not active on \(obstacles.joined(separator: "; "))")
     }
     let ranges = service.service.spec?.loadBalancerSourceRanges ?? []
-    let clients = ranges.isEmpty ? "" : " for clients in \(ranges.inWords()); others see silence"
-    return Check(.ping, .ok, "answered, and closed ports refuse connections\(clients)")
+    let clients = ranges.isEmpty ? "" : " (only for clients in \(ranges.inWords()); other clients get no reply)"
+    return Check(.ping, .ok, "the address replies to ping and refuses connections to closed ports\(clients)")
   }
 }

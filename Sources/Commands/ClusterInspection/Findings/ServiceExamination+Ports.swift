@@ -12,8 +12,8 @@ extension ServiceExamination {
     else { return partialPortCheck(usable) }
     return Check(
       .ports, .failed, .noTargetPort,
-      "port \(port.port) leads to no port of the Pods: \(reason(port))",
-      fix: fix(port, at: index), headline: "port \(port.port) leads to no port of its Pods")
+      "port \(port.port) has no matching target port: \(reason(port))",
+      fix: fix(port, at: index), headline: "port \(port.port) has no matching target port")
   }
 
   /// Reports a named port that only some of the Pods have.
@@ -26,7 +26,7 @@ extension ServiceExamination {
       guard having < all else { continue }
       return Check(
         .ports, .warning, .noTargetPort,
-        "port \(port.port) leads to \(having) of \(all.counted("endpoint")) only: the others have no \(port.target)"
+        "port \(port.port) reaches only \(having) of \(all.counted("endpoint")); the others have no \(port.target)"
       )
     }
     return nil
@@ -36,28 +36,27 @@ extension ServiceExamination {
     guard service.service.spec?.selector?.isEmpty == false else {
       let known = Set((service.endpoints ?? []).flatMap { $0.ports ?? [] }.map(\.text)).sorted()
       return
-        "its EndpointSlices have no port \(port.sliceText)\(known.isEmpty ? "" : ", but \(known.inWords())")"
+        "the EndpointSlices do not list port \(port.sliceText)\(known.isEmpty ? "" : "; available ports: \(known.inWords())")"
     }
     guard case .string(let name)? = port.targetPort else {
-      return "its EndpointSlices do not have it"
+      return "the EndpointSlices do not list the port"
     }
     let containers = containerPorts
     if let twin = containers.first(where: { $0.name == name }) {
       return
-        "the containers have \"\(name)\" for \(twin.protocol ?? "TCP"), and not for \(port.protocol ?? "TCP")"
+        "container port \"\(name)\" uses \(twin.protocol ?? "TCP"), but the Service port uses \(port.protocol ?? "TCP")"
     }
     let names = Set(containers.compactMap(\.name)).sorted()
     return "no container has a port named \"\(name)\""
-      + (names.isEmpty ? "" : "; there is \(names.inWords())")
+      + (names.isEmpty ? "" : "; available ports: \(names.inWords())")
   }
 
   private func fix(_ port: Service.Port, at index: Int) -> [String] {
     guard service.service.spec?.selector?.isEmpty == false else {
       let slice = service.endpoints?.first?.metadata.name
       return [
-        commands.kubectl(
-          slice.map { "edit endpointslice \($0)" } ?? "get endpointslices", in: namespace),
-        "names and protocols of ports must be those of the Service",
+        "make the port names and protocols in the EndpointSlice match those of the Service:",
+commands.kubectl(slice.map { "edit endpointslice \($0)" } ?? "get endpointslices", in: namespace),
       ]
     }
     return retarget(port, at: index) ?? [editTargetPort]
@@ -116,7 +115,7 @@ extension ServiceExamination {
   func doubt(about port: Int) -> String {
     guard !target(of: port).isNamedByContainers else { return "" }
     let names = Set(containerPorts.map { "\($0.containerPort)" }).sorted()
-    return ", and their containers name port \(names.inWords())"
+    return " (the containers declare \(names.count == 1 ? "port" : "ports") \(names.inWords()))"
   }
 }
 
@@ -149,6 +148,6 @@ extension EndpointSlice.Port {
 
   /// `"http" (TCP)`
   fileprivate var text: String {
-    "\((name ?? "").isEmpty ? "without a name" : "\"\(name ?? "")\"") (\(self.protocol ?? "TCP"))"
+    "\((name ?? "").isEmpty ? "<unnamed>" : "\"\(name ?? "")\"") (\(self.protocol ?? "TCP"))"
   }
 }

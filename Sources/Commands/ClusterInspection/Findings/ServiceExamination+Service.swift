@@ -10,38 +10,38 @@ extension ServiceExamination {
     let name = service.name.name
     guard type == "LoadBalancer" else {
       return Check(
-        .serviceClass, .failed, .notLoadBalancer, "its type is \(type)",
+        .serviceClass, .failed, .notLoadBalancer, "spec.type is \(type)",
         fix: [
           commands.kubectl(
             "patch service \(name) -p '{\"spec\":{\"type\":\"LoadBalancer\"}}'", in: namespace)
-        ], headline: "it is no load balancer")
+        ], headline: "its type is not LoadBalancer")
     }
     let own = service.service.spec?.loadBalancerClass ?? ""
     guard let served = cluster.loadBalancerClass else {
       // If a controller existed, one of these kinds would name its class.
       guard !cluster.knows(Deployment.resource, MetalLB.resource) else {
         return Check(
-          .serviceClass, .ok, own.isEmpty ? "none" : "\(own), and no controller serves any")
+          .serviceClass, .ok, own.isEmpty ? "not set" : "\(own); no MetalLB controller is deployed")
       }
       return Check(
         .serviceClass, .unknown, .unreadable,
-        "\(own.isEmpty ? "none" : own); "
-          + cluster.gap("which one this MetalLB serves", Deployment.resource, MetalLB.resource))
+        "\(own.isEmpty ? "not set" : own); "
+          + cluster.gap("the load balancer class of this installation", Deployment.resource, MetalLB.resource))
     }
     guard own == served else {
       let wish =
         served.isEmpty ? "without spec.loadBalancerClass" : "with spec.loadBalancerClass: \(served)"
       return Check(
         .serviceClass, .failed, .otherClass,
-        "\(own.isEmpty ? "it has none" : "its class is \(own)"), and this MetalLB serves \(served.isEmpty ? "services without a class" : served)",
-        fix: ["create it anew \(wish): the class cannot be changed"],
-        headline: "this MetalLB does not serve its class")
+        "spec.loadBalancerClass is \(own.isEmpty ? "not set" : own), but MetalLB handles only Services \(served.isEmpty ? "without a class" : "of class \(served)")",
+        fix: ["the class is immutable, so recreate the Service \(wish)"],
+        headline: "MetalLB does not handle its load balancer class")
     }
     return Check(
       .serviceClass, .ok,
       own.isEmpty
-        ? "none, and this MetalLB serves services without a class"
-        : "\(own), which this MetalLB serves")
+        ? "not set; MetalLB handles Services without a class"
+        : "\(own); MetalLB handles this class")
   }
 
   /// Entries of the status that are not MetalLB's.
@@ -53,14 +53,14 @@ extension ServiceExamination {
     }
     return Check(
       .status, .warning, .foreignAddress,
-      "\(entries.inWords()) in its status is not from MetalLB"
+      "the Service status lists \(entries.inWords()), which MetalLB did not assign"
         + (rival.map { ": \($0.message)" } ?? ""))
   }
 
   func endpointsCheck() -> Check {
     guard let slices = service.endpoints else {
       return Check(
-        .endpoints, .unknown, .unreadable, cluster.gap("its endpoints", EndpointSlice.resource))
+        .endpoints, .unknown, .unreadable, cluster.gap("EndpointSlices", EndpointSlice.resource))
     }
     // Every Pod has an endpoint in the slices of each IP family.
     let counts = Dictionary(grouping: slices, by: \.addressType).values.map { slices in
@@ -73,15 +73,15 @@ extension ServiceExamination {
         slices.flatMap { $0.endpoints ?? [] }.filter(\.isUsable).compactMap(\.nodeName))
       return Check(
         .endpoints, .ok,
-        "\(ready) ready" + (nodes.isEmpty ? "" : ", on \(nodes.sorted().asNodes)"))
+        "\(ready) ready" + (nodes.isEmpty ? "" : " on \(nodes.sorted().asNodes)"))
     }
-    let headline = "none of its Pods is ready"
+    let headline = "it has no ready endpoints"
     guard all == 0 && service.pods?.isEmpty == true else {
       let pod = service.pods?.first { !$0.isReady }
       let count = max(all, service.pods?.count ?? 0)
       return Check(
         .endpoints, .failed, .noneReady,
-        "0 of \(count) ready" + (pod.map { ": \($0.metadata.name) is \($0.trouble)" } ?? ""),
+        "0 of \(count) ready" + (pod.map { " (Pod \($0.metadata.name): \($0.trouble))" } ?? ""),
         fix: pod.map { [commands.kubectl("describe pod \($0.metadata.name)", in: namespace)] }
           ?? [],
         headline: headline)
@@ -90,23 +90,21 @@ extension ServiceExamination {
     guard !selector.isEmpty else {
       return Check(
         .endpoints, .failed, .noPodSelected,
-        "it has no selector, and no EndpointSlice is made for it",
+        "the Service has no selector and no manually managed endpoints",
         fix: [commands.kubectl("edit service \(service.name.name)", in: namespace)],
         headline: headline)
     }
     let meant = likelySelector(selector)
     return Check(
       .endpoints, .failed, .noPodSelected,
-      "no Pod has the labels \(selector.inWords)"
+      "no Pod matches the selector \(selector.inWords)"
         + (meant.map { "; Pod \($0.pod) has \($0.labels.inWords)" } ?? ""),
-      fix: [
-        commands.kubectl(
-          meant.map {
+      fix: (meant == nil ? ["start Pods with these labels, or change spec.selector:"] : []) + [
+commands.kubectl(
+meant.map {
             "patch service \(service.name.name) -p '{\"spec\":{\"selector\":\(JSONValue.strings($0.labels).jsonText)}}'"
           } ?? "edit service \(service.name.name)", in: namespace)
-      ]
-        + (meant == nil
-          ? ["spec.selector must be labels of its Pods, or start some with these"] : []),
+      ],
       headline: headline)
   }
 

@@ -20,7 +20,7 @@ extension ServiceExamination {
       .filter { $0.conditions?.ready ?? true }
     let reached = Set(nodes.flatMap { node in endpoints.preferred(on: node, zone(of: node)) })
     guard reached.count < endpoints.count else { return nil }
-    let entry = nodes.count == 1 ? nodes.first ?? "" : "the nodes that announce it"
+    let entry = nodes.count == 1 ? nodes.first ?? "" : "the announcing nodes"
     let annotation = Self.modes.first { service.service.metadata.annotations[$0] != nil }
     let (cause, change): (String, String) =
       if let distribution = spec?.trafficDistribution {
@@ -34,11 +34,11 @@ extension ServiceExamination {
           "annotate service \(service.name.name) \(annotation)-"
         )
       } else {
-        ("hints of its EndpointSlices", "get endpointslices -o yaml")
+        ("topology hints in the EndpointSlices", "get endpointslices -o yaml")
       }
     return Check(
       .traffic, .warning, .unevenTraffic,
-      "all clients from outside reach \(reached.count) of \(endpoints.count.counted("Pod")) only, those near \(entry): \(cause)",
+      "external traffic reaches only \(reached.count) of \(endpoints.count.counted("Pod")) because kube-proxy prefers endpoints close to \(entry) (\(cause))",
       fix: [commands.kubectl(change, in: namespace)])
   }
 

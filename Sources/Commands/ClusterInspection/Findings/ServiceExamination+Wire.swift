@@ -40,12 +40,12 @@ extension ServiceExamination {
     guard outside.isEmpty else {
       return Check(
         .interface, .warning, .outsideSubnet,
-        "no interface of \(owner) is in the network of \(outside.map(\.description).inWords()): others reach it only if their router knows the way"
+        "no interface of \(owner) is on the subnet of \(outside.map(\.description).inWords()), so clients need a route to this network segment"
       )
     }
     var text = links.map { "\($0.name) (\($0.hardwareAddress))" }.inWords()
     if let sent = state.gratuitousSent, let answered = state.requestsAnswered {
-      text += "; \(sent.counted("frame")) sent unasked, \(answered.counted("question")) answered"
+      text += "; \(sent.counted("gratuitous announcement")) sent, \(answered.counted("request")) answered"
     }
     return Check(.interface, .ok, text)
   }
@@ -79,7 +79,7 @@ extension ServiceExamination {
     if cluster.isStrictARPMissing {
       return Check(
         .dataPlane, .warning, .strictARPMissing,
-        "kube-proxy in IPVS mode answers ARP on every node", fix: commands.strictARPFix)
+        ProblemSearch.strictARPWarning, fix: commands.strictARPFix)
     }
     return Check(.dataPlane, .ok, "\(first.name) is ready on \(owner)")
   }
@@ -88,11 +88,11 @@ extension ServiceExamination {
   func flowChecks() -> [Check] {
     wire.answers.sorted { $0.key < $1.key }.compactMap { node, answer in
       guard let flows = answer.untranslated, let first = flows.first else { return nil }
-      let others = flows.count > 1 ? ", and \(flows.count - 1) more" : ""
+      let others = flows.count > 1 ? " (and \((flows.count - 1).counted("other flow")))" : ""
       return Check(
         .flows, .warning, .untranslatedFlow,
-        "\(node) keeps packets from \(first.from) port \(first.fromPort) to port \(first.port) from the Pods\(others): the first one came before kube-proxy had rules",
-        fix: ["let the sender pause for 30 seconds, or send from another port"])
+        "\(node) does not forward UDP packets from \(first.from) port \(first.fromPort) to port \(first.port)\(others): the conntrack entry was created before the kube-proxy rules",
+        fix: ["pause the sender for 30 seconds so that the entry expires, or send from a different source port"])
     }
   }
 
@@ -124,34 +124,29 @@ extension ServiceExamination {
     case .notWanted: return nil
     case .forbidden:
       return Check(
-        .answer, .unknown, .mayNotAsk, "you may not ask speakers",
+        .answer, .unknown, .mayNotAsk, WireProof.Silence.forbidden.text,
         fix: [commands.grant("metallb-tools-probe", in: cluster.location.namespace)])
     case .upstream:
       return Check(
         .answer, .unknown, .nobodyToAsk,
-        "speakers of upstream cannot be asked: \(example) from another host")
-    case .busy, .noAnswer, .notServed:
-      return Check(
-        .answer, .unknown, .speakerSilent, "no speaker answers: \(wire.silence?.text ?? "")")
-    case .undelivered:
-      return Check(
-        .answer, .unknown, .speakerSilent, "no speaker was heard: \(wire.silence?.text ?? "")")
+        "\(WireProof.Silence.upstream.text); to test manually, run on another host: \(example)")
+    case .busy, .noAnswer, .notServed, .undelivered:
+return Check(.answer, .unknown, .speakerSilent, "no speaker ran the probe: \(wire.silence?.text ?? "")")
     case .nobody, nil:
       return Check(
         .answer, .unknown, .nobodyToAsk,
-        "there is no other speaker to ask: \(example) from another host"
+        "no other speaker can run the probe; to test manually, run on another host: \(example)"
       )
     }
   }
 
   private func otherHost(_ hardwareAddress: String, on link: String?, _ address: String) -> Check {
     let place = link.map { " on \($0)" } ?? ""
-    let pool = self.address.pool?.name ?? ""
     return Check(
       .answer, .failed, .otherHost,
-      "\(hardwareAddress) answers for \(address)\(place), which is no node",
-      fix: ["give that device another address, or take this one out of pool \(pool)"],
-      headline: "another host uses \(address)")
+      "MAC address \(hardwareAddress) replies for \(address)\(place), but does not belong to a node",
+      fix: [ProblemSearch.conflictFix(pool: self.address.pool?.name)],
+      headline: "another host is using \(address)")
   }
 
   private func answerCheck(
@@ -174,14 +169,14 @@ extension ServiceExamination {
       neighbor.node == nil && (knowsNodes || neighbor.from == claim?.hardwareAddress)
     }
     if let foreign { return otherHost(foreign.from ?? "", on: foreign.interface, foreign.address) }
-    let memory = claim.map { "; \($0.hardwareAddress) claimed it a few minutes ago" } ?? ""
+    let memory = claim.map { "; another host (\($0.hardwareAddress)) recently claimed the address" } ?? ""
     let responders = Set(replies.compactMap { $0.neighbor.node ?? $0.neighbor.from }).sorted()
     guard responders.count < 2 else {
       return Check(
-        .answer, .failed, .severalAnswers, "\(responders.inWords()) answered",
+        .answer, .failed, .severalAnswers, "received replies from \(responders.inWords())",
         fix: cluster.isStrictARPMissing
           ? commands.strictARPFix : [commands.metallb("status nodes")],
-        headline: "\(responders.inWords()) answer for \(address)")
+        headline: "more than one host replies for \(address)")
     }
     let names = Set(heard.map(\.witness)).sorted()
     guard let first = replies.first else {
@@ -189,18 +184,18 @@ extension ServiceExamination {
       let link = interfaces.isEmpty ? "" : " on \(interfaces.inWords())"
       return Check(
         .answer, .failed, .silent,
-        "\(names.inWords()) asked three times\(link), no answer\(memory)",
+        "\(names.inWords()) sent three requests\(link) and received no reply\(memory)",
         fix: [
-          "the network between the nodes drops it: look for port security, protection from MAC spoofing, ARP suppression, Wi-Fi"
-        ] + platformAdvice, headline: "no node answers for \(address)")
+          "check whether the network between the nodes drops ARP or NDP packets; common causes are port security, MAC spoofing protection, ARP suppression and Wi-Fi"
+        ] + platformAdvice, headline: "no node replies to ARP or NDP requests for \(address)")
     }
     let deaf = Set(names).subtracting(replies.map(\.witness)).sorted()
-    let time = first.neighbor.microseconds.map { " after \(Duration.microseconds($0).latencyText)" }
+    let time = first.neighbor.microseconds.map { " in \(Duration.microseconds($0).latencyText)" }
     let text =
-      "\(first.witness) asked who has \(address): \(responders.inWords()) answered\(time ?? "")"
+      "\(first.witness) resolved \(address) to \(responders.inWords())\(time ?? "")"
     return deaf.isEmpty
-      ? Check(.answer, .ok, "\(text), and no other host\(memory)")
-      : Check(.answer, .warning, .silent, "\(text); \(deaf.inWords()) heard nothing\(memory)")
+      ? Check(.answer, .ok, "\(text); no other host replied\(memory)")
+      : Check(.answer, .warning, .silent, "\(text); \(deaf.inWords()) received no reply\(memory)")
   }
 
   private var platformAdvice: [String] {
@@ -220,7 +215,7 @@ extension ServiceExamination {
     guard !allowed.isEmpty else {
       return Check(
         .connection, .notLookedAt,
-        "the service lets in \(sourceRanges.inWords()) only, and \(tried.map(\.witness).asList) is outside"
+        "not tested: loadBalancerSourceRanges (\(sourceRanges.inWords())) does not include \(tried.map(\.witness).asList)"
       )
     }
     return connectionCheck(allowed, owners)
@@ -241,15 +236,15 @@ extension ServiceExamination {
   private func connectionCheck(
     _ tried: [(witness: String, connection: SpeakerAnswer.Connection)], _ owners: Owners
   ) -> Check {
-    let owner = owners.nodes.first?.name ?? "the owner"
+    let owner = owners.nodes.first?.name ?? "the announcing node"
     let ports = Dictionary(grouping: tried, by: \.connection.port).sorted { $0.key < $1.key }
     var open: [String] = []
     for (port, attempts) in ports {
       if let success = attempts.first(where: { $0.connection.outcome == "open" }) {
         let time = success.connection.microseconds
-          .map { " after \(Duration.microseconds($0).latencyText)" }
-        let place = open.isEmpty ? " by \(owner)" : ""
-        open.append("\(port)\(place)\(time ?? "")")
+          .map { " in \(Duration.microseconds($0).latencyText)" }
+        let place = open.isEmpty ? " via \(owner)" : ""
+        open.append("port \(port)\(place)\(time ?? "")")
         continue
       }
       let isRefused = attempts.contains { $0.connection.outcome == "refused" }
@@ -258,18 +253,18 @@ extension ServiceExamination {
     }
     let deaf = Set(tried.filter { $0.connection.outcome != "open" }.map(\.witness)).sorted()
     let witness = tried.first { $0.connection.outcome == "open" }?.witness ?? ""
-    let text = "\(witness) reached port \(open.joined(separator: ", "))"
+    let text = "\(witness) connected to \(open.joined(separator: ", "))"
     return deaf.isEmpty
       ? Check(.connection, .ok, text)
-      : Check(.connection, .warning, .noReply, "\(text); \(deaf.inWords()) did not")
+      : Check(.connection, .warning, .noReply, "\(text); \(deaf.inWords()) could not connect")
   }
 
   private func refused(_ port: Int, by owner: String) -> Check {
     let target = target(of: port)
     return Check(
       .connection, .failed, .refused,
-      "\(owner) refuses port \(port): nothing listens on \(target.text) of the Pods\(doubt(about: port))",
-      fix: target.fix.isEmpty ? [listening(port)] : target.fix, headline: "port \(port) is refused")
+      "connection to port \(port) via \(owner) was refused: the Pods are not listening on \(target.text)\(doubt(about: port))",
+      fix: target.fix.isEmpty ? [listening(port)] : target.fix, headline: "connections to port \(port) are refused")
   }
 
   /// A command that reaches the Pods without the address, to find out whether they listen.
@@ -286,24 +281,23 @@ extension ServiceExamination {
     let policies = service.filteringPolicies ?? []
     if !policies.isEmpty {
       fix += [
-        commands.kubectl(
-          "describe networkpolicies \(policies.joined(separator: " "))", in: namespace),
-        "NetworkPolicy \(policies.inWords()) decides who may connect to its Pods",
+        "check that the NetworkPolicies for the Pods allow the traffic:",
+commands.kubectl("describe networkpolicies \(policies.joined(separator: " "))", in: namespace),
       ]
     }
     if !sourceRanges.isEmpty {
-      fix.append("its loadBalancerSourceRanges let in \(sourceRanges.inWords()) only")
+      fix.append("check that the client is within loadBalancerSourceRanges (\(sourceRanges.inWords()))")
     }
     if fix.isEmpty {
       fix = [
-        listening(port),
-        "does it answer like this? If not, nothing listens on \(target.text) of the Pods; if it does, something drops the packets on their way",
+        "test the Pods directly:", listening(port),
+"if that fails, the Pods are not listening on \(target.text); if it succeeds, check for a firewall between the client and the Pods",
       ]
     }
     return Check(
       .connection, .failed, .noReply,
-      "no reply from port \(port) by \(owner)\(isAlone ? "" : ", while other ports answer")\(doubt(about: port))",
-      fix: fix, headline: "port \(port) does not answer")
+      "connection to port \(port) via \(owner) timed out\(isAlone ? "" : ", although other ports respond")\(doubt(about: port))",
+      fix: fix, headline: "connections to port \(port) time out")
   }
 
   /// Advice about filters of other programs on the owner's node.
@@ -311,15 +305,15 @@ extension ServiceExamination {
     (wire.answers[owner]?.filters ?? []).map { filter in
       let what =
         filter.address.map { "has a rule that drops packets to \($0)" }
-        ?? "drops what none of its rules accepts, as Docker wants it"
-      return "on \(owner), the chain \(filter.chain) \(what): nft list chain \(filter.chain)"
+        ?? "drops packets by default, as configured by Docker, for example"
+      return "on \(owner), nftables chain \"\(filter.chain)\" \(what); inspect it with: nft list chain \(filter.chain)"
     }
   }
 
   private var onlyTCP: Check? {
     let ports = service.service.spec?.ports ?? []
     guard !ports.isEmpty, ports.allSatisfy({ ($0.protocol ?? "TCP") != "TCP" }) else { return nil }
-    return Check(.connection, .unknown, .onlyTCP, "only TCP can be tried")
+    return Check(.connection, .unknown, .onlyTCP, "not tested: only TCP ports can be probed")
   }
 
   // MARK: From this machine
@@ -332,10 +326,10 @@ extension ServiceExamination {
       guard !attempts.isEmpty else { return nil }
       let open = attempts.compactMap { attempt -> String? in
         guard case .open(let time) = attempt.outcome else { return nil }
-        return "\(attempt.port) after \(time.latencyText)"
+        return "port \(attempt.port) in \(time.latencyText)"
       }
       guard open.count < attempts.count else {
-        return Check(.fromHere, .ok, "port \(open.joined(separator: ", "))")
+        return Check(.fromHere, .ok, "connected to \(open.joined(separator: ", "))")
       }
       let failed = attempts.filter {
         if case .open = $0.outcome { false } else { true }
@@ -343,13 +337,13 @@ extension ServiceExamination {
       guard proven else { return Check(.fromHere, .unknown, .notFromHere, failed) }
       let ranges =
         sourceRanges.isEmpty
-        ? [] : ["its loadBalancerSourceRanges let in \(sourceRanges.inWords()) only"]
+        ? [] : ["check that the client is within loadBalancerSourceRanges (\(sourceRanges.inWords()))"]
       return Check(
         .fromHere, .warning, .notFromHere,
-        "the nodes reach it, this machine does not (\(failed))",
+        "the Service is reachable from the nodes, but not from this machine (\(failed))",
         fix: ranges + [
-          "ip neigh flush to \(address)",
-          "forgets an old ARP entry; otherwise look at the route from here, and at what filters on it",
+          "flush a possibly stale ARP or NDP entry on this machine:", "ip neigh flush to \(address)",
+"if that does not help, check the routes and firewalls between this machine and the nodes",
         ])
     }
   }
@@ -358,9 +352,9 @@ extension ServiceExamination {
 extension WireProof.Attempt.Outcome {
   fileprivate var text: String {
     switch self {
-    case .open(let time): "open after \(time.latencyText)"
-    case .refused: "refused"
-    case .silent: "no reply"
+    case .open(let time): "connected in \(time.latencyText)"
+    case .refused: "connection refused"
+    case .silent: "connection timed out"
     case .unreachable(let reason): reason
     }
   }

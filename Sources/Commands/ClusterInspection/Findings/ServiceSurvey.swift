@@ -147,13 +147,13 @@ extension ServiceSurvey.Row: ReportRow {
     .init(column: "SERVICE", key: "name") { .text($0.name.name) },
     .init(column: "ADDRESS", key: "addresses") { .list($0.addresses) },
     .init(column: "POOL", key: "pool") { .text($0.pool) },
-    .init(column: "OWNER") { .text($0.ownerText) },
+    .init(column: "NODE") { .text($0.ownerText) },
     .init(key: "owners") { .list($0.owners) },
     .init(column: "STATE", key: "state") { .text($0.state.rawValue) },
     .init(column: "PORTS", detail: .wide) {
       .list(($0.service.spec?.ports ?? []).map { "\($0.port)/\($0.protocol ?? "TCP")" })
     },
-    .init(column: "SINCE", detail: .wide) { .text($0.age?.ageText) },
+    .init(column: "ANNOUNCED FOR", detail: .wide) { .text($0.age?.ageText) },
     .init(key: "since") { .text($0.since?.rfc3339) },
     .init(column: "ADVERTISEMENT", detail: .wide) { .list($0.advertisements) },
   ]

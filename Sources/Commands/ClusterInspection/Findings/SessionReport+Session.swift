@@ -32,14 +32,14 @@ extension SessionReport.Session: ReportRow {
     .init(column: "PEER", key: "peer") { .text($0.peer) },
     .init(column: "ADDRESS", key: "address") { .text($0.address) },
     .init(key: "port") { .number($0.settings.port) },
-    .init(column: "AS", key: "peerAS", placeholder: "any") { .number($0.peerAS) },
+    .init(column: "ASN", key: "peerAS", placeholder: "any") { .number($0.peerAS) },
     .init(column: "STATE", key: "state", placeholder: "unknown") { .text($0.reported?.state) },
-    .init(column: "SINCE") { .text($0.age?.ageText) },
+    .init(column: "AGE") { .text($0.age?.ageText) },
     .init(key: "since") { .text($0.reported?.since?.rfc3339) },
     .init(column: "SENT", key: "sent") { .number($0.reported?.sent) },
     .init(column: "BFD", key: "bfd") { .text($0.reported?.bfd) },
     .init(column: "VRF", key: "vrf", detail: .wide) { .text($0.settings.vrf) },
-    .init(column: "LOCAL AS", key: "localAS", detail: .wide) { .number($0.localAS) },
+    .init(column: "LOCAL ASN", key: "localAS", detail: .wide) { .number($0.localAS) },
   ]
 
   private static let details = SessionDetail.all.map { detail in
@@ -96,15 +96,15 @@ extension SessionReport.Session {
     if reported?.bfd == "down", let error = reported?.bfdError {
       lastError = "BFD: \(error)"
     } else if reported?.bfd == "down" {
-      lastError = "BFD: no packets from the router"
-      fix = "turn BFD on for the neighbour on the router; ports 3784 and 4784"
+      lastError = "BFD: no packets received from the router"
+      fix = "enable BFD for this neighbor on the router, and allow UDP ports 3784 and 4784"
     }
     if lastError == nil, let setting = reported?.pendingSettings?.first {
-      lastError = "a new \(setting) waits for the next session"
-      fix = "give the router the same \(setting): that ends the session, and the next one has it"
+      lastError = "the new \(setting) takes effect when the session is reestablished"
+      fix = "set the same \(setting) on the router, which resets the session"
     }
     if reported?.sent == 0, !advertisements.contains(where: { $0.selectsPeer(peer.name) }) {
-      lastError = "no BGPAdvertisement names this peer"
+      lastError = "no BGPAdvertisement selects this peer"
     }
   }
 
@@ -126,46 +126,45 @@ extension SessionReport.Session {
   private mutating func explainFailure(on node: Node) {
     guard let error = reported?.error else { return }
     let object = "BGPPeer \(peer)"
-    let age = age.map { " since \($0.ageText)" } ?? ""
-    switch (error.code, error.subcode) {
+    let age = age.map { " (failing for \($0.ageText))" } ?? ""
+switch (error.code, error.subcode) {
     case (2?, 2?):
-      lastError = "refused by the router: it expects another AS than \(localAS) (2/2)"
-      fix = "set myASN of \(object), or the neighbour's remote AS on the router"
+      lastError = "the router rejected local ASN \(localAS) (Bad Peer AS, 2/2)"
+      fix = "make spec.myASN of \(object) match the remote AS that the router has for this neighbor"
     case (2?, 3?):
-      lastError = "refused by the router: it does not take our router ID (2/3)"
-      fix = "set routerID of \(object) to an address that no other router has"
+      lastError = "the router rejected the router ID (Bad BGP Identifier, 2/3)"
+      fix = "set spec.routerID of \(object) to a unique IPv4 address"
     case (2?, 6?):
-      lastError = "refused by the router: it does not take our hold time (2/6)"
-      fix = "set holdTime of \(object) to what the router allows"
+      lastError = "the router rejected the hold time (Unacceptable Hold Time, 2/6)"
+      fix = "set spec.holdTime of \(object) to a value that the router accepts"
     case (6?, 1?):
       lastError =
-        Int(error.message).map { "the router takes at most \($0) prefixes" }
-        ?? "the router takes no more prefixes"
-      fix = "raise its limit, or set aggregationLength of the BGPAdvertisement"
+        Int(error.message).map { "the router's prefix limit of \($0) was exceeded" }
+        ?? "the router's prefix limit was exceeded"
+      fix = "raise the limit on the router, or aggregate routes with spec.aggregationLength of the BGPAdvertisement"
     case (6?, 2?), (6?, 4?):
       lastError =
-        "shut down by the router" + (error.message.isEmpty ? "" : ": \"\(error.message)\"")
+        "the router shut down the session" + (error.message.isEmpty ? "" : ": \"\(error.message)\"")
       fix =
-        "if that was not intended: does the router still have a neighbour statement for this node?"
-    case (_?, _): lastError = "refused by the router: \(error.message)"
+        "if this was not intended, check that the router still has this node configured as a neighbor"
+    case (_?, _): lastError = "the router closed the session: \(error.message)"
     case (nil, _) where error.message == SpeakerAnswer.SessionError.refused:
       lastError = error.message
-      fix = "start BGP on the router, or add a neighbour statement for this node there"
+      fix = "enable BGP on the router, and configure this node as a neighbor"
     case (nil, _) where error.message != SpeakerAnswer.SessionError.noReply:
       lastError = error.message
     case (nil, _) where settings.passwordSecret != nil || settings.password != nil:
-      lastError = "no reply; a password is set"
+      lastError = "connection timed out (TCP MD5 authentication is enabled)"
       fix =
-        "compare the Secret with the router's, which may have none: TCP MD5 drops without a word"
+        "check that the router uses the same password; TCP MD5 silently drops packets if the passwords differ or only one side has a password"
     case (nil, _):
-      lastError = "no reply to the connection\(age)"
+      lastError = "connection timed out\(age)"
       // A router that expects either of them silently drops packets without it.
-      let wishes = settings.ttlSecurityHops == nil ? "a password, or TTL security" : "a password"
-      fix =
-        "does the router expect \(wishes)? Then set that on \(object), too"
-        + (settings.mayNeedMultiHop(from: node)
-          ? "; is it further than one hop away? Then set ebgpMultiHop" : "")
-        + "; else look at the way to its port \(settings.port)"
+      let required = settings.ttlSecurityHops == nil ? "a password or TTL security" : "a password"
+fix =
+"check that TCP port \(settings.port) of the router is reachable; if the router requires \(required), configure the same on \(object)"
++ (settings.mayNeedMultiHop(from: node)
+? "; if the router is more than one hop away, set spec.ebgpMultiHop" : "")
     }
   }
 }

@@ -74,7 +74,7 @@ package struct SessionReport: Sendable {
     guard (nodes + peers + addresses).contains(word) else {
       let all = (peers + nodes).inWords()
       throw InspectionError(
-        "there is no node, BGPPeer or router \(word)" + (all.isEmpty ? "" : "; there is \(all)"))
+        "no node, BGPPeer or router address matches \"\(word)\"" + (all.isEmpty ? "" : "; available: \(all)"))
     }
     sessions.removeAll { ![$0.node, $0.peer, $0.address].contains(word) }
     omissions.removeAll { ![$0.node, $0.peer].contains(word) }

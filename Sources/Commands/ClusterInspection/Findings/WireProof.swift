@@ -39,14 +39,14 @@ package struct WireProof: Sendable, Hashable {
 
     var text: String {
       switch self {
-      case .notWanted: "speakers were not asked"
-      case .forbidden: "you may not ask speakers"
-      case .upstream: "speakers of upstream cannot be asked"
-      case .nobody: "there is no other speaker to ask"
-      case .busy: "busy, ask again in a minute"
-      case .noAnswer: "no answer within \(SpeakerInquiry.timeout.components.seconds) s"
-      case .undelivered(let reason): "the API server passes no question on: \(reason)"
-      case .notServed: "it does not serve this service"
+      case .notWanted: "the speakers were not queried"
+      case .forbidden: "you do not have permission to query the speakers"
+      case .upstream: "upstream MetalLB speakers do not support queries"
+      case .nobody: "there is no other speaker to query"
+      case .busy: "the speaker is busy; try again in a minute"
+      case .noAnswer: "no response within \(SpeakerInquiry.timeout.components.seconds) s"
+      case .undelivered(let reason): "the API server did not deliver the query: \(reason)"
+      case .notServed: "the speaker does not handle this Service"
       }
     }
   }

@@ -20,7 +20,7 @@ package struct CaseFiles: Sendable {
     let limit = min(rest, share ?? rest)
     guard !text.isEmpty else { return }
     guard limit > 0 else {
-      gaps.append("\(path): left out, as the archive is full")
+      gaps.append("\(path): omitted because the size limit was reached")
       return
     }
     var text = text
@@ -30,7 +30,7 @@ package struct CaseFiles: Sendable {
       // Whole lines, and so whole characters.
       let start = tail.firstIndex(of: UInt8(ascii: "\n")).map { tail.index(after: $0) }
       text = String(decoding: tail[(start ?? tail.endIndex)...], as: UTF8.self)
-      gaps.append("\(path): the last \(text.utf8.count) of \(size) bytes")
+      gaps.append("\(path): truncated to the last \(text.utf8.count) of \(size) bytes")
     }
     rest -= text.utf8.count
     files.append(File(path: path, text: text))

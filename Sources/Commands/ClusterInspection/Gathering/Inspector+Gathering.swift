@@ -46,7 +46,7 @@ extension Inspector {
       if let rules = answers[node]?.rules {
         files.add(rules.map { "\($0)\n" }.joined(), path: "rules/\(node).txt")
       } else {
-        gaps.append("rules/\(node).txt: the speaker could not be asked")
+        gaps.append("rules/\(node).txt: the speaker could not be queried")
       }
     }
     gaps += try await addLogs(of: namespace, to: &files)

@@ -139,17 +139,17 @@ extension ConfigurationSources {
 extension ConfigurationChangeError: CustomStringConvertible {
   package var description: String {
     switch self {
-    case .missingKind: "an object has no kind"
+    case .missingKind: "an object in the input has no kind"
     case .nothing:
-      "no object in the files configures addresses: give IPAddressPools, advertisements, the MetalLB object or the ConfigMap"
+      "the input contains no MetalLB configuration; provide IPAddressPools, advertisements, the MetalLB resource or the legacy ConfigMap"
     case .unknownKind(let kind):
-      "\(kind) does not configure addresses: give IPAddressPools, AddressPools, advertisements, BGPPeers, BFDProfiles, Communities, Namespaces, the MetalLB object or the ConfigMap"
+      "unsupported kind \"\(kind)\"; supported kinds are IPAddressPool, AddressPool, L2Advertisement, BGPAdvertisement, BGPPeer, BFDProfile, Community, Namespace, MetalLB and ConfigMap"
     case .unreadable(let kind, let name, let reason): "\(kind) \(name): \(reason)"
-    case .notFound(let kind, let name): "there is no \(kind) \"\(name)\" to delete"
+    case .notFound(let kind, let name): "cannot delete \(kind) \"\(name)\": not found"
     case .otherNamespace(let kind, let name, let namespace):
-      "\(kind) \(name) is in namespace \(namespace), where it configures nothing"
+      "\(kind) \(name) is in namespace \(namespace), where it has no effect; move it to the namespace in which MetalLB is installed"
     case .otherName(let name):
-      "MetalLB \(name): only the object named \(MetalLB.singletonName) installs anything"
+      "MetalLB \(name) has no effect: metadata.name must be \"\(MetalLB.singletonName)\""
     }
   }
 }

@@ -31,7 +31,7 @@ package struct ConversionInput: Sendable {
       case "Service": services.append(try Self.decode(object))
       case let kind:
         let name = object[path: ["metadata", "name"]]?.stringValue ?? ""
-        notes.append("\(kind ?? "an object without kind") \(name) is not converted")
+        notes.append("skipping \(kind ?? "object") \(name): only ConfigMaps and AddressPools are converted")
       }
     }
     configMap = try Self.choose(configMaps, hasAddressPools: !addressPools.isEmpty)
@@ -64,7 +64,7 @@ package struct ConversionInput: Sendable {
     configMap = try Self.choose(named.map { [$0] } ?? configMaps, hasAddressPools: true)
     self.namespace = namespace
     try checkContent()
-    if let configMap, named == nil { notes.append("ConfigMap \(configMap.namespacedName) is read") }
+    if let configMap, named == nil { notes.append("using ConfigMap \(configMap.namespacedName)") }
   }
 
   /// The only ConfigMap that configures MetalLB; nil if there is none.

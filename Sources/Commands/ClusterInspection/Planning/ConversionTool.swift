@@ -18,7 +18,7 @@ extension ConversionInput {
     guard reading.document != LegacyDocument() || !self.addressPools.isEmpty else {
       throw reading.skippedKeys.isEmpty
         ? ConversionError.nothingToConvert
-        : .faults(["nothing in it configures MetalLB"] + reading.skippedKeys.map { "\($0)" })
+        : .faults(["the input contains no MetalLB configuration"] + reading.skippedKeys.map { "\($0)" })
     }
     let (document, addressPools, omissions) = try rest(of: reading.document)
     let conversion: LegacyConversion
@@ -31,18 +31,18 @@ extension ConversionInput {
     for (peer, object) in zip(document.peers, conversion.peers)
     where taken.contains(object.metadata.name) {
       throw ConversionError.faults([
-        "\(peer) would become BGPPeer \(object.metadata.name), which exists and is another one: rename that object first"
+        "cannot convert \(peer): a different BGPPeer named \(object.metadata.name) already exists; rename that BGPPeer first"
       ])
     }
     var messages =
-      notes + omissions + reading.skippedKeys.map { "\($0); it is left out" } + conversion.notes
+      notes + omissions + reading.skippedKeys.map { "\($0) (ignored)" } + conversion.notes
     for service in services.sorted(by: { $0.namespacedName < $1.namespacedName }) {
       for key in ["metallb.io/address-pool", "metallb.universe.tf/address-pool"] {
         guard let pool = service.metadata.annotations[key],
           let renamed = conversion.renamedPools[pool]
         else { continue }
         messages.append(
-          "service \(service.namespacedName) asks for pool \"\(pool)\": change its annotation \(key) to \"\(renamed)\""
+          "Service \(service.namespacedName) requests pool \"\(pool)\", which is being renamed; change its annotation \(key) to \"\(renamed)\""
         )
       }
     }
@@ -63,7 +63,7 @@ extension ConversionInput {
           metadata: $0.metadata, data: [LegacyDocument.dataKey: try document.yamlText()])
       }
     } catch {
-      throw .faults(["the configuration holds text that YAML cannot hold"])
+      throw .faults(["the configuration contains characters that cannot be written as YAML"])
     }
     var assembler = ConfigurationAssembler()
     let assessment = assembler.assemble(
@@ -78,7 +78,7 @@ extension ConversionInput {
     var rest = document
     rest.peers.removeAll { !needed.contains("peers[\($0.index)]") }
     let notes = document.peers.filter { !rest.peers.contains($0) }
-      .map { "\($0) is a BGPPeer already; it is left out" }
+      .map { "skipping \($0): an equivalent BGPPeer already exists" }
     let pools = addressPools.filter { pool in
       !twice.contains { $0.kind == "AddressPool" && $0.name == pool.metadata.name }
     }
@@ -105,11 +105,11 @@ package enum ConversionError: Error, Hashable, CustomStringConvertible {
 
   package var description: String {
     switch self {
-    case .nothingToConvert: "there is neither a ConfigMap nor an AddressPool to convert"
+    case .nothingToConvert: "found no MetalLB ConfigMap or AddressPool to convert"
     case .noObject:
-      "there is no object in it: if it is the text under the ConfigMap's key, add --only-data"
+      "the input contains no Kubernetes objects; if it is the value of the ConfigMap's \"\(LegacyDocument.dataKey)\" key, use --only-data"
     case .severalConfigMaps(let names):
-      "several ConfigMaps configure MetalLB: give one of \(names.joined(separator: ", "))"
+      "found more than one MetalLB ConfigMap (\(names.joined(separator: ", "))); use -f with a file that contains only one"
     case .missingKey(let name):
       "ConfigMap \(name) has no data key \"\(LegacyDocument.dataKey)\""
     case .faults(let faults): faults.joined(separator: "\n")

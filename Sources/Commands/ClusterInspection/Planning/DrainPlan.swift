@@ -89,25 +89,25 @@ package struct DrainPlan: Sendable {
   package var text: String { text(.plain) }
 
   package func text(_ style: TerminalStyle) -> String {
-    guard !rows.isEmpty else { return "\(node) announces nothing.\n" }
+    guard !rows.isEmpty else { return "Node \(node) does not announce any addresses.\n" }
     var text = TextTable(rows).text(style)
     let late = rows.contains { !$0.movesOnCordon && !$0.next.isEmpty }
     if rows.contains(where: { !$0.next.isEmpty }) {
       text +=
         style.wrapped(
-          "New connections go to the next node at once. Those that are open through \(node) may break."
+          "When an address moves, new connections immediately use the next node. Open connections through \(node) may break."
         ) + "\n"
     }
     if late {
       text +=
         style.wrapped(
-          "To move addresses before Pods leave the node, write drainOn: [Cordoned] into spec.extensions of their advertisements."
+          "To move addresses as soon as the node is cordoned, set spec.extensions.drainOn to [Cordoned] in their advertisements."
         ) + "\n"
     }
     if isDisruptive {
       text +=
         style.wrapped(
-          "Where none is next, no other node may announce the address: \(node) goes on until it ends."
+          "Some addresses have no other eligible node. They stay on \(node) and become unreachable when it shuts down."
         ) + "\n"
     }
     return text
@@ -124,10 +124,10 @@ extension DrainPlan.Row: ReportRow {
     .init(column: "SERVICE", key: "name") { .text($0.service.name) },
     .init(column: "ADDRESS", key: "addresses") { .list($0.addresses) },
     .init(column: "PROTOCOL", key: "protocol") { .text($0.way.rawValue) },
-    .init(column: "NEXT", placeholder: "none") { .text($0.next.inWords(limit: 3)) },
+    .init(column: "NEXT NODE", placeholder: "none") { .text($0.next.inWords(limit: 3)) },
     .init(key: "next") { .list($0.next) },
     .init(column: "MOVES") {
-      .text($0.next.isEmpty ? "never" : $0.movesOnCordon ? "on cordon" : "when the node ends")
+      .text($0.next.isEmpty ? "never" : $0.movesOnCordon ? "on cordon" : "on shutdown")
     },
     .init(key: "onCordon") { .bool($0.movesOnCordon) },
   ]

@@ -25,14 +25,14 @@ package struct HeardMove: Sendable, Hashable {
 }
 
 extension HeardMove: CustomStringConvertible {
-  /// `192.0.2.8 went from 02:00:00:00:00:0a to 02:00:00:00:00:0b, and clients had asked in vain for 5.20 s`
+  /// `192.0.2.8 moved from 02:00:00:00:00:0a to 02:00:00:00:00:0b after 5.20 s of unanswered ARP requests`
   package var description: String {
     let what =
       switch move.from {
-      case move.to: "\(move.address) is back at \(move.to)"
-      case let from?: "\(move.address) went from \(from) to \(move.to)"
+      case move.to: "\(move.address) is announced again by \(move.to)"
+      case let from?: "\(move.address) moved from \(from) to \(move.to)"
       case nil: "\(move.address) is announced by \(move.to)"
       }
-    return what + (move.silence.map { ", and clients had asked in vain for \($0.gapText)" } ?? "")
+    return what + (move.silence.map { " after \($0.gapText) of unanswered ARP requests" } ?? "")
   }
 }

@@ -9,7 +9,7 @@ extension Inspector {
   package func drain(_ node: String) async throws -> DrainPlan {
     let (cluster, services, endpoints) = try await everything()
     guard cluster.nodes?.contains(where: { $0.metadata.name == node }) == true else {
-      throw InspectionError("there is no node \(node)")
+      throw InspectionError("node \"\(node)\" not found")
     }
     return DrainPlan(node, services: services, endpoints: endpoints, in: cluster)
   }
@@ -21,7 +21,7 @@ extension Inspector {
     try cluster.require(ServiceL2Status.resource)
     guard cluster.layer2Statuses.value != nil else {
       throw InspectionError(
-        "this installation has no \(ServiceL2Status.resource.plural): its speakers remember no owners"
+        "this installation does not support rebalancing: the \(ServiceL2Status.resource.plural) CRD is not installed"
       )
     }
     let plan = RebalancePlan(services: services, endpoints: endpoints, in: cluster)
@@ -31,7 +31,7 @@ extension Inspector {
       try await plan.carryOut(client, namespace: namespace)
     } catch let error as KubernetesError where error.isMissingRight {
       throw InspectionError(
-        "you may not move addresses. An administrator can change that: \(commands.grant("metallb-tools-rebalance", in: namespace))"
+        "you do not have permission to move addresses; an administrator can grant it with: \(commands.grant("metallb-tools-rebalance", in: namespace))"
       )
     }
   }

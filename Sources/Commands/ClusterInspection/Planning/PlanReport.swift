@@ -38,9 +38,9 @@ package struct PlanReport: Sendable {
   package func text(_ style: TerminalStyle, isWide: Bool = false) -> String {
     var text =
       plan.changes.isEmpty
-      ? "No service changes its address.\n"
+      ? "No Service addresses would change.\n"
       : TextTable(plan.changes, isWide ? .wide : .overview).text(style)
-    for problem in problems { text += style.wrapped("problem: \(problem)") + "\n" }
+    for problem in problems { text += style.wrapped("error: \(problem)") + "\n" }
     for warning in warnings { text += style.wrapped("warning: \(warning)") + "\n" }
     return text
   }

@@ -75,10 +75,10 @@ package struct RebalancePlan: Sendable {
   package func text(_ style: TerminalStyle) -> String {
     guard count > 0 else {
       return style.wrapped(
-        "No service has owners that are remembered: write ownership: Balanced into spec.extensions of an L2Advertisement."
+        "No Services use Balanced ownership. To enable it, set spec.extensions.ownership to Balanced in an L2Advertisement."
       ) + "\n"
     }
-    guard !moves.isEmpty else { return "Every node has its share.\n" }
+    guard !moves.isEmpty else { return "Addresses are already evenly distributed.\n" }
     return TextTable(moves).text(style)
   }
 

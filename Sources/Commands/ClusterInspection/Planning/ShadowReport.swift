@@ -73,20 +73,21 @@ package struct ShadowReport: Sendable {
   package func text(_ style: TerminalStyle) -> String {
     let kept = services - addresses.count { !$0.before.isEmpty }
     var lines = [
-      "\(kept) of \(services.counted("Service")) would keep the address, and \(announced - moves.count) of \(announced) the node."
+      "\(kept) of \(services.counted("Service")) would keep the same address.",
+"\(announced - moves.count) of \(announced.counted("layer 2 Service")) would stay on the same node.",
     ]
     lines += addresses.map(\.description)
     lines += moves.map { move in
       let what =
-        move.expected.map { "\($0) would announce it" }
-        ?? "no node would announce it\(move.reason.map { ": \($0.sentence)" } ?? "")"
-      return "service \(move.service) is on \(move.node), and \(what)"
+move.expected.map { "would move from \(move.node) to \($0)" }
+?? "is announced by \(move.node), but would no longer be announced\(move.reason.map { ": \($0.sentence)" } ?? "")"
+return "Service \(move.service) \(what)"
     }
     if !refused.isEmpty {
-      lines.append("\(refused.count.counted("object")) would be refused, in whole or in part:")
+      lines.append("\(refused.count.counted("object")) would be fully or partially rejected:")
       lines += refused.map { "  \($0)" }
     }
-    lines += heard.suffix(20).map { "\($1.time.rfc3339)  service \($0): \($1)" }
+    lines += heard.suffix(20).map { "\($1.time.rfc3339)  Service \($0): \($1)" }
     return lines.map { style.wrapped($0) + "\n" }.joined()
   }
 

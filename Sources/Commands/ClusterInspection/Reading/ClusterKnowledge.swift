@@ -98,9 +98,9 @@ package struct ClusterKnowledge: Sendable {
     }
   }
 
-  /// Why an address is in quarantine, and for how long: `02:00:5e:10:00:01 uses it, so that no service gets it for 9m more`.
+  /// Why an address is in quarantine, and for how long: `quarantined for another 9m because host 02:00:5e:10:00:01 uses it`.
   func text(of quarantine: ConfigurationState.Quarantine) -> String {
-    "\(quarantine.hardwareAddress) uses it, so that no service gets it for \(quarantine.until.duration(since: now).ageText) more"
+    "quarantined for another \(quarantine.until.duration(since: now).ageText) because host \(quarantine.hardwareAddress) uses it"
   }
 
   package func knows(_ kinds: ResourceKind...) -> Bool { missing.isDisjoint(with: kinds) }
@@ -114,8 +114,8 @@ package struct ClusterKnowledge: Sendable {
   func gap(_ what: String, _ kinds: ResourceKind...) -> String { gap(what, kinds) }
 
   private func gap(_ what: String, _ kinds: [ResourceKind]) -> String {
-    unanswered.isDisjoint(with: kinds)
-      ? "not readable for you: \(what)" : "no answer of the API server about \(what)"
+    let cause = unanswered.isDisjoint(with: kinds) ? "permission denied" : "the API request failed"
+return "cannot read \(what): \(cause)"
   }
 
   /// - Throws: ``InspectionError`` when one of the kinds could not be read, because a plan must not treat its objects as

@@ -40,8 +40,8 @@ extension WireProof.Attempt {
       switch error.errnoCode {
       case ECONNREFUSED: outcome = .refused
       case ETIMEDOUT: outcome = .silent
-      case EHOSTUNREACH: outcome = .unreachable("no host answers for it on the link")
-      case ENETUNREACH: outcome = .unreachable("no route")
+      case EHOSTUNREACH: outcome = .unreachable("no route to host")
+      case ENETUNREACH: outcome = .unreachable("network is unreachable")
       default: outcome = .unreachable(error.plainText)
       }
     } catch {

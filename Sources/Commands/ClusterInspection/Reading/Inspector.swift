@@ -123,7 +123,7 @@ package struct Inspector: Sendable {
     guard let service = service.value ?? nil else {
       guard !service.isUnreadable else {
         throw InspectionError(
-          cluster.gap("services in namespace \(name.namespace)", Service.resource))
+          cluster.gap("Services in namespace \(name.namespace)", Service.resource))
       }
       throw InspectionError(try await missing(name))
     }
@@ -138,14 +138,14 @@ package struct Inspector: Sendable {
   }
 
   private func missing(_ name: NamespacedName) async throws -> String {
-    let text = "there is no service \(name.name) in namespace \(name.namespace)"
+    let text = "Service \"\(name.name)\" not found in namespace \(name.namespace)"
     let options = ListOptions(
       fieldSelector: "metadata.name=\(name.name)", representation: .metadata)
     guard let others = try? await client.list(Service.resource, options: options).items,
       !others.isEmpty
     else { return text }
     let places = others.compactMap { $0[path: ["metadata", "namespace"]]?.stringValue }.sorted()
-    return "\(text); there is one in \(places.inWords())"
+    return "\(text); a Service with this name exists in \(places.inWords())"
   }
 
   /// The Services that have an address, by name.
@@ -211,7 +211,7 @@ package struct Inspector: Sendable {
   private static func silence(of cluster: ClusterKnowledge) -> WireProof.Silence {
     switch cluster.states {
     case .forbidden: .forbidden
-    case .unanswered: .undelivered("no answer about \(ConfigurationState.resource.plural)")
+    case .unanswered: .undelivered("failed to list \(ConfigurationState.resource.plural)")
     case .lacking: .upstream
     // Without the right to read the workloads, it is unknown whether the speakers are upstream's.
     case .found: cluster.parts?.make == .upstream ? .upstream : .nobody
@@ -335,7 +335,7 @@ package struct Inspector: Sendable {
         .ask(speakers.values.map { .init(speaker: $0, want: [want]) }, about: nil)
       for node in speakers.keys {
         guard let silence = replies.silence(of: node) else { continue }
-        reader.note { $0.failed.insert("speaker on \(node): \(silence.text)") }
+        reader.note { $0.failed.insert("the speaker on \(node): \(silence.text)") }
       }
       return replies.answers
     } catch let error as KubernetesError where error.isMissingRight {

@@ -91,7 +91,7 @@ package struct InstalledParts: Sendable, Hashable {
 
 extension InstalledParts.Part: ReportRow {
   static let fields: [ReportField<Self>] = [
-    .init(column: "PART", key: "name") { .text($0.name) },
+    .init(column: "COMPONENT", key: "name") { .text($0.name) },
     .init(column: "READY") { .text("\($0.ready)/\($0.desired)") },
     .init(key: "ready") { .number($0.ready) },
     .init(key: "desired") { .number($0.desired) },

@@ -110,12 +110,12 @@ package struct SpeakerInquiry: Sendable {
     try? await withdraw(question, speaker.metadata.name)
     if let answer = answer ?? nil { return .answered(answer) }
     guard let delivered = delivery.withLock(\.self) else {
-      return .undelivered("it took no question within \(Self.timeout.components.seconds) s")
+      return .undelivered("the request timed out after \(Self.timeout.components.seconds) s")
     }
     // The speaker needs several such requests for its answer, so a slow delivery explains the time-out.
     let delay = delivered - start
     return delay * 4 < Self.timeout
-      ? .silent : .undelivered("it took \(delay.latencyText) for the question alone")
+      ? .silent : .undelivered("the request took \(delay.latencyText), which left too little time for a response")
   }
 
   private static func newID() -> String {

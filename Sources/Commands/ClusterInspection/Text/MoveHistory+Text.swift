@@ -5,20 +5,20 @@ extension MoveHistory {
   /// The moves as a table below an explanation.
   package func text(_ style: TerminalStyle = .plain, now: Timestamp) -> String {
     let failures = failures.map { "\($0.at.rfc3339)  \($0.message)\n" }.joined()
-    if let silence { return "\nHISTORY\n\(silence.historyText)\n\(failures)" }
+    if let silence { return "\nHISTORY\nNot available: \(silence.historyText).\n\(failures)" }
     var text = "\nHISTORY\n"
     if entries.isEmpty {
-      text += silent.isEmpty ? "no speaker remembers a move\n" : ""
+      text += silent.isEmpty ? "No moves were recorded.\n" : ""
     } else {
       text += TextTable(entries).text(style)
     }
     text += failures
     for (node, silence) in silent.sorted(by: { $0.key < $1.key }) {
-      text += "the moves to \(node) are missing: its speaker is silent (\(silence.text))\n"
+      text += "warning: moves to \(node) are not shown: \(silence.text)\n"
     }
     if let (node, since) = shortest {
       text +=
-        "complete for the last \(now.duration(since: since).ageText): then the speaker on \(node) started\n"
+        "The history is complete for the last \(now.duration(since: since).ageText), since the speaker on \(node) started.\n"
     }
     return text
   }
@@ -39,11 +39,9 @@ extension WireProof.Silence {
   /// The reason why there is no history.
   package var historyText: String {
     switch self {
-    case .notWanted: "speakers remember it, and were not asked"
-    case .forbidden: "you may not ask speakers"
-    case .upstream: "speakers of upstream remember no moves"
-    case .nobody: "there is no speaker to ask"
-    case .busy, .noAnswer, .undelivered, .notServed: text
+    case .upstream: "upstream MetalLB speakers do not record moves"
+case .nobody: "there is no speaker to query"
+case .notWanted, .forbidden, .busy, .noAnswer, .undelivered, .notServed: text
     }
   }
 }
@@ -60,22 +58,22 @@ extension Duration {
 }
 
 extension ServiceL2Status.Previous {
-  /// The last move of a Service: `3d ago from worker-1, which died: at most 0.74 s without owner`.
+  /// The last move of a Service: `3d ago from worker-1 because that node failed (up to 0.74 s of downtime)`.
   func text(now: Timestamp) -> String {
     let reason =
-      switch MoveCause(anySpelling: cause) {
-      case .death: "which died"
-      case .handover: "whose speaker ended"
-      case .drain: "which was being drained"
-      case .configuration: "as configuration or endpoints had changed"
-      case .rebalance: "for an even share"
-      case .start: "as this node had come back"
-      case nil: cause
+      switch MoveCause(rawValue: cause) {
+      case .death: "because that node failed"
+case .handover: "because its speaker shut down"
+case .drain: "because that node was drained"
+case .configuration: "because the configuration or the endpoints changed"
+case .rebalance: "because the addresses were rebalanced"
+case .start: "because the current node rejoined"
+case nil: "(\(cause))"
       }
     let gap = gapMilliseconds.flatMap { milliseconds in
       milliseconds < 5
-        ? nil : ": at most \(Duration.milliseconds(milliseconds).gapText) without owner"
+        ? nil : " (up to \(Duration.milliseconds(milliseconds).gapText) of downtime)"
     }
-    return "\(now.duration(since: at).ageText) ago from \(node), \(reason)\(gap ?? "")"
+    return "\(now.duration(since: at).ageText) ago from \(node) \(reason)\(gap ?? "")"
   }
 }

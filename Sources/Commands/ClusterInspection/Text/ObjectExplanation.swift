@@ -19,12 +19,11 @@ extension StatusReport {
     let pool = cluster.configuration.pool(containing: address)?.name
     let knowsAll = survey?.isPartial == false
     let result: InspectionResult = cluster.knowsPools && knowsAll ? .looksRight : .unclear
-    let isSilent = !knowsAll && cluster.unanswered.contains(Service.resource)
-    let services =
-      knowsAll ? "no service" : isSilent ? "no service known here" : "no service that you may read"
-    let text =
-      pool.map { "\(services) has \(address); pool \($0) may give it to one" }
-      ?? "\(services) has \(address)\(cluster.knowsPools ? ", and no pool" : "")"
+    let scope = knowsAll ? "" : " that could be read"
+let origin =
+pool.map { " It belongs to pool \($0)." }
+?? (cluster.knowsPools ? " It does not belong to any pool." : "")
+let text = "Address \(address) is not assigned to any Service\(scope).\(origin)"
     var json: JSONObject = [
       "addresses": [.string("\(address)")], "result": .string(result.rawValue),
     ]
@@ -47,31 +46,31 @@ extension StatusReport {
       return ObjectExplanation(
         result: .broken,
         text: refusals.map {
-          "pool \(name) is \(style.alarming("broken")): \($0.message)\n\($0.fix.fixText(style))"
+          "Pool \(name) is \(style.alarming("not working")): \($0.message)\n\($0.fix.fixText(style))"
         }
         .joined(), json: json(ofObject: name, .broken, refusals))
     }
     let own = problems.filter { $0.object.hasSuffix(" \(name)") }
     let knowsAdvertisements = cluster.knows(L2Advertisement.resource, BGPAdvertisement.resource)
-    let rest = "has \(pool.free) of \(pool.total) addresses left"
+    let rest = "has \(pool.free) of \(pool.total) addresses available"
     var result = InspectionResult.looksRight
     var text: String
     if !pool.advertisedBy.isEmpty {
-      text = "pool \(name) \(rest), and \(pool.advertisedBy.inWords()) announces them\n\n"
+      text = "Pool \(name) \(rest) and is advertised via \(pool.advertisedBy.inWords())\n\n"
     } else if knowsAdvertisements {
       result = .broken
-      text = "pool \(name) is \(style.alarming("broken")): nothing advertises it\n\n"
+      text = "Pool \(name) is \(style.alarming("not working")): no L2Advertisement or BGPAdvertisement selects it\n\n"
     } else {
       result = .unclear
       let gap = cluster.gap("advertisements", L2Advertisement.resource, BGPAdvertisement.resource)
-      text = "pool \(name) \(rest); \(gap)\n\n"
+      text = "Pool \(name) \(rest); \(gap)\n\n"
     }
     if !knowsServices, result == .looksRight { result = .unclear }
     if own.contains(where: { $0.state == .failed }) { result = .broken }
     text += self.text(.pools, name: name, namespace: nil, isWide: false, style: style)
     let waiting = (survey?.rows ?? []).filter { $0.state == .waiting }.map { "\($0.name)" }
     if !waiting.isEmpty {
-      text += "waiting for an address of any pool: \(waiting.inWords(limit: 10))\n"
+      text += "Services waiting for an address (from any pool): \(waiting.inWords(limit: 10))\n"
     }
     for problem in own { text += "\(problem.message)\n\(problem.fix.fixText(style))" }
     text += unreadable.text(commands, style)
@@ -92,19 +91,19 @@ extension StatusReport {
     let labels = cluster.view.nodes[name]?.labels ?? [:]
     for pool in cluster.configuration.pools where !pool.l2Advertisements.isEmpty {
       if !pool.l2Advertisements.contains(where: { $0.selectsNode(labels: labels) }) {
-        reasons.append("no advertisement of pool \(pool.name) selects it")
+        reasons.append("no L2Advertisement for pool \(pool.name) selects the node")
       }
     }
     let own = problems.filter { $0.object.hasSuffix(" \(name)") }
     let mayNothing = node.speaker != "ready" || !node.refusals.isEmpty
     var text =
-      "node \(name) announces \(rows.count.counted("service"))\(knowsServices ? "" : " of those that are readable")"
+      "Node \(name) announces \(rows.count.counted("Service"))\(knowsServices ? "" : " (some objects could not be read)")"
     text += rows.isEmpty ? "" : ": \(rows.map { "\($0.name)" }.inWords(limit: 10))"
     text += "\n\n" + self.text(.nodes, name: name, namespace: nil, isWide: true, style: style)
-    if !reasons.isEmpty { text += "\nwhy not more: \(reasons.joined(separator: "; "))\n" }
+    if !reasons.isEmpty { text += "\nRestrictions: \(reasons.joined(separator: "; "))\n" }
     if reasons.isEmpty {
       text +=
-        "\nit may announce every service, and gets those whose hash with its name comes first\n"
+        "\nThe node is eligible for all Services. In layer 2 mode, it announces those for which it wins the election.\n"
     }
     for problem in own { text += "\(problem.message)\n\(problem.fix.fixText(style))" }
     text += unreadable.text(commands, style)

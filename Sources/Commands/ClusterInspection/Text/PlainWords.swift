@@ -71,7 +71,7 @@ package struct PastedCommands: Sendable, Hashable {
   /// Gives this user a role of the installation. It has to be run by an administrator.
   func grant(_ role: String, in namespace: String? = nil) -> String {
     let kind = namespace == nil ? "clusterrolebinding" : "rolebinding"
-    var (name, subject) = ("NAME", "--user=YOU")
+    var (name, subject) = ("NAME", "--user=USER")
     if let user {
       let account = "system:serviceaccount:"
       subject =

@@ -7,10 +7,10 @@ extension ServiceExplanation {
   /// - Parameter isWide: also explains why earlier pools were skipped.
   package func text(_ style: TerminalStyle = .plain, isWide: Bool = false) -> String {
     var text = style.wrapped(headline(style)) + "\n\n"
-    let names = ([Check.Link.connection.rawValue] + checks.map(\.name)).map(\.count).max() ?? 0
+    let names = ([Check.Link.connection.rawValue] + checks.map(\.label)).map(\.count).max() ?? 0
     let states = checks.map(\.state.rawValue.count).max() ?? 0
     for check in checks {
-      let name = check.name.padded(to: names)
+      let name = check.label.padded(to: names)
       let state = check.state.text(style, width: states)
       let message = style.wrapped(check.message, at: names + states + 4)
       text += "\(name)  \(state)  \(message)".trimmingEnd + "\n"
@@ -28,16 +28,15 @@ extension ServiceExplanation {
   }
 
   private func headline(_ style: TerminalStyle) -> String {
-    let place = addresses.map(\.description).inWords()
-    switch result {
-    case .works, .looksRight:
-      return "\(service) \(result.rawValue)" + (place.isEmpty ? "" : " at \(place)")
-    case .unclear:
-      return "\(service) is \(style.warning("unclear")): nothing proves that it works"
-        + (place.isEmpty ? "" : " at \(place)")
-    case .broken:
-      let cause = checks.first { $0.state == .failed }
-      return "\(service) is \(style.alarming("broken")): \(cause?.headline ?? cause?.message ?? "")"
+    let list = addresses.map(\.description).joined(separator: ", ")
+let subject = "Service \(service)" + (list.isEmpty ? "" : " (\(list))")
+switch result {
+case .works: return "\(subject) is working"
+case .looksRight: return "\(subject) looks correct, but connectivity was not verified"
+case .unclear: return "\(subject) \(style.warning("could not be verified"))"
+case .broken:
+let cause = checks.first { $0.state == .failed }
+return "Service \(service) is \(style.alarming("not working")): \(cause?.headline ?? cause?.message ?? "")"
     }
   }
 
@@ -85,20 +84,20 @@ extension SourceReader.Unreadable {
   package func text(_ commands: PastedCommands, _ style: TerminalStyle = .plain) -> String {
     var commands = commands
     commands.user = user
-    var lines = failed.sorted().map { style.wrapped("no answer: \($0)") + "\n" }.joined()
+    var lines = failed.sorted().map { style.wrapped("warning: failed to query \($0)") + "\n" }.joined()
     if !otherInstallations.isEmpty {
       lines += style.line(
-        "note: MetalLB also runs in \(otherInstallations.inWords()), which this leaves out:",
+        "MetalLB is also installed in \(otherInstallations.inWords()). To inspect another installation, run:",
         commands.metallb("status", installation: otherInstallations[0]))
     }
     if let namespace = mayNotAskIn {
       lines += style.line(
-        "you may not ask speakers. An administrator can change that:",
+        "You do not have permission to query the speakers. An administrator can grant it with:",
         commands.grant("metallb-tools-probe", in: namespace))
     }
     if !forbidden.isEmpty {
       lines += style.line(
-        "not readable for you: \(forbidden.sorted().joined(separator: ", ")). An administrator can change that:",
+        "You do not have permission to read \(forbidden.sorted().joined(separator: ", ")). An administrator can grant it with:",
         commands.grant("metallb-tools-view"))
     }
     return lines

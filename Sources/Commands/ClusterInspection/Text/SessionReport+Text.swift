@@ -8,11 +8,11 @@ extension SessionReport {
   package func text(_ style: TerminalStyle = .plain, isWide: Bool = false) -> String {
     if let absence { return absence.text + "\n" + (isWide ? omissionText : "") }
     let up = sessions.count(where: \.isEstablished)
-    let total = sessions.count.counted("session")
-    var text =
-      isTold
-      ? "\(up) of \(total) \(sessions.count == 1 ? "is" : "are") established\n\n"
-      : "\(total), and no speaker reports \(sessions.count == 1 ? "its state" : "their states")\n\n"
+    let total = sessions.count.counted("BGP session")
+var text =
+isTold
+? "\(up) of \(total) established\n\n"
+: "\(total) configured; no speaker reports session state\n\n"
     let shown =
       sessions.count > Self.shortListLimit
       ? sessions.filter { !$0.isEstablished } + sessions.filter(\.isEstablished) : sessions
@@ -21,13 +21,13 @@ extension SessionReport {
     }
     text += table.text(style)
     for peer in idlePeers {
-      text += style.wrapped("BGPPeer \(peer) selects no node with a speaker") + "\n"
+      text += style.wrapped("warning: BGPPeer \(peer) does not select any node that runs a speaker") + "\n"
     }
     return text + (isWide ? omissionText : "")
   }
 
   private var omissionText: String {
-    omissions.map { "\($0.node): BGPPeer \($0.peer) does not select it\n" }.joined()
+    omissions.map { "BGPPeer \($0.peer) does not select node \($0.node)\n" }.joined()
   }
 
   /// One line for each prefix and peer.
@@ -56,7 +56,7 @@ extension SessionReport {
       let listed = session.reported?.routes?.count ?? 0
       guard let sent = session.reported?.sent, sent > listed else { return nil }
       return
-        "\(session.node) told \(session.peer) \(sent) prefixes; \(listed) of them are listed\n"
+        "Showing \(listed) of \(sent.counted("prefix", "prefixes")) that \(session.node) advertises to \(session.peer).\n"
     }
     return table.text(style) + omissions.joined()
   }
@@ -69,9 +69,9 @@ extension SessionReport {
 extension SessionReport.Absence {
   fileprivate var text: String {
     switch self {
-    case .noPeer: "no BGP peer is configured"
-    case .unreadable(let kind): "BGP sessions are unclear: \(kind.plural) are not readable"
-    case .notSelected: "no session is wanted: no BGPPeer selects a node with a speaker"
+    case .noPeer: "No BGP peers are configured."
+    case .unreadable(let kind): "Cannot list BGP sessions: failed to read \(kind.plural)."
+    case .notSelected: "No BGP sessions are expected: no BGPPeer selects a node that runs a speaker."
     }
   }
 }

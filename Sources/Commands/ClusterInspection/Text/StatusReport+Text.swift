@@ -38,7 +38,7 @@ extension StatusReport {
       text += table.text(style)
       let unknown = survey.count(.unknown)
       if unknown > 0 {
-        text += "of \(unknown.counted("service")) the announcing node is not readable\n"
+        text += "Cannot determine the announcing node of \(unknown.counted("Service")).\n"
       }
     }
     let rest = unreadable.text(commands, style)
@@ -51,17 +51,17 @@ extension StatusReport {
       return style.alarming("MetalLB is not installed")
     }
     let name = "MetalLB" + (cluster.parts?.version.map { " \($0)" } ?? "")
-    let place = "\(name) in \(cluster.location.namespace)"
+    let place = "\(name) in namespace \(cluster.location.namespace)"
     switch result {
-    case .works, .looksRight: return "\(place) \(result.rawValue)"
+    case .works, .looksRight: return "\(place) is healthy"
     case .unclear:
       let reason =
         cluster.unanswered.isEmpty
-        ? "too little is readable" : "the API server does not answer everything"
-      return "\(place) is \(style.warning("unclear")): \(reason)"
+        ? "some resources could not be read" : "some API requests failed"
+      return "\(place) \(style.warning("could not be fully checked")): \(reason)"
     case .broken:
       let count = problems.count { $0.state == .failed }
-      return "\(place) is \(style.alarming("broken")): \(count.counted("problem"))"
+      return "\(place) is \(style.alarming("unhealthy")): \(count.counted("problem")) found"
     }
   }
 
@@ -70,7 +70,7 @@ extension StatusReport {
     _ style: TerminalStyle = .plain, commands: PastedCommands
   ) -> String {
     let text = problemText(style, commands: commands)
-    let none = result == .unclear ? "no problems in what is readable\n" : "no problems\n"
+    let none = result == .unclear ? "No problems found in the resources that could be read.\n" : "No problems found.\n"
     return (text.isEmpty ? none : String(text.dropFirst())) + unreadable.text(commands, style)
   }
 
@@ -141,7 +141,7 @@ extension StatusReport {
   func missing(
     _ name: String, in view: StatusView, _ namespace: String? = nil
   ) -> InspectionError {
-    let object = "\(view.rawValue.dropLast()) \(name)"
+    let object = "\(view == .services ? "Service" : String(view.rawValue.dropLast())) \"\(name)\""
     guard let names = names(in: view, namespace) else {
       let kind =
         switch view {
@@ -149,16 +149,13 @@ extension StatusReport {
         case .pools: IPAddressPool.resource
         case .nodes: KubernetesAPI.Node.resource
         }
-      return InspectionError(
-        cluster.unanswered.contains(kind)
-          ? "\(object) cannot be looked up: no answer of the API server about \(view.rawValue)"
-          : "\(object) cannot be looked up: \(view.rawValue) are not readable")
+      return InspectionError(cluster.gap(object, kind))
     }
     let others = Set(names).sorted()
     return InspectionError(
-      "there is no \(object)"
+      "\(object) not found"
         + (view == .services ? namespace.map { " in namespace \($0)" } ?? "" : "")
-        + (others.isEmpty ? "" : "; there is \(others.inWords())"))
+        + (others.isEmpty ? "" : "; available: \(others.inWords())"))
   }
 
   /// - Parameters:
@@ -186,11 +183,11 @@ extension StatusReport {
   private func serviceText(
     _ name: String?, _ namespace: String?, isWide: Bool, _ style: TerminalStyle
   ) -> String {
-    guard survey != nil else { return cluster.gap("services", Service.resource) + "\n" }
+    guard survey != nil else { return cluster.gap("Services", Service.resource) + "\n" }
     let table = TextTable(rows(name, namespace), isWide ? .wide : .list)
     guard table.isEmpty else { return table.text(style) }
-    return "no service of type LoadBalancer"
-      + (namespace.map { " in namespace \($0); -A shows those of all" } ?? "") + "\n"
+    return "No Services of type LoadBalancer found"
++ (namespace.map { " in namespace \($0). Use -A to list all namespaces" } ?? "") + ".\n"
   }
 
   /// A line for each address in use, then the free ranges.
@@ -199,7 +196,7 @@ extension StatusReport {
       let rows = (survey?.rows ?? []).filter { $0.pool == pool.name }
       var held: [IPAddress: [ServiceSurvey.Row]] = [:]
       for row in rows { for address in row.addresses { held[address, default: []].append(row) } }
-      var table = TextTable(header: ["POOL", "ADDRESS", "HELD BY", "OWNER"])
+      var table = TextTable(header: ["POOL", "ADDRESS", "SERVICES", "NODE"])
       for (address, rows) in held.sorted(by: { $0.key < $1.key }) {
         table.add([
           pool.name, "\(address)", rows.map { "\($0.name)" }.cell,
@@ -207,8 +204,8 @@ extension StatusReport {
         ])
       }
       let free = pool.ranges.flatMap { $0.subtracting(held.keys) }.map(\.notation)
-      return (table.isEmpty ? "\(pool.name): no service has an address of it\n" : table.text(style))
-        + "free: \(free.isEmpty ? "none" : free.inWords(limit: 10))\n"
+      return (table.isEmpty ? "Pool \(pool.name) has no assigned addresses.\n" : table.text(style))
+        + "Available: \(free.isEmpty ? "none" : free.inWords(limit: 10))\n"
     }.joined(separator: "\n")
   }
 
