@@ -438,8 +438,8 @@ let wings: [[Target]] = [
           "NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI",
           "LegacyConfiguration", "ClusterConfiguration", "KubernetesClient", "IPAllocation",
           "ServiceAssignment", "Layer2", "Announcement", "KubernetesTesting", "LabCluster",
-          "ManualTime", "Timekeeping",
-        ]),
+          "ManualTime", "Timekeeping", "GoldenFiles",
+        ], exclude: ["Golden"]),
     ]),
   wing(
     "Development",

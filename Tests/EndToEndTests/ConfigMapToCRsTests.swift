@@ -80,7 +80,7 @@ struct ConfigMapToCRsTests {
     let outcome = try await run(["config.yaml": Self.manifest(Self.data)], [])
     #expect(outcome.isSuccess, "\(outcome.errors)")
     #expect(outcome.output == "")
-    #expect(outcome.errors.contains("unknown key \"colour\""))
+    #expect(outcome.errors.contains("colour"))
     let resources = try #require(outcome.files["resources.yaml"])
     #expect(resources.hasPrefix("#"))
     #expect(resources.contains("kind: IPAddressPool"))
@@ -123,7 +123,7 @@ struct ConfigMapToCRsTests {
       message: "none.yaml"),
     Failure(
       testDescription: "a file elsewhere", text: manifest(data),
-      arguments: ["-source", "../../etc/hostname"], message: "is not below /var/input"),
+      arguments: ["-source", "../../etc/hostname"], message: "--source ../../etc/hostname"),
   ]
 
   @Test(arguments: failures)

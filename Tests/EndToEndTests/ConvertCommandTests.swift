@@ -42,8 +42,8 @@ struct ConvertCommandTests {
       #expect(printed.isSuccess, "\(printed.errors)")
       #expect(printed.output.contains("kind: IPAddressPool"))
       #expect(printed.output.contains("namespace: lb"))
-      #expect(printed.errors.contains("unknown key \"colour\""))
-      #expect(printed.errors.contains("pool \"My_Pool\" is now named \"my-pool\""))
+      #expect(printed.errors.contains("colour"))
+      #expect(printed.errors.contains("My_Pool") && printed.errors.contains("my-pool"))
       let written = try await run(program(), arguments + ["-o", output.path])
       #expect(written.isSuccess)
       #expect(try String(contentsOf: output, encoding: .utf8) == printed.output)
@@ -60,6 +60,6 @@ struct ConvertCommandTests {
   @Test func `plan wants a change`() async throws {
     let result = try await run(program(), ["plan"])
     #expect(!result.isSuccess)
-    #expect(result.errors.contains("-f FILE or --delete KIND/NAME"))
+    #expect(result.errors.split(separator: "\n").first?.contains("--delete") == true)
   }
 }

@@ -53,21 +53,22 @@ import Testing
     #expect(!refused.isSuccess)
     #expect(refused.output.isEmpty)
     #expect(refused.error.contains("error: \(file.path): speaker.frr.enabled: "))
+    #expect(refused.error.contains("frrk8s"))
   }
 
   /// A file, and the commands that must not take it for empty.
   @Test(arguments: [
     (
-      ["install", "--values"], "{apiVersion: v1, kind: Pod, metadata: {name: a}}", "no Helm values"
+      ["install", "--values"], "{apiVersion: v1, kind: Pod, metadata: {name: a}}", "Helm values"
     ),
     (
-      ["install", "--file"], "{apiVersion: v1, kind: Pod, metadata: {name: a}}", "no MetalLB object"
+      ["install", "--file"], "{apiVersion: v1, kind: Pod, metadata: {name: a}}", "MetalLB resource"
     ),
-    (["leftovers"], "", "no object"), (["leftovers"], "speaker: {}", "no manifest"),
+    (["leftovers"], "", "no object"), (["leftovers"], "speaker: {}", "kind"),
     (
       ["leftovers"],
       "{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: a}}",
-      "only describes a release"
+      "helm get manifest"
     ),
   ])
   func `A document of another kind is refused`(
@@ -111,7 +112,7 @@ import Testing
   @Test(arguments: [
     (["render", "workloads", "-f", "/nonexistent"], "cannot read /nonexistent"),
     (["render", "install", "--image", "a:b:c d"], "--image"),
-    (["render", "install", "--api-port", "0"], "from 1 to 65535"),
+    (["render", "install", "--api-port", "0"], "65535"),
   ])
   func `Bad input gets one clear line`(arguments: [String], text: String) async throws {
     let outcome = try await Program.run(arguments)

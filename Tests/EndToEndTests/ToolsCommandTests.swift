@@ -102,14 +102,17 @@ struct ToolsCommandTests {
       try cluster.kubeconfig.write(to: file, atomically: true, encoding: .utf8)
       defer { try? FileManager.default.removeItem(at: file) }
       let outcome = try await Program.run(
-        arguments(["explain", "\(namespace)/web"], cluster, file.path))
+        arguments(["explain", "\(namespace)/web", "-o", "json"], cluster, file.path))
       #expect(outcome.exitCode == 0, "\(outcome)")
+      let checks = try JSONValue(parsing: outcome.output)["checks"]?.arrayValue ?? []
+      let announcement = checks.first { $0["check"] == (isBGP ? "gold" : "owner") }
+      #expect(announcement?["state"] == (isBGP ? "unknown" : "ok"), "\(outcome)")
       #expect(
-        outcome.output.contains(
-          isBGP
-            ? "gold        unknown  upstream's native and FRR modes tell sessions only in metrics"
-            : "owner       ok       expected node"), "\(outcome)")
-      #expect(outcome.output.contains("from here   ok       port \(port) after "), "\(outcome)")
+        announcement?["message"]?.stringValue?.contains(isBGP ? "metrics" : "election") == true,
+        "\(outcome)")
+      let local = checks.first { $0["check"] == "from here" }
+      #expect(local?["state"] == "ok", "\(outcome)")
+      #expect(local?["message"]?.stringValue?.contains("\(port)") == true, "\(outcome)")
     }
   }
 
@@ -173,12 +176,14 @@ struct ToolsCommandTests {
       let explained = try await Program.run(
         arguments(["explain", "\(cluster.namespace)/second"], cluster, kubeconfig))
       #expect(explained.exitCode == 2)
+      let lines = explained.output.split(separator: "\n").map { $0.drop { $0 == " " } }
       #expect(
-        explained.output.contains("gold      192.0.2.3 is held by \(cluster.namespace)/web"),
-        "\(explained)")
+        lines.contains {
+          $0.hasPrefix("gold ") && $0.contains("192.0.2.3")
+            && $0.contains("\(cluster.namespace)/web")
+        }, "\(explained)")
       #expect(
-        explained.output.contains("reserved  assigns only on request (autoAssign: false)"),
-        "\(explained)")
+        lines.contains { $0.hasPrefix("reserved ") && $0.contains("autoAssign") }, "\(explained)")
       let holders = try await Program.run(arguments(["status", "pools"], cluster, kubeconfig))
       #expect(
         holders.output.contains("gold  192.0.2.3  \(cluster.namespace)/web"), "\(holders)")
@@ -225,7 +230,7 @@ struct ToolsCommandTests {
       let explained = try await run("explain", "echo")
       #expect(explained.exitCode != 2, "\(explained)")
       #expect(explained.output.contains("owner       ok       worker-7"), "\(explained)")
-      #expect(explained.output.contains("not readable for you: "), "\(explained)")
+      #expect(explained.output.contains("--clusterrole=metallb-tools-view"), "\(explained)")
       #expect(try await run("explain", "192.0.2.9").output.contains("\(home)/echo"))
       let services = try await run("status", "services")
       #expect(services.exitCode == 1)
@@ -233,7 +238,7 @@ struct ToolsCommandTests {
       #expect(services.output.contains("192.0.2.9"), "\(services)")
       let peers = try await run("peers")
       #expect(peers.exitCode == 1)
-      #expect(peers.output.contains("not readable for you: "), "\(peers)")
+      #expect(peers.output.contains("--clusterrole=metallb-tools-view"), "\(peers)")
       try await client.delete(Namespace.self, home)
     }
   }
@@ -250,7 +255,8 @@ struct ToolsCommandTests {
       // As with kubectl, and the same words for all three.
       #expect(try await Program.run(arguments(["peers", "-A"], cluster, kubeconfig)).exitCode == 0)
       let own = try await Program.run(arguments(["status", "services"], cluster, kubeconfig))
-      #expect(own.output.contains("no service of type LoadBalancer in namespace default"), "\(own)")
+      #expect(
+        own.output.contains("namespace default") && !own.output.contains("NAMESPACE"), "\(own)")
       let all = try await Program.run(arguments(["status", "services", "-A"], cluster, kubeconfig))
       #expect(all.output.contains("web"), "\(all)")
     }

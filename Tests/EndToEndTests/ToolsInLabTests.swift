@@ -13,14 +13,17 @@ extension SharedLabTests {
         try await shell.quickStart()
         try await shell.addPlugin()
 
-        try await shell.expect("metallb status", 0, ["metallb-system works", "speaker"])
+        try await shell.expect("metallb status", 0, ["metallb-system", "speaker"])
         let works = try await shell.expect(
-          "metallb explain web", 0, ["works at", "connection  ok"])
+          "metallb explain web", 0, ["connection  ok"])
         let owner = try await shell.owner()
-        #expect(works.contains(": \(owner) answered after"), "\(owner)\n\(works)")
+        #expect(
+          works.split(separator: "\n").contains {
+            $0.hasPrefix("ARP/NDP     ok") && $0.contains(" to \(owner) ")
+          }, "\(owner)\n\(works)")
 
         // As kubectl's plug-in, with its completion.
-        try await shell.expect("kubectl metallb status -A", 0, ["works"])
+        try await shell.expect("kubectl metallb status -A -o json", 0, ["\"works\""])
         let names = try await shell.output("kubectl __complete metallb explain '' 2>/dev/null")
         #expect(names.split(separator: "\n").contains("web"), "\(names)")
         #expect(names.split(separator: "\n").last == ":4", "\(names)")
@@ -30,7 +33,7 @@ extension SharedLabTests {
         let broken = try await shell.expect("metallb explain web", 2, ["advertised  failed"])
         let fix = try #require(broken.split(separator: "fix: ").last?.split(separator: "\n").first)
         try await shell(String(fix))
-        try await shell.expect("metallb explain web --wait 30s", 0, ["works at"])
+        try await shell.expect("metallb explain web --wait 30s -o json", 0, ["\"works\""])
 
         // The speaker of the owner ends: another node takes over, as the advertisement says, and both remember.
         try await shell(
@@ -43,7 +46,7 @@ extension SharedLabTests {
           kubectl -n metallb-system delete pod --field-selector spec.nodeName=\(owner)
           """)
         try await shell("kubectl -n metallb-system rollout status daemonset/speaker --timeout=2m")
-        try await shell.expect("metallb explain web --wait 30s", 0, ["works at"])
+        try await shell.expect("metallb explain web --wait 30s -o json", 0, ["\"works\""])
         try await shell.expect(
           "metallb explain web --history --save $HOME/move.pcapng", 0,
           ["HISTORY", owner, "handover"])
@@ -66,10 +69,11 @@ extension SharedLabTests {
         link.split(separator: " ").drop { $0 != "link/ether" }.dropFirst().first)
       try await shell("nsenter --net=$CLIENT ip addr add ${ADDRESSES%%-*}/32 dev \(device)")
       try await shell.expect(
-        "metallb explain ${ADDRESSES%%-*}", 2,
-        ["answer      failed  \(hardware) answers for ", "which is no node"])
+        "metallb explain ${ADDRESSES%%-*} -o json", 2,
+        ["\"OtherHost\"", String(hardware)])
       try await shell("nsenter --net=$CLIENT ip addr del ${ADDRESSES%%-*}/32 dev \(device)")
-      try await shell.expect("metallb explain ${ADDRESSES%%-*} --wait 30s", 0, ["works at"])
+      try await shell.expect(
+        "metallb explain ${ADDRESSES%%-*} --wait 30s -o json", 0, ["\"works\""])
     }
 
     /// A firewall on the owner drops connections, and lets ARP through.
@@ -81,9 +85,9 @@ extension SharedLabTests {
           chain web { type filter hook prerouting priority -400; tcp dport 80 drop; }
         }'
         """)
-      try await shell.expect("metallb explain web", 2, ["answer      ok", "connection  failed"])
+      try await shell.expect("metallb explain web", 2, ["ARP/NDP     ok", "connection  failed"])
       try await shell("\(node) nft delete table inet closed")
-      try await shell.expect("metallb explain web --wait 30s", 0, ["works at"])
+      try await shell.expect("metallb explain web --wait 30s -o json", 0, ["\"works\""])
     }
 
     /// The Pods go. They may serve for a moment; the first fault that is named is the right one.
@@ -96,7 +100,7 @@ extension SharedLabTests {
         """, 2, ["endpoints   failed"])
       try await shell("kubectl scale deployment web --replicas=2")
       try await shell("kubectl rollout status deployment web --timeout=2m")
-      try await shell.expect("metallb explain web --wait 30s", 0, ["works at"])
+      try await shell.expect("metallb explain web --wait 30s -o json", 0, ["\"works\""])
     }
 
     /// The owner's node is cut off. Who watches sees one owner after the other.
@@ -118,7 +122,7 @@ extension SharedLabTests {
       }
       let changes = owners.indices.filter { $0 == 0 || owners[$0] != owners[$0 - 1] }
       #expect(changes.count == 2 && owners.first == "ok \(owner)", "\(text)")
-      #expect(text.contains("from \(owner), which died: at most "), "\(text)")
+      #expect(text.contains("from \(owner) because that node failed (up to "), "\(text)")
       try await shell("kubectl wait --for=condition=Ready nodes --all --timeout=3m")
     }
 
@@ -129,7 +133,7 @@ extension SharedLabTests {
         var shell = shell
         try await shell.addPlugin()
         try await shell("kubectl apply -f $ROUTER_OBJECTS")
-        try await shell.expect("metallb peers --wait 1m", 0, ["3 of 3 sessions are established"])
+        try await shell.expect("metallb peers --wait 1m", 0, ["3 of 3 "])
 
         let peer = try await shell.output("kubectl -n metallb-system get bgppeers -o name")
           .trimmingCharacters(in: .whitespacesAndNewlines)
@@ -145,9 +149,9 @@ extension SharedLabTests {
         try await shell("until metallb peers >/dev/null; [ $? = 2 ]; do sleep 1; done")
         try await shell.expect(
           "metallb peers", 2,
-          ["it expects another AS than 64999", "fix: set myASN of BGPPeer"])
+          ["64999", "2/2", "spec.myASN"])
         try await setAS(asNumber)
-        try await shell.expect("metallb peers --wait 2m", 0, ["3 of 3 sessions are established"])
+        try await shell.expect("metallb peers --wait 2m", 0, ["3 of 3 "])
       }
     }
   }

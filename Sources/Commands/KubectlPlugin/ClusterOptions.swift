@@ -9,7 +9,8 @@ package struct ClusterOptions: ParsableArguments {
   @Option(
     name: .customLong("metallb-namespace"),
     help: ArgumentHelp(
-"Namespace in which MetalLB is installed. Defaults to $METALLB_NAMESPACE, or is detected automatically.", valueName: "namespace"))
+      "Namespace in which MetalLB is installed. Defaults to $METALLB_NAMESPACE, or is detected automatically.",
+      valueName: "namespace"))
   package var metalLBNamespace: String?
 
   @Option(help: ArgumentHelp("Name of the kubeconfig context to use.", valueName: "name"))
@@ -96,7 +97,8 @@ struct InspectionOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-"Repeat the check every second until it passes or the timeout expires, for example 30s or 2m.", valueName: "duration"))
+      "Repeat the check every second until it passes or the timeout expires, for example 30s or 2m.",
+      valueName: "duration"))
   var wait: WaitDuration?
 
   @Flag(name: .shortAndLong, help: "Watch for changes and update the output.")
@@ -137,7 +139,8 @@ struct WaitDuration: ExpressibleByArgument, Sendable {
 /// The namespace of Services, with kubectl's options.
 struct ServiceScope: ParsableArguments {
   @Option(
-    name: .shortAndLong, help: "Namespace of the Services. Defaults to the namespace of the current context.")
+    name: .shortAndLong,
+    help: "Namespace of the Services. Defaults to the namespace of the current context.")
   var namespace: String?
 
   @Flag(name: [.customShort("A"), .long], help: "Include Services in all namespaces.")

@@ -25,14 +25,20 @@ package struct ConvertCommand: AsyncParsableCommand {
       """)
 
   @Option(
-    name: [.customShort("f"), .long], help: ArgumentHelp("Manifest that contains the ConfigMap or AddressPools. Use - for standard input.", valueName: "file"))
+    name: [.customShort("f"), .long],
+    help: ArgumentHelp(
+      "Manifest that contains the ConfigMap or AddressPools. Use - for standard input.",
+      valueName: "file"))
   var filename: String?
 
-  @Flag(name: .customLong("only-data"), help: "Treat the input as the value of the ConfigMap's \"config\" key instead of a manifest.")
+  @Flag(
+    name: .customLong("only-data"),
+    help: "Treat the input as the value of the ConfigMap's \"config\" key instead of a manifest.")
   var onlyData = false
 
   @Flag(
-    name: .customLong("from-cluster"), help: "Read the ConfigMap and AddressPools from the cluster.")
+    name: .customLong("from-cluster"), help: "Read the ConfigMap and AddressPools from the cluster."
+  )
   var fromCluster = false
 
   @OptionGroup(title: "Cluster options (with --from-cluster)") var cluster: ClusterOptions
@@ -43,7 +49,9 @@ package struct ConvertCommand: AsyncParsableCommand {
   @Flag(help: "Store BGP passwords in Secrets instead of in the BGPPeers.")
   var secrets = false
 
-  @Option(name: [.customShort("o"), .long], help: ArgumentHelp("Write to this file instead of standard output.", valueName: "file"))
+  @Option(
+    name: [.customShort("o"), .long],
+    help: ArgumentHelp("Write to this file instead of standard output.", valueName: "file"))
   var output: String?
 
   package init() {}

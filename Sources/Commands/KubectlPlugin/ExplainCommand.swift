@@ -31,7 +31,10 @@ package struct ExplainCommand: AsyncParsableCommand {
         kubectl metallb explain node/worker-1
       """)
 
-  @Argument(help: ArgumentHelp("A Service (NAME, NAMESPACE/NAME or svc/NAME), an IP address, pool/NAME or node/NAME.", valueName: "target"))
+  @Argument(
+    help: ArgumentHelp(
+      "A Service (NAME, NAMESPACE/NAME or svc/NAME), an IP address, pool/NAME or node/NAME.",
+      valueName: "target"))
   var what: String
 
   @OptionGroup var scope: ServiceScope
@@ -40,7 +43,10 @@ package struct ExplainCommand: AsyncParsableCommand {
   @Flag(help: "Show when and why the addresses of the Service moved between nodes.")
   var history = false
 
-  @Option(help: ArgumentHelp("Save the ARP and NDP packets captured around the last move to a pcapng file.", valueName: "file"))
+  @Option(
+    help: ArgumentHelp(
+      "Save the ARP and NDP packets captured around the last move to a pcapng file.",
+      valueName: "file"))
   var save: String?
 
   package init() {}

@@ -21,10 +21,16 @@ package struct GatherCommand: AsyncParsableCommand {
         kubectl metallb gather --limit 10 -o case.tar
       """)
 
-  @Option(name: .shortAndLong, help: ArgumentHelp("Path of the archive. Defaults to metallb-TIMESTAMP.tar.", valueName: "file"))
+  @Option(
+    name: .shortAndLong,
+    help: ArgumentHelp("Path of the archive. Defaults to metallb-TIMESTAMP.tar.", valueName: "file")
+  )
   var output: String?
 
-  @Option(help: ArgumentHelp("Maximum total size of the collected files. Logs are truncated first.", valueName: "megabytes"))
+  @Option(
+    help: ArgumentHelp(
+      "Maximum total size of the collected files. Logs are truncated first.", valueName: "megabytes"
+    ))
   var limit = 50
 
   @OptionGroup var cluster: ClusterOptions
@@ -49,7 +55,8 @@ package struct GatherCommand: AsyncParsableCommand {
       let path = output ?? "\(name).tar"
       try Data(archive.bytes).write(to: URL(filePath: path), options: .atomic)
       writeToStandardError(
-        "Wrote \(files.files.count.counted("file")) to \(path). Review the contents before you share the archive.")
+        "Wrote \(files.files.count.counted("file")) to \(path). Review the contents before you share the archive."
+      )
     } catch {
       writeToStandardError("error: \(cluster.text(of: error))")
       throw ExitCode(1)

@@ -22,10 +22,15 @@ package struct PeersCommand: AsyncParsableCommand {
         kubectl metallb peers --routes -n shop
       """)
 
-  @Argument(help: ArgumentHelp("Show only the sessions of this BGPPeer, node or router address.", valueName: "name"))
+  @Argument(
+    help: ArgumentHelp(
+      "Show only the sessions of this BGPPeer, node or router address.", valueName: "name"))
   var selection: String?
 
-  @Flag(help: "List the routes advertised to each peer. Includes all namespaces unless --namespace is specified.")
+  @Flag(
+    help:
+      "List the routes advertised to each peer. Includes all namespaces unless --namespace is specified."
+  )
   var routes = false
 
   @OptionGroup var scope: ServiceScope

@@ -30,12 +30,15 @@ package struct PlanCommand: AsyncParsableCommand {
 
   @Option(
     name: [.customShort("f"), .long], parsing: .singleValue,
-    help: ArgumentHelp("Manifest with the objects to create or update. Use - for standard input. Can be repeated.", valueName: "file"))
+    help: ArgumentHelp(
+      "Manifest with the objects to create or update. Use - for standard input. Can be repeated.",
+      valueName: "file"))
   var filename: [String] = []
 
   @Option(
     parsing: .singleValue,
-    help: ArgumentHelp("Preview the deletion of this object. Can be repeated.", valueName: "kind/name"))
+    help: ArgumentHelp(
+      "Preview the deletion of this object. Can be repeated.", valueName: "kind/name"))
   var delete: [String] = []
 
   @Option(help: ArgumentHelp("Preview draining this node.", valueName: "node"))
@@ -60,7 +63,8 @@ package struct PlanCommand: AsyncParsableCommand {
       throw ValidationError("--drain cannot be used with --filename or --delete.")
     }
     guard delete.allSatisfy({ $0.split(separator: "/").count == 2 }) else {
-      throw ValidationError("--delete must have the form KIND/NAME, for example ipaddresspool/gold.")
+      throw ValidationError(
+        "--delete must have the form KIND/NAME, for example ipaddresspool/gold.")
     }
   }
 

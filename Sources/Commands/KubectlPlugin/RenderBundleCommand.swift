@@ -22,7 +22,9 @@ struct RenderBundleCommand: ParsableCommand {
 
 /// The folder for several files.
 struct RenderDestination: ParsableArguments {
-  @Option(help: ArgumentHelp("Write the files to this directory instead of standard output.", valueName: "directory"))
+  @Option(
+    help: ArgumentHelp(
+      "Write the files to this directory instead of standard output.", valueName: "directory"))
   var output: String?
 
   func write(_ files: [OperatorBundle.File]) throws {

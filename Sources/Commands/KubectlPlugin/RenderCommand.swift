@@ -37,10 +37,15 @@ struct RenderOptions: ParsableArguments {
   @Option(help: "Container image for the operator, controller and speakers.")
   var image: ImageReference?
 
-  @Option(help: ArgumentHelp("Override the controller image.", valueName: "image")) var controllerImage: ImageReference?
-  @Option(help: ArgumentHelp("Override the speaker image.", valueName: "image")) var speakerImage: ImageReference?
-  @Option(help: ArgumentHelp("FRR image for the BGP backends that use FRR.", valueName: "image")) var frrImage: ImageReference?
-  @Option(name: .customLong("frr-k8s-image"), help: ArgumentHelp("Image for frr-k8s.", valueName: "image"))
+  @Option(help: ArgumentHelp("Override the controller image.", valueName: "image"))
+  var controllerImage: ImageReference?
+  @Option(help: ArgumentHelp("Override the speaker image.", valueName: "image")) var speakerImage:
+    ImageReference?
+  @Option(help: ArgumentHelp("FRR image for the BGP backends that use FRR.", valueName: "image"))
+  var frrImage: ImageReference?
+  @Option(
+    name: .customLong("frr-k8s-image"), help: ArgumentHelp("Image for frr-k8s.", valueName: "image")
+  )
   var frrK8sImage: ImageReference?
 
   @Option(
@@ -52,10 +57,16 @@ struct RenderOptions: ParsableArguments {
       """, valueName: "port"))
   var apiPorts: [Int] = []
 
-  @Option(help: ArgumentHelp("Number of operator and webhook server replicas. Only one operator replica is active at a time.", valueName: "count"))
+  @Option(
+    help: ArgumentHelp(
+      "Number of operator and webhook server replicas. Only one operator replica is active at a time.",
+      valueName: "count"))
   var replicas = 1
 
-  @Option(help: ArgumentHelp("Values file for the upstream MetalLB Helm chart, or for a pack that wraps the chart.", valueName: "file"))
+  @Option(
+    help: ArgumentHelp(
+      "Values file for the upstream MetalLB Helm chart, or for a pack that wraps the chart.",
+      valueName: "file"))
   var values: String?
 
   @Option(name: .shortAndLong, help: "Manifest that contains a MetalLB resource.")
@@ -116,7 +127,8 @@ struct RenderOptions: ParsableArguments {
         guard let document = own.first, own.count == 1 else {
           throw ValidationError(
             own.isEmpty
-              ? "no MetalLB resource found" : "expected one MetalLB resource, but found \(own.count)")
+              ? "no MetalLB resource found"
+              : "expected one MetalLB resource, but found \(own.count)")
         }
         object = try document.decode(MetalLB.self)
         for other in objects where other["kind"] != "MetalLB" {

@@ -15,7 +15,9 @@ struct RenderDashboardCommand: ParsableCommand {
         kubectl metallb render dashboard --config-map | kubectl apply -f -
       """)
 
-  @Flag(name: .customLong("config-map"), help: "Wrap the dashboard in a ConfigMap for the Grafana sidecar.")
+  @Flag(
+    name: .customLong("config-map"),
+    help: "Wrap the dashboard in a ConfigMap for the Grafana sidecar.")
   var isConfigMap = false
 
   @Option(help: "Namespace of the ConfigMap.")

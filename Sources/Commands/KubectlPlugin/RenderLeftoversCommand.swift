@@ -20,7 +20,8 @@ struct RenderLeftoversCommand: ParsableCommand {
         kubectl metallb render leftovers release.yaml
       """)
 
-  @Argument(help: "Manifest of the previous installation. Use - for standard input.") var manifest: String
+  @Argument(help: "Manifest of the previous installation. Use - for standard input.") var manifest:
+    String
 
   @OptionGroup var options: RenderOptions
 
@@ -48,7 +49,8 @@ struct RenderLeftoversCommand: ParsableCommand {
       }
       guard !ChartValues.describesRelease(object) else {
         throw ValidationError(
-          "\(manifest): a \(kind) only references a Helm release; pass the output of \"helm get manifest\" instead")
+          "\(manifest): a \(kind) only references a Helm release; pass the output of \"helm get manifest\" instead"
+        )
       }
     }
     return objects

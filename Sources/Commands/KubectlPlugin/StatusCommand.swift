@@ -28,7 +28,8 @@ package struct StatusCommand: AsyncParsableCommand {
         kubectl metallb status --wait 2m
       """)
 
-  @Argument(help: ArgumentHelp("Type of resource to list instead of the overview.", valueName: "type"))
+  @Argument(
+    help: ArgumentHelp("Type of resource to list instead of the overview.", valueName: "type"))
   var view: StatusView?
 
   @Argument(help: "Show only the Service, pool or node with this name.")

@@ -1,6 +1,7 @@
 import ControllerRuntime
 import KubernetesAPI
 import Logging
+import MetalLBAPI
 import NetworkAddresses
 
 /// Metrics, events and log lines about the Services that an advertiser announces from this node, in the same words for
@@ -31,8 +32,9 @@ struct AnnouncementNews: Sendable {
         LogKey.ips: "\(addresses)", LogKey.protocolName: "\(protocolName)",
       ])
     record(
-      .normal, "nodeAssigned",
-      "announcing from node \"\(node)\" with protocol \"\(protocolName)\"", on: service)
+      .normal, AnnouncementEvent.assignedReason,
+      "announcing from \(AnnouncementEvent.source(node: node, protocolName: protocolName))",
+      on: service)
   }
 
   /// Reports entries of the status that belong to no pool, from other controllers.

@@ -1,5 +1,6 @@
 import ClusterConfiguration
 import ClusterInspection
+import GoldenFiles
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
@@ -51,9 +52,8 @@ struct ConversionInputTests {
     let result = try input.convert(LegacyConversion.Options())
     #expect(result.yaml.contains("name: gold-pool"))
     #expect(
-      result.messages.last
-        == "service shop/web asks for pool \"Gold_Pool\": change its annotation metallb.universe.tf/address-pool to \"gold-pool\""
-    )
+      result.messages.last?.mentions(
+        "shop/web", "Gold_Pool", "metallb.universe.tf/address-pool", "gold-pool") == true)
   }
 
   @Test func `An AddressPool beside its entry is converted once, one that differs is an error`()
@@ -78,7 +78,7 @@ struct ConversionInputTests {
   @Test func `Unknown keys are reported and do not stop the conversion`() throws {
     let result = try ConversionInput(data: "frobnicate: 1\n" + Self.data)
       .convert(LegacyConversion.Options())
-    #expect(result.messages.first?.contains("unknown key \"frobnicate\"") == true)
+    #expect(result.messages.first?.contains("frobnicate") == true)
   }
 
   @Test(arguments: [
@@ -88,13 +88,17 @@ struct ConversionInputTests {
       "{kind: ConfigMap, metadata: {name: a}, data: {config: ''}}\n---\n{kind: ConfigMap, metadata: {name: b}, data: {config: ''}}",
       .severalConfigMaps(["a", "b"])
     ),
-    (
-      "{kind: AddressPool, metadata: {name: a}, spec: {protocol: bgp}}",
-      .faults(["AddressPool a: spec.addresses: required value"])
-    ),
   ])
   func `Without one ConfigMap nothing is converted`(text: String, error: ConversionError) {
     #expect(throws: error) { try ConversionInput(manifests: text) }
+  }
+
+  @Test func `An object that cannot be decoded is reported with its field`() {
+    let error = #expect(throws: ConversionError.self) {
+      try ConversionInput(
+        manifests: "{kind: AddressPool, metadata: {name: a}, spec: {protocol: bgp}}")
+    }
+    #expect(error?.description.hasPrefix("AddressPool a: spec.addresses: ") == true)
   }
 
   /// `kubectl get configmaps -o yaml`, and the API's own list.
@@ -145,16 +149,15 @@ struct ConversionInputTests {
   struct Fault: CustomTestStringConvertible {
     var testDescription: String
     var data: String
-    var texts: [String]
+    /// The object, the entry and the field with which the error must start.
+    var location: String
   }
 
   static let faults = [
     Fault(
       testDescription: "a field of a peer",
       data: "peers: [{my-asn: 1, peer-asn: 2, peer-address: nowhere}]",
-      texts: [
-        "ConfigMap lb/config, peers[0]: peer-address: invalid BGPPeer address \"nowhere\": write an IP address, names are not looked up"
-      ]),
+      location: "ConfigMap lb/config, peers[0]: peer-address: "),
     Fault(
       testDescription: "two pools with the same addresses",
       data: """
@@ -162,26 +165,27 @@ struct ConversionInputTests {
         - {name: a, protocol: layer2, addresses: [10.0.0.0/24]}
         - {name: B_1, protocol: bgp, addresses: [10.0.0.0/25]}
         """,
-      texts: [
-        "ConfigMap lb/config, pool \"B_1\": addresses[0]: CIDR \"10.0.0.0/25\" in pool \"B_1\" overlaps with already defined CIDR \"10.0.0.0/24\" of pool \"a\", ConfigMap lb/config, pool \"a\": remove the addresses from one of them"
-      ]),
+      location: "ConfigMap lb/config, pool \"B_1\": addresses[0]: "),
     Fault(
       testDescription: "an aggregation length",
       data: """
         address-pools:
         - {name: a, protocol: bgp, addresses: [10.0.0.0/28], bgp-advertisements: [{aggregation-length: 24}]}
         """,
-      texts: [
-        "ConfigMap lb/config, pool \"a\": bgp-advertisements[0].aggregation-length: invalid aggregation length 24: prefix 28 of 10.0.0.0/28 in pool \"a\" is longer: write at least 28"
-      ]),
+      location: "ConfigMap lb/config, pool \"a\": bgp-advertisements[0].aggregation-length: "),
   ]
 
-  @Test(arguments: faults)
-  func `A fault names what the user wrote`(fault: Fault) throws {
-    let input = try ConversionInput(manifests: Self.manifest(fault.data))
-    #expect(throws: ConversionError.faults(fault.texts)) {
-      try input.convert(LegacyConversion.Options())
+  @Test func `Errors refer to the entries and fields of the ConfigMap`() throws {
+    var text = ""
+    for fault in Self.faults {
+      let input = try ConversionInput(manifests: Self.manifest(fault.data))
+      let error = try #require(throws: ConversionError.self) {
+        try input.convert(LegacyConversion.Options())
+      }
+      #expect(error.description.hasPrefix(fault.location), "\(error)")
+      text += "# \(fault.testDescription)\n\(error)\n"
     }
+    try expectGolden(text, "convert-errors.txt")
   }
 
   @Test(arguments: [
@@ -269,9 +273,7 @@ struct ConversionInputTests {
       let again = try await ConversionInput(reading: client, namespace: cluster.namespace)
         .convert(options)
       #expect(again.conversion.peers == [])
-      #expect(
-        again.messages.contains(
-          "peer 192.0.2.1 (AS 64513) is a BGPPeer already; it is left out"))
+      #expect(again.messages.contains { $0.mentions("192.0.2.1", "BGPPeer") })
       try await client.delete(ConfigMap.resource, "config", namespace: cluster.namespace)
       let after = try await ClusterState(reading: client, namespace: cluster.namespace)
 

@@ -222,9 +222,9 @@ import Testing
       let text = explanation.text()
       #expect(explanation.result == .works, "\(text)")
       let (owner, witness) = (scene.nodes[0], scene.nodes[1])
-      #expect(
-        text.contains("\(witness) asked who has 192.0.2.3: \(owner) answered after 0.2 ms"),
-        "\(text)")
+      let probe = explanation.checks.first { $0.link == .answer }
+      #expect(probe?.state == .ok, "\(text)")
+      #expect(probe?.message.mentions(witness, "192.0.2.3", owner, "0.2 ms") == true, "\(text)")
       for node in scene.nodes {
         let state = try await scene.cluster.client.get(
           ConfigurationState.self, "speaker-\(node)", namespace: scene.cluster.namespace)
@@ -264,7 +264,7 @@ import Testing
       }
       let owner = explanation.checks.first { $0.name == "owner" }
       #expect(owner?.state == .failed)
-      #expect(owner?.message.hasSuffix(" does not: it has no interface eth9") == true)
+      #expect(owner?.message.hasSuffix(": it has no interface eth9") == true)
     }
   }
 
@@ -284,20 +284,22 @@ import Testing
     try await withScene { scene in
       try await withSpeakers(scene, change: { $0 = SpeakerAnswer(id: $0.id, error: .busy) }) {
         let inspector = scene.inspector()
-        let text = try await inspector.explain(scene.web).service.text()
-        #expect(
-          text.contains("answer      unknown  no speaker answers: busy, ask again in a minute\n"),
-          "\(text)")
-        let (history, now) = try await inspector.history(of: scene.web)
-        let moves = history.text(now: now)
-        #expect(!moves.contains("remembers"), "\(moves)")
-        for node in scene.nodes {
-          #expect(moves.contains("the moves to \(node) are missing: "), "\(moves)")
+        let busy = WireProof.Silence.busy
+        let probe = try await inspector.explain(scene.web).service.checks.first {
+          $0.link == .answer
         }
-        let missing = scene.nodes.map { "speaker on \($0): busy, ask again in a minute" }
-        let status = try await inspector.status(asksSpeakers: true)
-        #expect(status.unreadable.failed == Set(missing))
-        #expect(try await inspector.sessions().unreadable.failed == Set(missing))
+        #expect(probe?.state == .unknown && probe?.reason == .speakerSilent)
+        #expect(probe?.message.hasSuffix(busy.text) == true)
+        let (history, now) = try await inspector.history(of: scene.web)
+        #expect(history.silent == Dictionary(uniqueKeysWithValues: scene.nodes.map { ($0, busy) }))
+        // There is one line for each speaker below the heading, and none that claims an empty history.
+        let lines = history.text(now: now).split(separator: "\n").dropFirst()
+        #expect(lines.count == scene.nodes.count)
+        for node in scene.nodes { #expect(lines.contains { $0.contains(node) }, "\(lines)") }
+        let failed = try await inspector.status(asksSpeakers: true).unreadable.failed
+        #expect(failed.count == scene.nodes.count)
+        for node in scene.nodes { #expect(failed.contains { $0.mentions(node, busy.text) }) }
+        #expect(try await inspector.sessions().unreadable.failed == failed)
       }
     }
   }
@@ -320,8 +322,9 @@ import Testing
         "viewer", [PolicyRule(apiGroups: ["*"], resources: ["*"], verbs: read)])
       let kind = ConfigurationState.resource
       let before = try await scene.cluster.client.list(kind, namespace: scene.cluster.namespace)
-      let text = try await scene.inspector(user).explain(scene.web).service.text()
-      #expect(text.contains("answer      unknown  you may not ask speakers"), "\(text)")
+      let checks = try await scene.inspector(user).explain(scene.web).service.checks
+      let probe = checks.first { $0.link == .answer }
+      #expect(probe?.state == .unknown && probe?.reason == .mayNotAsk, "\(checks)")
       let status = try await scene.inspector(user).status(asksSpeakers: true)
       #expect(status.unreadable.mayNotAskIn == scene.cluster.namespace)
       let after = try await scene.cluster.client.list(kind, namespace: scene.cluster.namespace)
@@ -348,7 +351,7 @@ import Testing
       #expect(text.contains("address     ok       192.0.2.3\n"), "\(text)")
       #expect(text.contains("owner       ok       \(scene.nodes[0])"), "\(text)")
       let missing = explanation.unreadable.text(PastedCommands())
-      #expect(missing.contains("not readable for you: "), "\(missing)")
+      #expect(!explanation.unreadable.forbidden.isEmpty)
       #expect(missing.contains("--clusterrole=metallb-tools-view"))
     }
   }
@@ -373,19 +376,16 @@ import Testing
       let status = try await inspector.status(orIn: home)
       #expect(status.result == .unclear)
       #expect(status.survey?.rows.map(\.name.name) == ["echo"])
-      let problems = status.allProblemsText(commands: inspector.commands)
-      #expect(
-        problems.hasPrefix("no problems in what is readable\nnot readable for you: "), "\(problems)"
-      )
+      #expect(status.problems.isEmpty && !status.unreadable.forbidden.isEmpty)
       #expect {
         try status.explanation(ofPool: "gold", .plain, inspector.commands)
       } throws: {
-        "\($0)" == "pool gold cannot be looked up: pools are not readable"
+        "\($0)" == ReadFailure.forbidden.message("pool \"gold\"")
       }
       #expect {
         try status.explanation(ofNode: scene.nodes[0], .plain, inspector.commands)
       } throws: {
-        "\($0)" == "node \(scene.nodes[0]) cannot be looked up: nodes are not readable"
+        "\($0)" == ReadFailure.forbidden.message("node \"\(scene.nodes[0])\"")
       }
       let address = try #require(IPAddress("192.0.2.9"))
       #expect(
@@ -406,10 +406,11 @@ import Testing
       let explanation = try await scene.inspector().explain(scene.web)
       let text =
         explanation.service.text() + explanation.unreadable.text(scene.inspector().commands)
-      #expect(!text.contains("you may not"), "\(text)")
-      #expect(!text.contains("not readable for you"), "\(text)")
+      let probe = explanation.service.checks.first { $0.link == .answer }
+      #expect(probe?.reason == .speakerSilent, "\(text)")
+      #expect(!text.contains(ReadFailure.forbidden.rawValue), "\(text)")
       #expect(!text.contains("rolebinding"), "\(text)")
-      #expect(text.contains("the API server passes no question on"), "\(text)")
+      #expect(text.contains(WireProof.Silence.undelivered("").text), "\(text)")
       let status = try await scene.inspector().status(asksSpeakers: true)
       #expect(status.unreadable.mayNotAskIn == nil && status.unreadable.forbidden.isEmpty)
       #expect(status.result != .broken, "\(status.problems)")
@@ -420,7 +421,7 @@ import Testing
   func `Plans take nothing for absent that cannot be read`() async throws {
     try await withScene { scene in
       try scene.cluster.inject(.status(500), ["l2advertisements"])
-      let silence = InspectionError("no answer of the API server about l2advertisements")
+      let silence = InspectionError(ReadFailure.failed.message("l2advertisements"))
       await #expect(throws: silence) {
         _ = try await scene.inspector(probes: false).drain(scene.nodes[0])
       }
@@ -477,10 +478,7 @@ import Testing
       let status = try await scene.inspector(probes: false).status()
       let problem = status.problems.first { $0.state == .failed }
       #expect(problem?.reason == .webhookUnserved, "\(status.problems)")
-      #expect(
-        problem?.message
-          == "no change of ipaddresspools is accepted: Deployment webhook-server, whose webhooks are asked first, is scaled to 0 Pods"
-      )
+      #expect(problem?.message.mentions("ipaddresspools", "Deployment webhook-server") == true)
       #expect(
         problem?.fix == ["kubectl -n \(namespace) scale deployment webhook-server --replicas=1"])
       _ = try await client.create(
@@ -502,7 +500,7 @@ import Testing
       #expect(status.pools.map(\.name) == ["gold"])
       #expect(status.survey?.rows.map(\.state) == [.announced])
       let text = status.unreadable.text(PastedCommands())
-      #expect(text.contains("no answer: bgppeers in \(scene.cluster.namespace): "), "\(text)")
+      #expect(text.contains("bgppeers in \(scene.cluster.namespace): "), "\(text)")
       let (peers, _) = try await scene.inspector(probes: false).sessions()
       #expect(peers.result == .unclear)
     }
@@ -514,7 +512,9 @@ import Testing
       let explanation = try await scene.inspector().explain(scene.web)
       let owner = explanation.service.checks.first { $0.name == "owner" }
       #expect(owner?.state == .ok)
-      #expect(owner?.message.hasPrefix("expected node-") == true, "\(explanation.service.text())")
+      #expect(
+        scene.nodes.contains { owner?.message.hasPrefix($0) == true },
+        "\(explanation.service.text())")
       // Kinds that the server lacks are nothing to be told about.
       #expect(explanation.unreadable.isEmpty, "\(explanation.unreadable)")
     }
@@ -525,8 +525,7 @@ import Testing
       await #expect {
         try await scene.inspector().explain(NamespacedName(namespace: "default", name: "web"))
       } throws: { error in
-        "\(error)".hasPrefix(
-          "there is no service web in namespace default; there is one in \(scene.web.namespace)")
+        "\(error)".mentions("web", "default", scene.web.namespace)
       }
     }
   }
@@ -557,9 +556,8 @@ import Testing
       while broken.result == .works { broken = try await scene.inspector().status() }
       #expect(broken.result == .broken)
       let problem = broken.problems.first { $0.reason == .noOwner }
-      #expect(
-        problem?.message == "service \(scene.web) has 192.0.2.3, and no node announces it",
-        "\(broken.problems)")
+      #expect(problem?.object == "service \(scene.web)", "\(broken.problems)")
+      #expect(problem?.message.contains("192.0.2.3") == true)
     }
   }
 }

@@ -1,4 +1,5 @@
 import ClusterInspection
+import GoldenFiles
 import KubernetesAPI
 import MetalLBAPI
 import Testing
@@ -23,22 +24,15 @@ import Testing
     return answer
   }
 
-  @Test func `Moves of all nodes are in order, and it is said how far the memory goes`() {
+  @Test func `Moves of all nodes are in order, and it is said how far the memory goes`() throws {
     let history = MoveHistory([
       "worker-1": answer(since: 9, [(20, "worker-2", .start, 0)]),
       "worker-2": answer(since: 3, [(10, "worker-1", .death, 740)]),
       "worker-3": SpeakerAnswer(id: "1", error: .busy),
     ])
-    #expect(
-      history.text(now: Self.start) == """
-
-        HISTORY
-        AT                    FROM      TO        CAUSE  WITHOUT OWNER
-        2027-01-15T08:00:10Z  worker-1  worker-2  death  at most 0.74 s
-        2027-01-15T08:00:20Z  worker-2  worker-1  start  -
-        complete for the last 3d: then the speaker on worker-2 started
-
-        """)
+    #expect(history.entries.map(\.node) == ["worker-2", "worker-1"])
+    #expect(history.shortest?.node == "worker-2")
+    try expectGolden(history.text(now: Self.start), "explain-history.txt")
     #expect(history.json[0]?["gapMilliseconds"] == 740)
     #expect(history.json[1]?["to"] == "worker-1")
   }
@@ -58,15 +52,13 @@ import Testing
     history.note([event(12), event(11), event(9, "nodeAssigned"), event(900)])
     #expect(history.failures.map(\.at) == [11, 900].map { Self.start.advanced(by: .seconds($0)) })
     let text = history.text(now: Self.start)
-    #expect(
-      text.contains(
-        "2027-01-15T08:00:11Z  worker-2 is dead: new connections avoid web-a, web-b\n"))
+    #expect(text.contains("2027-01-15T08:00:11Z  \(event(11).message ?? "")\n"))
     #expect(history.json[1]?["cause"] == "nodeFailure")
   }
 
   @Test func `Who was not asked remembers nothing, and the text says why`() {
     let text = MoveHistory([:], silence: .upstream).text(now: Self.start)
-    #expect(text == "\nHISTORY\nspeakers of upstream remember no moves\n")
+    #expect(text.contains(WireProof.Silence.upstream.historyText))
   }
 
   @Test func `The frames of the last owner become a file for Wireshark`() throws {

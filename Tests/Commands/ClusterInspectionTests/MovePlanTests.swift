@@ -1,5 +1,6 @@
 import Announcement
 import ClusterConfiguration
+import GoldenFiles
 import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
@@ -21,13 +22,14 @@ import Testing
     }
   }
 
-  @Test func `Says where each address of a node goes, and when`() {
+  @Test func `Says where each address of a node goes, and when`() throws {
     let plan = drain("worker-2", ShopCluster())
     #expect(plan.rows.map(\.service.name) == ["web"])
     #expect(plan.rows.first?.next.count == 1 && plan.rows.first?.next != ["worker-2"])
     #expect(plan.rows.first?.movesOnCordon == false)
     #expect(!plan.isDisruptive)
-    #expect(plan.text.contains("may break") && plan.text.contains("drainOn"))
+    #expect(plan.text.contains("drainOn"))
+    try expectGolden(plan.text, "plan-drain.txt")
     #expect(drain("worker-1", ShopCluster()).rows.isEmpty)
   }
 
@@ -53,8 +55,11 @@ import Testing
         Container(name: "speaker", image: "quay.io/metallb/speaker:v0.15.3")
       ]
     }
-    let text = shop.explain().text()
-    #expect(text.contains("; upstream's order, as worker-3 runs upstream's speaker\n"), "\(text)")
+    let owner = shop.explain().checks.first { $0.link == .owner }
+    #expect(shop.cluster.upstreamSpeakers == ["worker-3"])
+    #expect(
+      owner?.message.split(separator: ";").last.map(String.init)?.mentions("worker-3", "upstream")
+        == true)
     let ours = ShopCluster { $0.l2Advertisements = [Self.balanced()] }.explain().text()
     #expect(!ours.contains("upstream"), "\(ours)")
   }
@@ -62,7 +67,7 @@ import Testing
   @Test func `Without owners that are remembered there is nothing to even out`() {
     let shop = ShopCluster()
     let plan = RebalancePlan(services: [shop.service], endpoints: [:], in: shop.cluster)
-    #expect(plan.moves.isEmpty && plan.text.contains("ownership: Balanced"))
+    #expect(plan.moves.isEmpty && plan.text.mentions("spec.extensions.ownership", "Balanced"))
   }
 
   @Test func `An even share is said before anything moves`() throws {
@@ -79,20 +84,16 @@ import Testing
     let plan = RebalancePlan(services: [shop.service, second], endpoints: [:], in: cluster)
     #expect(plan.moves.count == 1)
     #expect(plan.moves.first?.from == "worker-2")
-    #expect(plan.text.hasPrefix("NAMESPACE"))
+    try expectGolden(plan.text, "rebalance.txt")
 
     let survey = ServiceSurvey([shop.service, second], in: cluster)
     let report = StatusReport(cluster, survey: survey, plan: plan)
     let next = try #require(plan.moves.first?.to)
     let shares = Dictionary(uniqueKeysWithValues: report.nodes.map { ($0.name, $0.evenShare) })
     #expect(shares["worker-2"] == 1 && shares[next] == 1)
-    #expect(
-      report.problems.map(\.message) == [
-        "\(next) is back since 4m and owns nothing, worker-2 owns 2 of 2"
-      ])
-    #expect(
-      report.problems.first?.fix == [
-        "kubectl metallb rebalance --yes", "moves 1 address; open connections on them break",
-      ])
+    #expect(report.problems.map(\.reason) == [.unevenShare])
+    #expect(report.problems.first?.message.mentions(next, "worker-2", "2 of 2") == true)
+    #expect(report.problems.first?.fix.last == "kubectl metallb rebalance --yes")
+    try expectGolden(report.allProblemsText(commands: PastedCommands()), "status-uneven.txt")
   }
 }

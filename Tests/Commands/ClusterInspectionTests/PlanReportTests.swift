@@ -1,5 +1,6 @@
 import ClusterConfiguration
 import ClusterInspection
+import GoldenFiles
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
@@ -96,7 +97,7 @@ struct PlanReportTests {
           """)
       let late = try await report([.put(silver), deletion], cluster)
       #expect(!late.isDisruptive)
-      #expect(late.text == "No service changes its address.\n")
+      #expect(late.plan.changes.isEmpty && late.warnings.isEmpty)
     }
   }
 
@@ -112,7 +113,8 @@ struct PlanReportTests {
 
       let grown = try await report([try manifest("10.0.0.0/23")], cluster)
       #expect(!grown.isDisruptive)
-      #expect(grown.text == "No service changes its address.\n")
+      #expect(grown.plan.changes.isEmpty && grown.warnings.isEmpty)
+      try expectGolden(grown.text, "plan-no-change.txt")
 
       let error = await #expect(throws: ConfigurationChangeError.self) {
         try await report([try metalLB("", name: "other")], cluster)
@@ -135,13 +137,23 @@ struct PlanReportTests {
       let same = "loadBalancerClass: test.metallb.io/\(cluster.namespace)"
       let calm = try await report([try metalLB("\(same), logLevel: debug")], cluster)
       #expect(!calm.isDisruptive)
-      #expect(calm.text == "No service changes its address.\n")
+      #expect(calm.text == grown.text)
 
       let bad = try await report([try manifest("nonsense")], cluster)
       #expect(bad.problems.count == 1)
       #expect(bad.isDisruptive)
       #expect(bad.plan.changes == [])
     }
+  }
+
+  @Test func `The output for a changed pool and a deleted pool matches the golden files`() throws {
+    let shop = ShopCluster()
+    let state = ClusterState(sources: shop.cluster.sources, services: [shop.service])
+    func text(_ change: ConfigurationChange) throws -> String {
+      try PlanReport([change], to: state, namespace: ShopCluster.namespace).text
+    }
+    try expectGolden(text(manifest("198.51.100.0/28")), "plan.txt")
+    try expectGolden(text(.delete(kind: "ipaddresspool", name: "gold")), "plan-delete.txt")
   }
 
   /// `kustomize build` prints a whole installation, with the empty status that controller-gen writes.
@@ -180,13 +192,13 @@ struct PlanReportTests {
   @Test(arguments: [
     (
       "{apiVersion: metallb.io/v1beta1, kind: IPAdressPool, metadata: {name: a}}",
-      "IPAdressPool does not configure addresses"
+      ConfigurationChangeError.unknownKind("IPAdressPool").description
     ),
     (
       "{apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: a}, spec: {addresses: x}}",
-      "IPAddressPool a: spec.addresses: must be a list, not a string"
+      "IPAddressPool a: spec.addresses: "
     ),
-    ("{metadata: {name: a}}", "an object has no kind"),
+    ("{metadata: {name: a}}", ConfigurationChangeError.missingKind.description),
   ])
   func `A mistake in a manifest is told by its field`(manifest: String, message: String) throws {
     var sources = ConfigurationSources()

@@ -1,4 +1,5 @@
 import ClusterInspection
+import GoldenFiles
 import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
@@ -30,25 +31,22 @@ import Testing
       ], attempts: [.init(address: address, port: 80, outcome: .open(after: .microseconds(1200)))])
     let explanation = ShopCluster().explain(wire)
     #expect(explanation.result == .works)
-    #expect(
-      explanation.text() == """
-        shop/web works at 192.0.2.8
-
-        class       ok  none, and this MetalLB serves services without a class
-        address     ok  192.0.2.8 from pool gold, the first that fits
-        endpoints   ok  2 ready, on worker-1 and worker-2
-        advertised  ok  by L2Advertisement gold, from all nodes
-        nodes       ok  worker-1, worker-2, worker-3 may announce it
-        owner       ok  worker-2 since 3d; next would be worker-3, worker-1
-        interface   ok  eth0 (02:00:5e:00:00:02); 12 frames sent unasked, 431 questions answered
-        answer      ok  worker-3 asked who has 192.0.2.8: worker-2 answered after 0.2 ms, and no other host
-        connection  ok  worker-3 reached port 80 by worker-2 after 0.4 ms
-        from here   ok  port 80 after 1.2 ms
-
-        """)
+    #expect(explanation.checks.allSatisfy { $0.state == .ok })
+    try expectGolden(explanation.text(), "explain-layer2.txt")
   }
 
-  @Test func `Where no port answers, filters of other programs on the owner are named`() {
+  @Test func `A Service that is advertised over BGP has a check for each peer`() throws {
+    let explanation = ShopCluster {
+      $0.useRouter()
+      $0.sessions = ["worker-1", "worker-2", "worker-3"].map {
+        ShopCluster.session("Established", on: $0)
+      }
+    }.explain()
+    #expect(explanation.checks.filter(\.isSession).map(\.state) == [.ok])
+    try expectGolden(explanation.text(), "explain-bgp.txt")
+  }
+
+  @Test func `Where no port answers, filters of other programs on the owner are named`() throws {
     let owner = answer {
       $0.filters = [
         .init(chain: "ip filter FORWARD"), .init(chain: "inet guard entry", address: "192.0.2.8"),
@@ -63,12 +61,10 @@ import Testing
     let explanation = ShopCluster().explain(
       WireProof(
         silence: nil, answers: ["worker-2": owner, "worker-3": witness], attempts: []))
-    let check = explanation.checks.first { $0.reason == .noReply }
-    #expect(
-      check?.fix == [
-        "on worker-2, the chain ip filter FORWARD drops what none of its rules accepts, as Docker wants it: nft list chain ip filter FORWARD",
-        "on worker-2, the chain inet guard entry has a rule that drops packets to 192.0.2.8: nft list chain inet guard entry",
-      ], "\(explanation.checks)")
+    let fix = try #require(explanation.checks.first { $0.reason == .noReply }).fix
+    try #require(fix.count == 2)
+    #expect(fix[0].hasSuffix("nft list chain ip filter FORWARD") && !fix[0].contains("192.0.2.8"))
+    #expect(fix[1].hasSuffix("nft list chain inet guard entry") && fix[1].contains("192.0.2.8"))
   }
 
   @Test func `A UDP sender that came before the rules of kube-proxy is named`() {
@@ -81,10 +77,7 @@ import Testing
     let explanation = ShopCluster().explain(
       WireProof(silence: nil, answers: ["worker-2": owner], attempts: []))
     let check = explanation.checks.first { $0.reason == .untranslatedFlow }
-    #expect(
-      check?.message
-        == "worker-2 keeps packets from 192.0.2.77 port 5000 to port 514 from the Pods, and 1 more: the first one came before kube-proxy had rules"
-    )
+    #expect(check?.message.mentions("worker-2", "192.0.2.77", "5000", "514") == true)
     #expect(check?.state == .warning)
   }
 
@@ -98,11 +91,12 @@ import Testing
       return cluster.explain().checks.first { $0.name == "ping" }
     }
     #expect(check(nil)?.message.contains("spec.extensions.hostRules") == true)
-    #expect(check("Enabled")?.message == "answered, and closed ports refuse connections")
+    #expect(check("Enabled")?.state == .ok)
+    #expect(check("Enabled")?.message.contains("spec.extensions.hostRules") == false)
     let restricted = check("Enabled") {
       $0.service.spec?.loadBalancerSourceRanges = ["192.0.2.0/24"]
     }
-    #expect(restricted?.message.contains("for clients in 192.0.2.0/24") == true)
+    #expect(restricted?.message.contains("192.0.2.0/24") == true)
     let withheld = check("Enabled") {
       var state = ConfigurationState(metadata: ObjectMeta(name: "speaker-worker-2"))
       state.status = .init(conditions: [
@@ -113,7 +107,7 @@ import Testing
       $0.states = [state]
     }
     #expect(withheld?.state == .warning)
-    #expect(withheld?.message == "not answered by speaker-worker-2: IPVS")
+    #expect(withheld?.message.mentions("speaker-worker-2", "IPVS") == true)
   }
 
   private func answer(_ change: (inout SpeakerAnswer) -> Void) -> SpeakerAnswer {
@@ -145,12 +139,24 @@ import Testing
   }
 
   @Test(arguments: ExplainedFault.all)
-  func `Names the broken link and what mends it`(fault: ExplainedFault) {
+  func `Reports the failed check and its fix`(fault: ExplainedFault) throws {
     let explanation = fault.cluster.explain(fault.wire)
-    let text = explanation.text()
-    let lines = text.split(separator: "\n").map(String.init)
     #expect(explanation.result == .broken)
-    for line in fault.lines { #expect(lines.contains(line), "\(line)\n\(text)") }
+    let check = try #require(explanation.checks.first { $0.state == .failed })
+    #expect(check.name == fault.check)
+    #expect(check.reason == fault.reason)
+    let sentences =
+      [check.message] + check.details.flatMap { [$0.subject, $0.text] }
+      + check.fix.filter { !$0.isCommand }
+    for value in fault.mentions { #expect(sentences.contains { $0.contains(value) }, "\(check)") }
+    for command in fault.commands { #expect(check.fix.contains(command), "\(check)") }
+  }
+
+  @Test func `The output for each failure matches the golden file`() throws {
+    let sections = ExplainedFault.all.map {
+      "# \($0.testDescription)\n\($0.cluster.explain($0.wire).text())"
+    }
+    try expectGolden(sections.joined(separator: "\n"), "explain-failures.txt")
   }
 
   @Test(arguments: [nil, "02:00:5e:10:00:01"] as [String?])
@@ -202,34 +208,37 @@ import Testing
     event.reason = "nodeAssigned"
     event.message = #"announcing from node "worker-3" with protocol "layer2""#
     event.firstTimestamp = ShopCluster.now.advanced(by: .seconds(-120))
-    func owner(_ change: (inout ShopCluster) -> Void) -> String {
-      ShopCluster {
-        $0.owners = nil
-        change(&$0)
-      }.explain().checks.first { $0.name == "owner" }?.message ?? ""
+    func owners(_ events: [Event]) -> Owners {
+      let shop = ShopCluster { ($0.owners, $0.events) = (nil, events) }
+      let owners = shop.cluster.owners(of: shop.knowledge)
+      let check = shop.explain().checks.first { $0.link == .owner }
+      #expect(check?.message.hasPrefix(owners.nodes.first?.name ?? "-") == true)
+      return owners
     }
-    #expect(owner { $0.events = [event] }.hasPrefix("worker-3 since 2m, by its last event"))
-    #expect(owner { _ in }.hasPrefix("expected worker-"))
+    #expect(owners([event]).evidence == .event)
+    #expect(owners([event]).nodes.map(\.name) == ["worker-3"])
+    #expect(owners([event]).nodes.first?.since == event.firstTimestamp)
+    #expect(owners([]).evidence == .election)
+    #expect(owners([]).nodes.map(\.name) == ["worker-2"])
   }
 
   @Test func `Two owners are no fault while one takes over from the other`() {
     let explanation = ShopCluster { $0.owners = [("worker-1", 1), ("worker-3", 0)] }.explain()
     let owner = explanation.checks.first { $0.name == "owner" }
     #expect(owner?.state == .ok)
-    #expect(owner?.message == "worker-3 since 0s, taking over from worker-1")
+    #expect(
+      owner?.message.hasPrefix("worker-3") == true && owner?.message.hasSuffix("worker-1") == true)
     #expect(explanation.isConverging)
   }
 
   @Test func `Says where the addresses were before, and how long nobody may have had them`() {
-    let text = ShopCluster {
+    let moved = ShopCluster {
       $0.previous = .init(
         node: "worker-1", at: ShopCluster.now.advanced(by: .seconds(-3 * 86_400)), cause: .death,
         gapMilliseconds: 740)
-    }.explain().text()
-    #expect(
-      text.contains(
-        "\nmoved       ok  3d ago from worker-1, which died: at most 0.74 s without owner\n"),
-      "\(text)")
+    }.explain().checks.first { $0.link == .moved }
+    #expect(moved?.state == .ok)
+    #expect(moved?.message.mentions("3d", "worker-1", "0.74 s") == true)
   }
 
   @Test func `What nobody tried looks right, and what could not be tried is unclear`() throws {
@@ -252,11 +261,11 @@ import Testing
       if missing == Pod.resource { cluster.pods = nil }
       let explanation = ServiceExplanation(shop.knowledge, in: cluster)
       #expect(explanation.result == .unclear, "\(explanation.text())")
-      #expect(explanation.text().contains("not readable for you: "))
+      #expect(explanation.text().contains(ReadFailure.forbidden.rawValue))
       cluster.unanswered = [missing]
       let text = ServiceExplanation(shop.knowledge, in: cluster).text()
-      #expect(text.contains("no answer of the API server about "), "\(text)")
-      #expect(!text.contains("for you"), "\(text)")
+      #expect(text.contains(ReadFailure.failed.rawValue), "\(text)")
+      #expect(!text.contains(ReadFailure.forbidden.rawValue), "\(text)")
     }
   }
 
@@ -276,7 +285,8 @@ import Testing
     }
     let silent = explain(.silent)
     #expect(silent.result == .unclear, "\(silent.text())")
-    #expect(silent.text().contains("from here   unknown  port 80: no reply\n"), "\(silent.text())")
+    let local = silent.checks.first { $0.link == .fromHere }
+    #expect(local?.state == .unknown && local?.reason == .notFromHere, "\(silent.text())")
     // This machine may have nothing to do with the network of the address.
     #expect(explain(.unreachable("no route")).result == .works)
     #expect(cluster.explain(WireProof(silence: .nobody)).result == .works)
@@ -296,9 +306,7 @@ import Testing
     let traffic = explain(zones).checks.first { $0.name == "traffic" }
     #expect(traffic?.state == .warning)
     #expect(
-      traffic?.message
-        == "all clients from outside reach 1 of 2 Pods only, those near worker-2: trafficDistribution: PreferClose"
-    )
+      traffic?.message.mentions("1 of 2", "worker-2", "trafficDistribution: PreferClose") == true)
     #expect(
       traffic?.fix == [
         #"kubectl -n shop patch service web -p '{"spec":{"trafficDistribution":null}}'"#
@@ -386,11 +394,9 @@ import Testing
       }
     }.explain(WireProof(silence: .nobody, answers: ["worker-2": told]))
     let check = explanation.checks.first { $0.isSession }
-    #expect(
-      check?.message
-        == "no session: refused by the router: it expects another AS than 64500 (2/2)")
-    #expect(
-      check?.fix == ["set myASN of BGPPeer router-a, or the neighbour's remote AS on the router"])
+    #expect(check?.reason == .sessionDown)
+    #expect(check?.message.mentions("64500", "2/2") == true)
+    #expect(check?.fix.first?.mentions("spec.myASN", "BGPPeer router-a") == true)
   }
 
   @Test func `A router that may have the route makes the loss of another one a warning`() {

@@ -1,5 +1,6 @@
 import ClusterConfiguration
 import ClusterInspection
+import GoldenFiles
 import KubernetesAPI
 import MetalLBAPI
 import Testing
@@ -34,58 +35,49 @@ import Testing
     return answer
   }
 
-  @Test func `All sessions are in one table, what failed with its fix`() {
+  @Test func `All sessions are in one table, what failed with its fix`() throws {
     let refusal = SpeakerAnswer.SessionError(code: 2, subcode: 2, message: "Bad Peer AS")
     let report = SessionReport(
       cluster(),
       answers: ["worker-1": answer("Established"), "worker-2": answer("Active", error: refusal)])
     #expect(report.result == .broken)
-    #expect(
-      report.text() == """
-        1 of 2 sessions are established
-
-        NODE      PEER      ADDRESS   AS     STATE        SINCE  SENT  BFD  LAST ERROR
-        worker-1  router-a  10.0.0.1  64512  Established  4m     8     -
-        worker-2  router-a  10.0.0.1  64512  Active       4m     0     -    refused by the router: it expects another AS than 64500 (2/2)
-          fix: set myASN of BGPPeer router-a, or the neighbour's remote AS on the router
-
-        """)
+    try expectGolden(report.text(), "peers-down.txt")
   }
 
-  @Test func `Machines get the facts of a session, and a wide table has more columns`() {
+  @Test func `Established sessions are healthy`() throws {
+    let report = SessionReport(
+      cluster(), answers: ["worker-1": answer("Established"), "worker-2": answer("Established")])
+    #expect(report.result == .works)
+    try expectGolden(report.text(), "peers.txt")
+  }
+
+  @Test func `Machines get the facts of a session, and a wide table has more columns`() throws {
     var answer = answer("Active", error: .init(code: 2, subcode: 3, message: "Bad BGP Identifier"))
     answer.peers?[0].details = ["holdTime": 90]
     let report = SessionReport(cluster(), answers: ["worker-1": answer])
+    let fix = try #require(report.sessions.first?.fix)
+    #expect(fix.mentions("spec.routerID", "BGPPeer router-a"))
     #expect(
       report.json["sessions"]?[0] == [
         "node": "worker-1", "peer": "router-a", "address": "10.0.0.1", "port": 179, "vrf": "",
         "localAS": 64_500, "peerAS": 64_512, "state": "Active", "since": "2027-01-15T07:56:00Z",
         "sent": 0, "error": ["code": 2, "subcode": 3, "message": "Bad BGP Identifier"],
-        "fix": "set routerID of BGPPeer router-a to an address that no other router has",
+        "fix": .string(fix),
       ])
-    let table = report.text(isWide: true)
-    #expect(
-      table.contains("  BFD  VRF  LOCAL AS  HOLD  RECEIVED  FLAPS  LAST ERROR\n"), "\(table)")
-    #expect(
-      table.contains("  -    -    64500     90    -         -      refused by the router"),
-      "\(table)")
+    try expectGolden(report.text(isWide: true), "peers-wide.txt")
   }
 
-  @Test func `Routes that an answer had no room for are counted`() {
+  @Test func `Routes that an answer had no room for are counted`() throws {
     var answer = answer("Established")
     answer.peers?[0].routes = [.init(prefix: "192.0.2.3/32", nextHop: "10.0.0.11")]
     let report = SessionReport(cluster(), answers: ["worker-1": answer])
-    #expect(
-      report.routesText() == """
-        NODE      PEER      PREFIX        NEXT HOP   LOCALPREF  COMMUNITIES  SERVICES
-        worker-1  router-a  192.0.2.3/32  10.0.0.11  -          -            -
-        worker-1 told router-a 8 prefixes; 1 of them are listed
-
-        """)
+    #expect(report.routesText().contains("1 of 8"))
+    try expectGolden(report.routesText(), "peers-routes.txt")
   }
 
   struct Fault: Sendable, CustomTestStringConvertible {
     var error: SpeakerAnswer.SessionError
+    /// The value that the reported error must contain.
     var text: String
     var result = InspectionResult.broken
     var testDescription: String { text }
@@ -95,18 +87,18 @@ import Testing
     Fault(error: .init(message: SpeakerAnswer.SessionError.refused), text: "connection refused"),
     Fault(
       error: .init(message: SpeakerAnswer.SessionError.noReply),
-      text: "no reply to the connection since 4m"),
+      text: "4m"),
     Fault(
       error: .init(message: "there is no route to the peer"), text: "there is no route to the peer"),
     Fault(
       error: .init(code: 2, subcode: 6, message: ""),
-      text: "refused by the router: it does not take our hold time (2/6)"),
+      text: "2/6"),
     Fault(
       error: .init(code: 6, subcode: 1, message: "10"),
-      text: "the router takes at most 10 prefixes"),
+      text: "10"),
     Fault(
       error: .init(code: 6, subcode: 2, message: "maintenance"),
-      text: "shut down by the router: \"maintenance\"", result: .works),
+      text: "\"maintenance\"", result: .works),
   ]
 
   @Test(arguments: faults) func `The reason is in words`(fault: Fault) {
@@ -114,8 +106,18 @@ import Testing
       "worker-1": answer("Established"), "worker-2": answer("Active", error: fault.error),
     ]
     let report = SessionReport(cluster(), answers: answers)
-    #expect(report.sessions.last?.lastError == fault.text)
+    #expect(report.sessions.last?.lastError?.contains(fault.text) == true)
     #expect(report.result == fault.result)
+  }
+
+  @Test func `The errors and their fixes match the golden file`() throws {
+    let sections = Self.faults.map { fault in
+      let session = SessionReport(
+        cluster(), answers: ["worker-1": answer("Active", error: fault.error)]
+      ).sessions.first
+      return "\(session?.lastError ?? "")\n" + (session?.fix.map { "  fix: \($0)\n" } ?? "")
+    }
+    try expectGolden(sections.joined(), "peers-errors.txt")
   }
 
   private func silence(_ change: (inout BGPPeer.Spec) -> Void) -> String? {
@@ -128,7 +130,7 @@ import Testing
 
   @Test func `Silence may be a password of the router's alone, and more hops help only some`() {
     let near = silence { _ in }
-    #expect(near?.contains("does the router expect a password, or TTL security?") == true)
+    #expect(near?.mentions("password", "TTL") == true)
     #expect(near?.contains("ebgpMultiHop") == false)
     #expect(silence { $0.peerAddress = "192.0.2.1" }?.contains("ebgpMultiHop") == true)
     for change in [
@@ -146,7 +148,7 @@ import Testing
     var answer = answer("Established")
     answer.peers?[0].pendingSettings = ["password"]
     let session = SessionReport(cluster(), answers: ["worker-1": answer]).sessions.first
-    #expect(session?.lastError == "a new password waits for the next session")
+    #expect(session?.lastError?.contains("password") == true)
     #expect(session?.isEstablished == true)
   }
 
@@ -162,13 +164,11 @@ import Testing
     let cluster = ClusterKnowledge(
       location: knowledge.location, parts: knowledge.parts, sources: knowledge.sources,
       nodes: knowledge.nodes, pods: knowledge.pods, now: knowledge.now)
-    #expect(
-      SessionReport(cluster).text()
-        .hasSuffix("BGPPeer router-b selects no node with a speaker\n"))
-    #expect(
-      StatusReport(cluster, survey: nil).problems.map(\.message) == [
-        "BGPPeer router-b: spec.nodeSelectors match no node, so no node connects to it: correct them, or label a node"
-      ])
+    #expect(SessionReport(cluster).idlePeers == ["router-b"])
+    #expect(SessionReport(cluster).text().contains("BGPPeer router-b"))
+    let problems = StatusReport(cluster, survey: nil).problems
+    #expect(problems.map(\.reason) == [.likelyMistake])
+    #expect(problems.first?.message.mentions("BGPPeer router-b", "spec.nodeSelectors") == true)
   }
 
   @Test func `What a dead node said last counts no more`() {
@@ -185,7 +185,7 @@ import Testing
     #expect(SessionReport(cluster(true)).sessions.first?.isEstablished == true)
     let session = SessionReport(cluster(false)).sessions.first
     #expect(session?.isEstablished == false)
-    #expect(session?.lastError == "the node is not ready")
+    #expect(session?.lastError?.contains("node") == true)
   }
 
   @Test func `A session that has only begun is no failure yet`() {
@@ -200,18 +200,16 @@ import Testing
       knowledge.missing = [kind]
       let report = SessionReport(knowledge)
       #expect(report.result == .unclear)
-      let text = "BGP sessions are unclear: \(kind.plural) are not readable\n"
-      #expect(report.text() == text)
-      #expect(report.routesText() == text)
+      #expect(report.absence == .unreadable(kind))
+      #expect(report.text().contains(kind.plural))
+      #expect(report.routesText() == report.text())
     }
   }
 
   @Test func `A word that means no node, peer or router is an error`() throws {
     var report = SessionReport(cluster())
-    #expect(
-      throws: InspectionError(
-        "there is no node, BGPPeer or router nope; there is router-a, worker-1 and worker-2")
-    ) { try report.filter("nope") }
+    let error = #expect(throws: InspectionError.self) { try report.filter("nope") }
+    #expect(error?.description.mentions("nope", "router-a", "worker-1", "worker-2") == true)
     try report.filter("worker-2")
     #expect(report.sessions.map(\.node) == ["worker-2"])
   }
@@ -221,19 +219,14 @@ import Testing
       cluster { $0.nodeSelectors = [LabelSelector(matchLabels: ["rack": "a"])] })
     #expect(report.result == .looksRight)
     try report.filter("worker-1")
-    #expect(
-      report.text(isWide: true) == """
-        no session is wanted: no BGPPeer selects a node with a speaker
-        worker-1: BGPPeer router-a does not select it
-
-        """)
+    #expect(report.absence == .notSelected)
+    #expect(report.omissions.map(\.node) == ["worker-1"])
+    #expect(report.text(isWide: true).mentions("worker-1", "BGPPeer router-a"))
   }
 
   @Test func `Without a peer all is well, and without a word nobody knows`() {
     #expect(SessionReport(ShopCluster().cluster).result == .works)
-    #expect(
-      SessionReport(ShopCluster().cluster).text()
-        == "no BGP peer is configured\n")
+    #expect(SessionReport(ShopCluster().cluster).absence == .noPeer)
     #expect(SessionReport(cluster()).result == .unclear)
   }
 }

@@ -1,4 +1,5 @@
 import Announcement
+import GoldenFiles
 import KubernetesAPI
 import Layer2
 import MetalLBAPI
@@ -27,9 +28,7 @@ import Testing
   @Test func `Nothing would change where both agree`() throws {
     let report = report(try upstream())
     #expect(!report.isDifferent)
-    #expect(
-      report.text(.plain)
-        == "1 of 1 Service would keep the address, and 1 of 1 the node.\n")
+    try expectGolden(report.text(.plain), "shadow.txt")
   }
 
   @Test func `What was heard on the link is told of Services only`() throws {
@@ -43,13 +42,7 @@ import Testing
           silence: .seconds(5.2)))
     }
     report.hear(moves)
-    #expect(
-      report.text(.plain).hasSuffix(
-        """
-        node.
-        1970-01-01T00:00:00Z  service shop/web: 192.0.2.8 went from 00:00:00:00:00:0a to 00:00:00:00:00:0b, and clients had asked in vain for 5.20 s
-
-        """))
+    try expectGolden(report.text(.plain), "shadow-listen.txt")
     #expect(report.json["heard"]?[0]?["silenceMilliseconds"] == 5200)
     #expect(report.json["heard"]?[1] == nil)
   }
@@ -59,7 +52,8 @@ import Testing
     let other = agreed == "worker-1" ? "worker-2" : "worker-1"
     let report = report(try upstream { $0.owners = [(other, 3)] })
     #expect(report.moves.map(\.expected) == [agreed])
-    #expect(report.text(.plain).contains("shop/web is on \(other), and \(agreed ?? "") would"))
+    #expect(report.moves.map(\.node) == [other])
+    try expectGolden(report.text(.plain), "shadow-move.txt")
   }
 
   @Test func `Where no node would announce it, people read a sentence and scripts a word`() throws {
@@ -70,7 +64,7 @@ import Testing
         $0.pools.append(ShopCluster.pool("other", ["198.51.100.0/29"]))
       })
     let reason = try #require(report.moves.first?.reason)
-    #expect(report.text(.plain).contains("no node would announce it: \(reason.sentence)"))
+    #expect(report.text(.plain).contains(reason.sentence))
     #expect(report.json["nodes"]?[0]?["reason"]?.stringValue == "ipNotAllowed")
   }
 

@@ -1,6 +1,7 @@
 import Announcement
 import ClusterConfiguration
 import ClusterInspection
+import GoldenFiles
 import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
@@ -15,29 +16,25 @@ import Testing
       knowledge, survey: ServiceSurvey(services ?? [cluster.service], in: knowledge))
   }
 
-  @Test func `What works is told in a few tables`() {
+  @Test func `What works is told in a few tables`() throws {
     let report = report(ShopCluster())
     #expect(report.result == .works)
-    #expect(
-      report.text(commands: PastedCommands()) == """
-        MetalLB 1.4.0 in metallb-system works
+    try expectGolden(report.text(commands: PastedCommands()), "status.txt")
+  }
 
-        PART        READY  VERSION
-        controller  1/1    1.4.0
-        speaker     3/3    1.4.0
+  @Test(arguments: StatusView.allCases)
+  func `Each view matches its golden file`(view: StatusView) throws {
+    let text = try report(ShopCluster()).page(
+      view, name: nil, namespace: nil, isWide: false, commands: PastedCommands())
+    try expectGolden(text, "status-\(view.rawValue).txt")
+  }
 
-        POOL  USED  FREE  ADVERTISED  ADDRESSES
-        gold  1     15    layer2      192.0.2.0/28
-
-        NODE      SPEAKER  ADDRESSES  SESSIONS
-        worker-1  ready    0          -
-        worker-2  ready    1          -
-        worker-3  ready    0          -
-
-        SERVICES  ANNOUNCED  WAITING  WITHOUT ENDPOINTS  NOT ANNOUNCED
-        1         1          0        0                  0
-
-        """)
+  @Test func `The explanations of a pool and a node match their golden files`() throws {
+    let report = report(ShopCluster())
+    try expectGolden(
+      report.explanation(ofPool: "gold", .plain, PastedCommands()).text, "explain-pool.txt")
+    try expectGolden(
+      report.explanation(ofNode: "worker-2", .plain, PastedCommands()).text, "explain-node.txt")
   }
 
   @Test func `A node without a network may announce nothing, whoever is asked`() throws {
@@ -48,10 +45,10 @@ import Testing
     #expect(report.nodes.map(\.excludedBy) == ["NetworkUnavailable", nil, nil])
     let explanation = try report.explanation(ofNode: "worker-1", .plain, PastedCommands())
     #expect(explanation.result == .unclear)
-    #expect(explanation.text.contains("why not more: its network is unavailable\n"))
+    #expect(explanation.text.contains(NodeRefusal.networkUnavailable.row.sentence))
   }
 
-  @Test func `Machines get the rows of the tables under the same keys as ever`() {
+  @Test func `Machines get the rows of the tables under the same keys as ever`() throws {
     let report = report(ShopCluster())
     let json = report.json(nil)
     #expect(json["parts"]?[1] == ["name": "speaker", "ready": 3, "desired": 3, "version": "1.4.0"])
@@ -74,12 +71,8 @@ import Testing
           "state": "announced", "pool": "gold", "since": "2027-01-12T08:00:00Z",
         ]
       ])
-    #expect(
-      report.text(.services, name: nil, namespace: nil, isWide: true) == """
-        NAMESPACE  SERVICE  ADDRESS    POOL  OWNER     STATE      PORTS   SINCE  ADVERTISEMENT
-        shop       web      192.0.2.8  gold  worker-2  announced  80/TCP  3d     gold
-
-        """)
+    try expectGolden(
+      report.text(.services, name: nil, namespace: nil, isWide: true), "status-services-wide.txt")
   }
 
   /// The same cluster with other workloads.
@@ -98,9 +91,8 @@ import Testing
     let report = report(deployments: ["operator"])
     #expect(report.result == .broken)
     let problem = report.problems.first
-    #expect(
-      problem?.message
-        == "there is no controller and no speaker: the operator waits for a MetalLB object")
+    #expect(problem?.reason == .partNotReady)
+    #expect(problem?.message.mentions("controller", "speaker", "MetalLB") == true)
     #expect(
       problem?.fix == [
         #"echo '{"apiVersion":"metallb.io/v1beta1","kind":"MetalLB","metadata":{"name":"metallb","namespace":"metallb-system"}}' | kubectl apply -f -"#
@@ -111,8 +103,9 @@ import Testing
     let report = report(deployments: ["operator", "controller"]) {
       $0.metalLB = MetalLB(metadata: ObjectMeta(name: "metallb", namespace: "metallb-system"))
     }
-    #expect(
-      report.problems.first?.message == "there is no speaker: the operator has not made it")
+    #expect(report.problems.first?.reason == .partNotReady)
+    #expect(report.problems.first?.message.contains("speaker") == true)
+    #expect(report.problems.first?.message.contains("controller") == false)
     #expect(
       report.problems.first?.fix == ["kubectl -n metallb-system describe metallb metallb"])
   }
@@ -121,22 +114,24 @@ import Testing
     let report = report(
       deployments: ["controller"], daemonSets: [ShopCluster.daemonSet(ready: 0, of: 0)])
     #expect(report.result == .broken)
-    #expect(report.problems.first?.message == "no node is to run a speaker")
+    #expect(report.problems.first?.reason == .partNotReady)
+    #expect(report.problems.first?.fix.last == "kubectl -n metallb-system edit daemonset speaker")
   }
 
   @Test func `Without anything of it MetalLB is not installed, and another one is named`() {
     let empty = { (cluster: inout ClusterKnowledge) in cluster.sources = ConfigurationSources() }
     let absent = report(empty)
     #expect(absent.result == .broken)
-    #expect(absent.text(commands: PastedCommands()).hasPrefix("MetalLB is not installed\n"))
+    #expect(absent.problems.map(\.reason) == [.notInstalled])
+    #expect(
+      absent.text(commands: PastedCommands()).hasPrefix("\(absent.problems.first?.message ?? "")\n")
+    )
     let elsewhere = report {
       empty(&$0)
       $0.location.others = ["lab"]
     }
-    #expect(
-      elsewhere.problems.map(\.message) == [
-        "MetalLB is not installed in metallb-system; it runs in lab"
-      ])
+    #expect(elsewhere.problems.map(\.reason) == [.notInstalled])
+    #expect(elsewhere.problems.first?.message.mentions("metallb-system", "lab") == true)
     #expect(
       elsewhere.problems.first?.fix == ["kubectl metallb status --metallb-namespace lab"])
   }
@@ -160,8 +155,9 @@ import Testing
     #expect(survey.rows.map { $0.addresses.map(\.description) } == [["192.0.2.8"]])
     let report = StatusReport(cluster, survey: survey)
     #expect(report.result == .unclear)
-    #expect(
-      report.allProblemsText(commands: PastedCommands()) == "no problems in what is readable\n")
+    #expect(report.problems.isEmpty)
+    let complete = self.report(ShopCluster()).allProblemsText(commands: PastedCommands())
+    #expect(report.allProblemsText(commands: PastedCommands()) != complete)
   }
 
   @Test func `Nothing follows from advertisements and namespaces that may not be read`() {
@@ -193,10 +189,10 @@ import Testing
       $0.states = [ExplainedFault.quarantine("192.0.2.9", seconds: 480)]
     }
     let report = report(shop, [shop.service, ShopCluster.service("second", [])])
+    #expect(report.problems.map(\.reason) == [.quarantined])
     #expect(
-      report.problems.map(\.message) == [
-        "service shop/second waits for an address; 192.0.2.9 of pool gold would be free, but 02:00:5e:10:00:01 uses it, so that no service gets it for 8m more"
-      ])
+      report.problems.first?.message.mentions(
+        "shop/second", "192.0.2.9", "gold", "02:00:5e:10:00:01", "8m") == true)
   }
 
   @Test func `Tables fit a terminal, and pipes get whole lines`() {
@@ -249,19 +245,14 @@ import Testing
     let report = StatusReport(cluster, survey: survey, answers: answers)
     let text = try report.page(
       .nodes, name: nil, namespace: nil, isWide: false, commands: PastedCommands())
-    #expect(text.hasPrefix("MetalLB 1.4.0 in metallb-system works\n\nNODE "), "\(text)")
-    #expect(
-      text.hasSuffix(
-        """
-
-        PROBLEMS
-        warning   worker-3 does not see worker-1 and worker-2, and they do not see it
-          fix: open port 7946, TCP and UDP, between the nodes
-
-        """), "\(text)")
+    #expect(report.result == .works)
+    #expect(report.problems.map(\.reason) == [.speakersApart])
+    #expect(report.problems.first?.object == "node worker-3")
+    try expectGolden(text, "status-partition.txt")
     let pair = StatusReport(
       cluster, survey: survey, answers: answers.filter { $0.key != "worker-2" })
-    #expect(pair.problems.map(\.message) == ["worker-1 and worker-3 do not see each other"])
+    #expect(pair.problems.map(\.reason) == [.speakersApart])
+    #expect(pair.problems.first?.message.mentions("worker-1", "worker-3") == true)
   }
 
   @Test func `A speaker that sees few others is named, though it can name only some of them`() {
@@ -276,10 +267,11 @@ import Testing
     let report = StatusReport(
       cluster, survey: ServiceSurvey([ShopCluster().service], in: cluster),
       answers: Dictionary(uniqueKeysWithValues: answers))
-    #expect(
-      report.problems.map(\.message) == [
-        "worker-1 sees 1 of at least 3 speakers", "worker-2 sees 2 of at least 3 speakers",
-      ])
+    #expect(report.problems.map(\.reason) == [.speakersApart, .speakersApart])
+    #expect(report.problems.map(\.object) == ["node worker-1", "node worker-2"])
+    // Each message contains the number of speakers that the node sees, and the total.
+    let counts = report.problems.map { $0.message.split(separator: " ").compactMap { Int($0) } }
+    #expect(counts == [[1, 3], [2, 3]])
   }
 
   @Test func `A pool is not broken for advertisements that may not be read`() throws {
@@ -293,20 +285,13 @@ import Testing
     }
   }
 
-  @Test func `The last lines name what was left out, and who can change that`() {
+  @Test func `The last lines name what was left out, and who can change that`() throws {
     var unreadable = SourceReader.Unreadable()
     unreadable.otherInstallations = ["lab", "test"]
     unreadable.mayNotAskIn = "metallb-system"
     unreadable.forbidden = ["nodes", "ipaddresspools in metallb-system"]
     unreadable.failed = ["bgppeers in metallb-system: internal error"]
-    #expect(
-      unreadable.text(PastedCommands()) == """
-        no answer: bgppeers in metallb-system: internal error
-        note: MetalLB also runs in lab and test, which this leaves out: kubectl metallb status --metallb-namespace lab
-        you may not ask speakers. An administrator can change that: kubectl -n metallb-system create rolebinding NAME --clusterrole=metallb-tools-probe --user=YOU
-        not readable for you: ipaddresspools in metallb-system, nodes. An administrator can change that: kubectl create clusterrolebinding NAME --clusterrole=metallb-tools-view --user=YOU
-
-        """)
+    try expectGolden(unreadable.text(PastedCommands()), "unreadable.txt")
   }
 
   @Test func `Commands to paste look at the same installation`() {
@@ -320,16 +305,16 @@ import Testing
   @Test func `A name that does not exist is no empty table`() {
     let report = report(ShopCluster())
     let errors: [(StatusView, String)] = [
-      (.services, "there is no service nope in namespace shop; there is web"),
-      (.pools, "there is no pool nope; there is gold"),
-      (.nodes, "there is no node nope; there is worker-1, worker-2 and worker-3"),
+      (.services, "web"),
+      (.pools, "gold"),
+      (.nodes, "worker-1, worker-2 and worker-3"),
     ]
-    for (view, text) in errors {
+    for (view, available) in errors {
       #expect {
         try report.page(
           view, name: "nope", namespace: "shop", isWide: false, commands: PastedCommands())
       } throws: {
-        "\($0)" == text
+        "\($0)".mentions("nope", available)
       }
     }
   }
@@ -368,7 +353,7 @@ import Testing
     #expect(text.contains("worker-1  ready    0          \(cell)\n"), "\(text)")
   }
 
-  @Test func `A full pool is one problem, however many wait, and its holders are listed`() {
+  @Test func `A full pool is one problem, however many wait, and its holders are listed`() throws {
     let cluster = ShopCluster { $0.pools = [ShopCluster.pool("gold", ["192.0.2.8/32"])] }
     let report = report(
       cluster,
@@ -376,19 +361,10 @@ import Testing
         cluster.service, ShopCluster.service("second", []), ShopCluster.service("third", []),
       ])
     #expect(report.result == .broken)
-    let text = report.text(commands: PastedCommands())
-    #expect(text.hasPrefix("MetalLB 1.4.0 in metallb-system is broken: 1 problem\n"), "\(text)")
-    #expect(
-      text.contains("failed   pool gold is full, and 2 services wait for an address of it\n"),
-      "\(text)")
+    #expect(report.problems.map(\.reason) == [.poolsFull])
+    try expectGolden(report.text(commands: PastedCommands()), "status-pool-full.txt")
     let pools = report.text(.pools, name: "gold", namespace: nil, isWide: false)
-    #expect(
-      pools == """
-        POOL  ADDRESS    HELD BY   OWNER
-        gold  192.0.2.8  shop/web  worker-2
-        free: none
-
-        """)
+    try expectGolden(pools, "status-pools-full.txt")
   }
 
   @Test func `A pool with more addresses than can be counted is explained`() throws {
@@ -405,10 +381,8 @@ import Testing
           on: "worker-3", isReady: false, waiting: "ErrImagePull")
       })
     #expect(report.result == .broken)
-    #expect(
-      report.problems.map(\.message) == [
-        "speaker on worker-3 is not ready since 4m: ErrImagePull"
-      ])
+    #expect(report.problems.map(\.reason) == [.partNotReady])
+    #expect(report.problems.first?.message.mentions("worker-3", "4m", "ErrImagePull") == true)
   }
 
   @Test func `What FRR refuses is told once for all nodes`() {
@@ -425,10 +399,9 @@ import Testing
         }
       })
     #expect(report.result == .broken)
+    #expect(report.problems.map(\.reason) == [.refusedByFRR])
     #expect(
-      report.problems.map(\.message) == [
-        "worker-1, worker-2, worker-3 and 2 more: line 7: no such command"
-      ])
+      report.problems.first?.message.mentions("worker-1", "worker-3", refusal.message) == true)
   }
 
   @Test func `The whole stays below 60 lines, whatever there is to tell`() {

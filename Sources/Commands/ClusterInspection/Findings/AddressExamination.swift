@@ -136,12 +136,17 @@ package struct AddressExamination: Sendable {
     switch decision.outcome {
     case .ignored, .released, .kept:
       return Check(
-        .address, .failed, .controllerSilent, service.ingressIPs.isEmpty ? "the controller has not assigned an address" : "the Service status lists \(service.ingressIPs.inWords()), but no address from a MetalLB pool",
+        .address, .failed, .controllerSilent,
+        service.ingressIPs.isEmpty
+          ? "the controller has not assigned an address"
+          : "the Service status lists \(service.ingressIPs.inWords()), but no address from a MetalLB pool",
         headline: headline)
     case .assigned(let assignment):
       let offer = assignment.addresses.map(\.description).inWords()
       guard age ?? .zero >= Self.assignmentTimeout else {
-        return Check(.address, .unknown, "assignment is pending; pool \(assignment.pool) has \(offer) available")
+        return Check(
+          .address, .unknown,
+          "assignment is pending; pool \(assignment.pool) has \(offer) available")
       }
       return Check(
         .address, .failed, .controllerSilent,
@@ -184,7 +189,8 @@ package struct AddressExamination: Sendable {
       fix = [commands.edit(source)]
     }
     return Check(
-      .address, .failed, full == nil ? .noPoolFits : .poolsFull, "no pool has an available address for this Service",
+      .address, .failed, full == nil ? .noPoolFits : .poolsFull,
+      "no pool has an available address for this Service",
       details: verdicts.compactMap(\.refusalDetail) + quarantines, fix: fix,
       headline: headline)
   }
@@ -236,7 +242,9 @@ extension PastedCommands {
       "metadata": ["name": "first", "namespace": .string(namespace)],
       "spec": ["addresses": ["192.0.2.240-192.0.2.250"]],
     ])
-    return ["create a pool, replacing the example range with unused addresses on your network:", command]
+    return [
+      "create a pool, replacing the example range with unused addresses on your network:", command,
+    ]
   }
 
   /// An example of a BGP peer. The user replaces the address and the AS numbers.

@@ -55,7 +55,8 @@ struct ProblemSearch {
   /// A controller and speakers that do not exist, although other objects of MetalLB do.
   private func absentParts() -> [Problem] {
     guard let parts = cluster.parts, !parts.missing.isEmpty else { return [] }
-    let text = "the \(parts.missing.inWords()) \(parts.missing.count == 1 ? "is" : "are") not deployed"
+    let text =
+      "the \(parts.missing.inWords()) \(parts.missing.count == 1 ? "is" : "are") not deployed"
     func problem(_ cause: String, _ fix: String) -> [Problem] {
       [Problem(.failed, .partNotReady, "MetalLB", text + cause, fix: [fix])]
     }
@@ -97,7 +98,9 @@ struct ProblemSearch {
       .sorted { $0.metadata.name < $1.metadata.name }.map { pod in
         let name = pod.partName
         let place = name == "speaker" ? pod.spec?.nodeName.map { " on \($0)" } ?? "" : ""
-        let state = pod.unreadySince.map { "has not been ready for \(cluster.now.duration(since: $0).ageText)" }
+        let state = pod.unreadySince.map {
+          "has not been ready for \(cluster.now.duration(since: $0).ageText)"
+        }
         return Problem(
           .failed, .partNotReady, "Pod \(pod.metadata.name)",
           "\(name)\(place) \(state ?? "is not ready"): \(pod.trouble)",
@@ -133,7 +136,7 @@ struct ProblemSearch {
           + (taint.map { " (taint \($0.key))" } ?? ""),
         fix: [
           "if these nodes should announce addresses, adjust the speaker's tolerations or node selector:",
-editSpeakers(part.object),
+          editSpeakers(part.object),
         ])
     ]
   }
@@ -244,7 +247,8 @@ editSpeakers(part.object),
       guard let first = members.first else { return nil }
       let who =
         members.count == 1
-        ? "Service \(first.name) is waiting" : "\(members.count) Services, including \(first.name), are waiting"
+        ? "Service \(first.name) is waiting"
+        : "\(members.count) Services, including \(first.name), are waiting"
       guard let failure = first.failure else {
         let isNew = survey.rows.contains {
           $0.name == first.name && isYounger($0.service, than: AddressExamination.assignmentTimeout)
@@ -273,7 +277,7 @@ editSpeakers(part.object),
         return Problem(
           .failed, .poolsFull, "pool \(pool.name)",
           "pool \(pool.name) is full, and \(members.count.counted("service")) \(members.count == 1 ? "is" : "are") waiting for an address",
-fix: commands.fullPoolFix(pool.name, edit: editPool(pool.name)))
+          fix: commands.fullPoolFix(pool.name, edit: editPool(pool.name)))
       }
       return Problem(
         .failed, .noPoolFits, "service \(first.name)", "\(who) for an address: \(reason)",
@@ -305,7 +309,8 @@ fix: commands.fullPoolFix(pool.name, edit: editPool(pool.name)))
         problems.append(
           Problem(
             .failed, .twoOwners, "service \(service)",
-            "Service \(service) is announced by more than one node: \(nodes.inWords())", fix: [explain(service)]))
+            "Service \(service) is announced by more than one node: \(nodes.inWords())",
+            fix: [explain(service)]))
       }
       for conflict in statuses.flatMap({ $0.status?.extensions?.conflicts ?? [] }) {
         let pool = IPAddress(conflict.address)
@@ -332,11 +337,13 @@ fix: commands.fullPoolFix(pool.name, edit: editPool(pool.name)))
 
   static let gossipFix = "allow TCP and UDP port 7946 (memberlist) between the nodes"
 
-  static let strictARPWarning = "kube-proxy runs in IPVS mode without strictARP, so every node replies to ARP requests for Service addresses"
+  static let strictARPWarning =
+    "kube-proxy runs in IPVS mode without strictARP, so every node replies to ARP requests for Service addresses"
 
   /// The fix for an address that another host uses.
   static func conflictFix(pool: String?) -> String {
-    "change the IP address of the conflicting host" + (pool.map { ", or remove the address from pool \($0)" } ?? "")
+    "change the IP address of the conflicting host"
+      + (pool.map { ", or remove the address from pool \($0)" } ?? "")
   }
 
   /// Speakers that answered but do not see each other. The node with the most such pairs comes first, with all of them.

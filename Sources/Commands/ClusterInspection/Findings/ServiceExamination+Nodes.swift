@@ -43,7 +43,8 @@ extension ServiceExamination {
           let usual = group.text == NodeRefusal.excluded.row.sentence
           return Check.Detail(
             group.nodes.inWords(limit: 10),
-            group.text + (usual ? " (kubeadm and Talos set this label on control plane nodes)" : ""))
+            group.text + (usual ? " (kubeadm and Talos set this label on control plane nodes)" : "")
+          )
         },
         fix: fix(standing.refusals.mapValues(\.row), address.pool?.l2Advertisements.first?.source),
         headline: "no node is eligible to announce \(addressList)"), standing
@@ -55,7 +56,7 @@ extension ServiceExamination {
   }
 
   private func speakerTrouble(_ node: String) -> String {
-    guard let pod = cluster.speaker(on: node) else { return "no speaker is running on the node" }
+    guard let pod = cluster.speaker(on: node) else { return NodeRefusal.noSpeaker.row.sentence }
     guard pod.isReady else { return "the speaker is not ready: \(pod.trouble)" }
     return "the node is not ready"
   }
@@ -126,14 +127,14 @@ extension ServiceExamination {
   /// The expected node announces nothing. The reason comes from its speaker's answer or last event.
   private func noOwner(_ expected: String) -> Check {
     let state = wire.answers[expected]?.state
-    let event = service.events.last {
-      ["announceFailed", "nodeAssigned"].contains($0.reason)
-        && $0.message?.contains("\"\(expected)\"") == true
-    }
-    let failure = event?.reason == "announceFailed" ? event?.message : nil
+    let event = service.layer2Events(
+      from: expected, reasons: AnnouncementEvent.failedReason, AnnouncementEvent.assignedReason
+    ).last
+    let failure = event?.reason == AnnouncementEvent.failedReason ? event?.message : nil
+    let source = AnnouncementEvent.source(node: expected, protocolName: "layer2")
     let reason =
       state.flatMap { $0.explanation ?? $0.reason }
-      ?? failure?.split(separator: "\"layer2\": ", maxSplits: 1).last.map(String.init)
+      ?? failure?.split(separator: "\(source): ", maxSplits: 1).last.map(String.init)
     let lacksInterface = state.map { $0.outcome == "interfacesMissing" } ?? (failure != nil)
     let labels = service.service.metadata.labels
     let choosy = address.pool?.l2Advertisements.first {
@@ -152,7 +153,8 @@ extension ServiceExamination {
     }
     return Check(
       .owner, .failed, .noOwner,
-      "\(expected) was elected but is not announcing the Service" + (reason.map { ": \($0)" } ?? ""), fix: [fix],
+      "\(expected) was elected but is not announcing the Service"
+        + (reason.map { ": \($0)" } ?? ""), fix: [fix],
       headline: "no node is announcing \(addressList)")
   }
 
@@ -166,7 +168,8 @@ extension ServiceExamination {
         return Check(
           .owner, .unknown, .unreadable,
           cluster.gap(
-            "ServiceL2Status objects, nodes or speaker Pods", ServiceL2Status.resource, Node.resource, Pod.resource))
+            "ServiceL2Status objects, nodes or speaker Pods", ServiceL2Status.resource,
+            Node.resource, Pod.resource))
       }
       isConverging = true
       return noOwner(expected)
@@ -176,8 +179,10 @@ extension ServiceExamination {
     let successors =
       (next.isEmpty ? "" : "; failover order: \(next.joined(separator: ", "))") + upstreamOrder
     switch owners.evidence {
-    case .election: return Check(.owner, .ok, "\(owner.name) (computed from the election rules)\(successors)")
-    case .event: return Check(.owner, .ok, "\(owner.name)\(since), according to the latest event\(successors)")
+    case .election:
+      return Check(.owner, .ok, "\(owner.name) (computed from the election rules)\(successors)")
+    case .event:
+      return Check(.owner, .ok, "\(owner.name)\(since), according to the latest event\(successors)")
     case .status: break
     }
     guard !owners.isTakeover else {
@@ -189,7 +194,8 @@ extension ServiceExamination {
       isConverging = true
       let names = owners.nodes.map(\.name)
       return Check(
-        .owner, .failed, .twoOwners, "\(names.inWords()) are announcing the Service at the same time",
+        .owner, .failed, .twoOwners,
+        "\(names.inWords()) are announcing the Service at the same time",
         fix: [
           ProblemSearch.gossipFix, "to check which speakers can reach each other:",
           commands.metallb("status nodes"),
@@ -208,10 +214,14 @@ extension ServiceExamination {
       isConverging = true
       return Check(
         .owner, .warning, .otherOwner,
-        "\(owner.name)\(since); \(expected) should take over because \(owner.name) is not eligible: \(text(of: refusal, owner.name))")
+        "\(owner.name)\(since); \(expected) should take over because \(owner.name) is not eligible: \(text(of: refusal, owner.name))"
+      )
     }
     if owners.areRemembered {
-      return Check(.owner, .ok, "\(owner.name)\(since); with Balanced ownership, the node keeps the address while it is eligible")
+      return Check(
+        .owner, .ok,
+        "\(owner.name)\(since); with Balanced ownership, the node keeps the address while it is eligible"
+      )
     }
     // The speakers exchange facts about their interfaces, which may put another node first.
     return Check(

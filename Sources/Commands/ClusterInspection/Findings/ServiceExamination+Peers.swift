@@ -68,9 +68,12 @@ extension ServiceExamination {
       return Check(
         .peer, .failed, .familyNotCarried,
         "the session does not carry \(unheard.family) routes; set dualStackAddressFamily on the BGPPeer",
-        fix: [commands.edit(peer.source.reference)], headline: "no router receives a route to \(unheard)")
+        fix: [commands.edit(peer.source.reference)],
+        headline: "no router receives a route to \(unheard)")
     }
-    guard !carried.isEmpty else { return Check(.peer, .notLookedAt, "the session carries only the other IP family") }
+    guard !carried.isEmpty else {
+      return Check(.peer, .notLookedAt, "the session carries only the other IP family")
+    }
     let witnesses = nodesWithStatus(peer)
     let nodes = announcers.nodes(to: name).union(witnesses ?? [])
     guard !nodes.isEmpty else { return noNode(peer, announcers) }
@@ -98,7 +101,8 @@ extension ServiceExamination {
       }
       return Check(
         .peer, .unknown, .sessionUnknown,
-        "session established from \(established.asList), but no node reports advertising the route yet")
+        "session established from \(established.asList), but no node reports advertising the route yet"
+      )
     }
     // If the state is unknown, the session may be established.
     guard !sessions.isEmpty,

@@ -15,10 +15,13 @@ extension ServiceExamination {
     let obstacles = ConfigurationState.hostRulesObstacles(in: cluster.states.items)
     guard obstacles.isEmpty else {
       return Check(
-        .ping, .warning, .withoutHostRules, "host rules are not active on \(obstacles.joined(separator: "; "))")
+        .ping, .warning, .withoutHostRules,
+        "host rules are not active on \(obstacles.joined(separator: "; "))")
     }
     let ranges = service.service.spec?.loadBalancerSourceRanges ?? []
-    let clients = ranges.isEmpty ? "" : " (only for clients in \(ranges.inWords()); other clients get no reply)"
-    return Check(.ping, .ok, "the address replies to ping and refuses connections to closed ports\(clients)")
+    let clients =
+      ranges.isEmpty ? "" : " (only for clients in \(ranges.inWords()); other clients get no reply)"
+    return Check(
+      .ping, .ok, "the address replies to ping and refuses connections to closed ports\(clients)")
   }
 }

@@ -56,7 +56,8 @@ extension ServiceExamination {
       let slice = service.endpoints?.first?.metadata.name
       return [
         "make the port names and protocols in the EndpointSlice match those of the Service:",
-commands.kubectl(slice.map { "edit endpointslice \($0)" } ?? "get endpointslices", in: namespace),
+        commands.kubectl(
+          slice.map { "edit endpointslice \($0)" } ?? "get endpointslices", in: namespace),
       ]
     }
     return retarget(port, at: index) ?? [editTargetPort]

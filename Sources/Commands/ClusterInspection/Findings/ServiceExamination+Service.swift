@@ -26,7 +26,8 @@ extension ServiceExamination {
       return Check(
         .serviceClass, .unknown, .unreadable,
         "\(own.isEmpty ? "not set" : own); "
-          + cluster.gap("the load balancer class of this installation", Deployment.resource, MetalLB.resource))
+          + cluster.gap(
+            "the load balancer class of this installation", Deployment.resource, MetalLB.resource))
     }
     guard own == served else {
       let wish =
@@ -100,8 +101,8 @@ extension ServiceExamination {
       "no Pod matches the selector \(selector.inWords)"
         + (meant.map { "; Pod \($0.pod) has \($0.labels.inWords)" } ?? ""),
       fix: (meant == nil ? ["start Pods with these labels, or change spec.selector:"] : []) + [
-commands.kubectl(
-meant.map {
+        commands.kubectl(
+          meant.map {
             "patch service \(service.name.name) -p '{\"spec\":{\"selector\":\(JSONValue.strings($0.labels).jsonText)}}'"
           } ?? "edit service \(service.name.name)", in: namespace)
       ],

@@ -12,9 +12,7 @@ extension ServiceExamination {
 
   func interfaceCheck(_ owners: Owners) -> Check? {
     guard let owner = owners.nodes.first?.name else { return nil }
-    let failure = service.events.last {
-      $0.reason == "announceFailed" && $0.message?.contains("\"\(owner)\"") == true
-    }
+    let failure = service.layer2Events(from: owner, reasons: AnnouncementEvent.failedReason).last
     if let failure, (owners.nodes.first?.since).map({ failure.time >= $0 }) ?? true {
       return Check(
         .interface, .warning, .interfaceMissing, failure.message ?? "",
@@ -45,7 +43,8 @@ extension ServiceExamination {
     }
     var text = links.map { "\($0.name) (\($0.hardwareAddress))" }.inWords()
     if let sent = state.gratuitousSent, let answered = state.requestsAnswered {
-      text += "; \(sent.counted("gratuitous announcement")) sent, \(answered.counted("request")) answered"
+      text +=
+        "; \(sent.counted("gratuitous announcement")) sent, \(answered.counted("request")) answered"
     }
     return Check(.interface, .ok, text)
   }
@@ -92,7 +91,9 @@ extension ServiceExamination {
       return Check(
         .flows, .warning, .untranslatedFlow,
         "\(node) does not forward UDP packets from \(first.from) port \(first.fromPort) to port \(first.port)\(others): the conntrack entry was created before the kube-proxy rules",
-        fix: ["pause the sender for 30 seconds so that the entry expires, or send from a different source port"])
+        fix: [
+          "pause the sender for 30 seconds so that the entry expires, or send from a different source port"
+        ])
     }
   }
 
@@ -131,7 +132,8 @@ extension ServiceExamination {
         .answer, .unknown, .nobodyToAsk,
         "\(WireProof.Silence.upstream.text); to test manually, run on another host: \(example)")
     case .busy, .noAnswer, .notServed, .undelivered:
-return Check(.answer, .unknown, .speakerSilent, "no speaker ran the probe: \(wire.silence?.text ?? "")")
+      return Check(
+        .answer, .unknown, .speakerSilent, "no speaker ran the probe: \(wire.silence?.text ?? "")")
     case .nobody, nil:
       return Check(
         .answer, .unknown, .nobodyToAsk,
@@ -169,7 +171,8 @@ return Check(.answer, .unknown, .speakerSilent, "no speaker ran the probe: \(wir
       neighbor.node == nil && (knowsNodes || neighbor.from == claim?.hardwareAddress)
     }
     if let foreign { return otherHost(foreign.from ?? "", on: foreign.interface, foreign.address) }
-    let memory = claim.map { "; another host (\($0.hardwareAddress)) recently claimed the address" } ?? ""
+    let memory =
+      claim.map { "; another host (\($0.hardwareAddress)) recently claimed the address" } ?? ""
     let responders = Set(replies.compactMap { $0.neighbor.node ?? $0.neighbor.from }).sorted()
     guard responders.count < 2 else {
       return Check(
@@ -264,7 +267,8 @@ return Check(.answer, .unknown, .speakerSilent, "no speaker ran the probe: \(wir
     return Check(
       .connection, .failed, .refused,
       "connection to port \(port) via \(owner) was refused: the Pods are not listening on \(target.text)\(doubt(about: port))",
-      fix: target.fix.isEmpty ? [listening(port)] : target.fix, headline: "connections to port \(port) are refused")
+      fix: target.fix.isEmpty ? [listening(port)] : target.fix,
+      headline: "connections to port \(port) are refused")
   }
 
   /// A command that reaches the Pods without the address, to find out whether they listen.
@@ -282,16 +286,18 @@ return Check(.answer, .unknown, .speakerSilent, "no speaker ran the probe: \(wir
     if !policies.isEmpty {
       fix += [
         "check that the NetworkPolicies for the Pods allow the traffic:",
-commands.kubectl("describe networkpolicies \(policies.joined(separator: " "))", in: namespace),
+        commands.kubectl(
+          "describe networkpolicies \(policies.joined(separator: " "))", in: namespace),
       ]
     }
     if !sourceRanges.isEmpty {
-      fix.append("check that the client is within loadBalancerSourceRanges (\(sourceRanges.inWords()))")
+      fix.append(
+        "check that the client is within loadBalancerSourceRanges (\(sourceRanges.inWords()))")
     }
     if fix.isEmpty {
       fix = [
         "test the Pods directly:", listening(port),
-"if that fails, the Pods are not listening on \(target.text); if it succeeds, check for a firewall between the client and the Pods",
+        "if that fails, the Pods are not listening on \(target.text); if it succeeds, check for a firewall between the client and the Pods",
       ]
     }
     return Check(
@@ -306,7 +312,8 @@ commands.kubectl("describe networkpolicies \(policies.joined(separator: " "))", 
       let what =
         filter.address.map { "has a rule that drops packets to \($0)" }
         ?? "drops packets by default, as configured by Docker, for example"
-      return "on \(owner), nftables chain \"\(filter.chain)\" \(what); inspect it with: nft list chain \(filter.chain)"
+      return
+        "on \(owner), nftables chain \"\(filter.chain)\" \(what); inspect it with: nft list chain \(filter.chain)"
     }
   }
 
@@ -337,13 +344,15 @@ commands.kubectl("describe networkpolicies \(policies.joined(separator: " "))", 
       guard proven else { return Check(.fromHere, .unknown, .notFromHere, failed) }
       let ranges =
         sourceRanges.isEmpty
-        ? [] : ["check that the client is within loadBalancerSourceRanges (\(sourceRanges.inWords()))"]
+        ? []
+        : ["check that the client is within loadBalancerSourceRanges (\(sourceRanges.inWords()))"]
       return Check(
         .fromHere, .warning, .notFromHere,
         "the Service is reachable from the nodes, but not from this machine (\(failed))",
         fix: ranges + [
-          "flush a possibly stale ARP or NDP entry on this machine:", "ip neigh flush to \(address)",
-"if that does not help, check the routes and firewalls between this machine and the nodes",
+          "flush a possibly stale ARP or NDP entry on this machine:",
+          "ip neigh flush to \(address)",
+          "if that does not help, check the routes and firewalls between this machine and the nodes",
         ])
     }
   }

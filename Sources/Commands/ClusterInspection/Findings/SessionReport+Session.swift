@@ -127,7 +127,7 @@ extension SessionReport.Session {
     guard let error = reported?.error else { return }
     let object = "BGPPeer \(peer)"
     let age = age.map { " (failing for \($0.ageText))" } ?? ""
-switch (error.code, error.subcode) {
+    switch (error.code, error.subcode) {
     case (2?, 2?):
       lastError = "the router rejected local ASN \(localAS) (Bad Peer AS, 2/2)"
       fix = "make spec.myASN of \(object) match the remote AS that the router has for this neighbor"
@@ -141,7 +141,8 @@ switch (error.code, error.subcode) {
       lastError =
         Int(error.message).map { "the router's prefix limit of \($0) was exceeded" }
         ?? "the router's prefix limit was exceeded"
-      fix = "raise the limit on the router, or aggregate routes with spec.aggregationLength of the BGPAdvertisement"
+      fix =
+        "raise the limit on the router, or aggregate routes with spec.aggregationLength of the BGPAdvertisement"
     case (6?, 2?), (6?, 4?):
       lastError =
         "the router shut down the session" + (error.message.isEmpty ? "" : ": \"\(error.message)\"")
@@ -161,10 +162,10 @@ switch (error.code, error.subcode) {
       lastError = "connection timed out\(age)"
       // A router that expects either of them silently drops packets without it.
       let required = settings.ttlSecurityHops == nil ? "a password or TTL security" : "a password"
-fix =
-"check that TCP port \(settings.port) of the router is reachable; if the router requires \(required), configure the same on \(object)"
-+ (settings.mayNeedMultiHop(from: node)
-? "; if the router is more than one hop away, set spec.ebgpMultiHop" : "")
+      fix =
+        "check that TCP port \(settings.port) of the router is reachable; if the router requires \(required), configure the same on \(object)"
+        + (settings.mayNeedMultiHop(from: node)
+          ? "; if the router is more than one hop away, set spec.ebgpMultiHop" : "")
     }
   }
 }

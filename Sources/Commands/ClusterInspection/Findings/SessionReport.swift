@@ -74,7 +74,8 @@ package struct SessionReport: Sendable {
     guard (nodes + peers + addresses).contains(word) else {
       let all = (peers + nodes).inWords()
       throw InspectionError(
-        "no node, BGPPeer or router address matches \"\(word)\"" + (all.isEmpty ? "" : "; available: \(all)"))
+        "no node, BGPPeer or router address matches \"\(word)\""
+          + (all.isEmpty ? "" : "; available: \(all)"))
     }
     sessions.removeAll { ![$0.node, $0.peer, $0.address].contains(word) }
     omissions.removeAll { ![$0.node, $0.peer].contains(word) }

@@ -101,20 +101,20 @@ package struct StatusReport: Sendable {
     else { return nil }
     let total = nodes.map(\.addresses).reduce(0, +)
     var text =
-"addresses are unevenly distributed: \(full.name) announces \(full.addresses) of \(total) (an even share is \(full.evenShare ?? 0))"
-if let empty = nodes.first(where: { $0.addresses == 0 && plan.gain(of: $0.name) > 0 }) {
-let ready = cluster.speaker(on: empty.name)?.status?.conditions?.first { $0.type == "Ready" }
-let since = ready?.lastTransitionTime.map {
-" (ready for \(cluster.now.duration(since: $0).ageText))"
-}
-text += ", and \(empty.name)\(since ?? "") announces none"
-}
+      "addresses are unevenly distributed: \(full.name) announces \(full.addresses) of \(total) (an even share is \(full.evenShare ?? 0))"
+    if let empty = nodes.first(where: { $0.addresses == 0 && plan.gain(of: $0.name) > 0 }) {
+      let ready = cluster.speaker(on: empty.name)?.status?.conditions?.first { $0.type == "Ready" }
+      let since = ready?.lastTransitionTime.map {
+        " (ready for \(cluster.now.duration(since: $0).ageText))"
+      }
+      text += ", and \(empty.name)\(since ?? "") announces none"
+    }
     let count = plan.moves.map(\.addresses.count).reduce(0, +)
     return Problem(
       .warning, .unevenShare, "node \(full.name)", text,
       fix: [
         "move \(count.counted("address", "addresses")), which may break open connections:",
-commands.metallb("rebalance --yes"),
+        commands.metallb("rebalance --yes"),
       ])
   }
 

@@ -37,7 +37,8 @@ package struct WireProof: Sendable, Hashable {
       }
     }
 
-    var text: String {
+    /// The reason as a clause for messages.
+    package var text: String {
       switch self {
       case .notWanted: "the speakers were not queried"
       case .forbidden: "you do not have permission to query the speakers"

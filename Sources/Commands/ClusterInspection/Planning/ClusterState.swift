@@ -13,6 +13,13 @@ package struct ClusterState: Sendable {
   /// The class of Services that the controller serves.
   package var loadBalancerClass: String
 
+  /// Creates the state of a cluster whose controller handles Services without a class.
+  package init(sources: ConfigurationSources, services: [Service]) {
+    self.sources = sources
+    self.services = services
+    loadBalancerClass = ""
+  }
+
   /// Kinds that the cluster does not have count as empty, but unreadable ones are an error.
   ///
   /// - Parameter namespace: MetalLB's namespace.

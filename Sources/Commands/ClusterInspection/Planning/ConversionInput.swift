@@ -31,7 +31,8 @@ package struct ConversionInput: Sendable {
       case "Service": services.append(try Self.decode(object))
       case let kind:
         let name = object[path: ["metadata", "name"]]?.stringValue ?? ""
-        notes.append("skipping \(kind ?? "object") \(name): only ConfigMaps and AddressPools are converted")
+        notes.append(
+          "skipping \(kind ?? "object") \(name): only ConfigMaps and AddressPools are converted")
       }
     }
     configMap = try Self.choose(configMaps, hasAddressPools: !addressPools.isEmpty)

@@ -18,7 +18,8 @@ extension ConversionInput {
     guard reading.document != LegacyDocument() || !self.addressPools.isEmpty else {
       throw reading.skippedKeys.isEmpty
         ? ConversionError.nothingToConvert
-        : .faults(["the input contains no MetalLB configuration"] + reading.skippedKeys.map { "\($0)" })
+        : .faults(
+          ["the input contains no MetalLB configuration"] + reading.skippedKeys.map { "\($0)" })
     }
     let (document, addressPools, omissions) = try rest(of: reading.document)
     let conversion: LegacyConversion

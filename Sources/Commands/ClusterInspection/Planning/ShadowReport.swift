@@ -74,14 +74,14 @@ package struct ShadowReport: Sendable {
     let kept = services - addresses.count { !$0.before.isEmpty }
     var lines = [
       "\(kept) of \(services.counted("Service")) would keep the same address.",
-"\(announced - moves.count) of \(announced.counted("layer 2 Service")) would stay on the same node.",
+      "\(announced - moves.count) of \(announced.counted("layer 2 Service")) would stay on the same node.",
     ]
     lines += addresses.map(\.description)
     lines += moves.map { move in
       let what =
-move.expected.map { "would move from \(move.node) to \($0)" }
-?? "is announced by \(move.node), but would no longer be announced\(move.reason.map { ": \($0.sentence)" } ?? "")"
-return "Service \(move.service) \(what)"
+        move.expected.map { "would move from \(move.node) to \($0)" }
+        ?? "is announced by \(move.node), but would no longer be announced\(move.reason.map { ": \($0.sentence)" } ?? "")"
+      return "Service \(move.service) \(what)"
     }
     if !refused.isEmpty {
       lines.append("\(refused.count.counted("object")) would be fully or partially rejected:")

@@ -114,8 +114,7 @@ package struct ClusterKnowledge: Sendable {
   func gap(_ what: String, _ kinds: ResourceKind...) -> String { gap(what, kinds) }
 
   private func gap(_ what: String, _ kinds: [ResourceKind]) -> String {
-    let cause = unanswered.isDisjoint(with: kinds) ? "permission denied" : "the API request failed"
-return "cannot read \(what): \(cause)"
+    (unanswered.isDisjoint(with: kinds) ? ReadFailure.forbidden : .failed).message(what)
   }
 
   /// - Throws: ``InspectionError`` when one of the kinds could not be read, because a plan must not treat its objects as

@@ -28,6 +28,15 @@ extension Source where Value: RangeReplaceableCollection {
   package var items: Value { value ?? Value() }
 }
 
+/// The reason why objects could not be read, as shown in messages.
+package enum ReadFailure: String, Sendable {
+  case forbidden = "permission denied"
+  case failed = "the API request failed"
+
+  /// Returns the message for objects that could not be read, such as `cannot read nodes: permission denied`.
+  package func message(_ objects: String) -> String { "cannot read \(objects): \(rawValue)" }
+}
+
 /// Reads kinds of objects independently of each other. If one is forbidden, fails or hangs, it is noted, and the command
 /// continues.
 package final class SourceReader: Sendable {

@@ -115,7 +115,9 @@ package struct SpeakerInquiry: Sendable {
     // The speaker needs several such requests for its answer, so a slow delivery explains the time-out.
     let delay = delivered - start
     return delay * 4 < Self.timeout
-      ? .silent : .undelivered("the request took \(delay.latencyText), which left too little time for a response")
+      ? .silent
+      : .undelivered(
+        "the request took \(delay.latencyText), which left too little time for a response")
   }
 
   private static func newID() -> String {

@@ -40,8 +40,8 @@ extension WireProof.Silence {
   package var historyText: String {
     switch self {
     case .upstream: "upstream MetalLB speakers do not record moves"
-case .nobody: "there is no speaker to query"
-case .notWanted, .forbidden, .busy, .noAnswer, .undelivered, .notServed: text
+    case .nobody: "there is no speaker to query"
+    case .notWanted, .forbidden, .busy, .noAnswer, .undelivered, .notServed: text
     }
   }
 }
@@ -61,14 +61,14 @@ extension ServiceL2Status.Previous {
   /// The last move of a Service: `3d ago from worker-1 because that node failed (up to 0.74 s of downtime)`.
   func text(now: Timestamp) -> String {
     let reason =
-      switch MoveCause(rawValue: cause) {
+      switch MoveCause(anySpelling: cause) {
       case .death: "because that node failed"
-case .handover: "because its speaker shut down"
-case .drain: "because that node was drained"
-case .configuration: "because the configuration or the endpoints changed"
-case .rebalance: "because the addresses were rebalanced"
-case .start: "because the current node rejoined"
-case nil: "(\(cause))"
+      case .handover: "because its speaker shut down"
+      case .drain: "because that node was drained"
+      case .configuration: "because the configuration or the endpoints changed"
+      case .rebalance: "because the addresses were rebalanced"
+      case .start: "because the current node rejoined"
+      case nil: "(\(cause))"
       }
     let gap = gapMilliseconds.flatMap { milliseconds in
       milliseconds < 5

@@ -20,10 +20,10 @@ extension StatusReport {
     let knowsAll = survey?.isPartial == false
     let result: InspectionResult = cluster.knowsPools && knowsAll ? .looksRight : .unclear
     let scope = knowsAll ? "" : " that could be read"
-let origin =
-pool.map { " It belongs to pool \($0)." }
-?? (cluster.knowsPools ? " It does not belong to any pool." : "")
-let text = "Address \(address) is not assigned to any Service\(scope).\(origin)"
+    let origin =
+      pool.map { " It belongs to pool \($0)." }
+      ?? (cluster.knowsPools ? " It does not belong to any pool." : "")
+    let text = "Address \(address) is not assigned to any Service\(scope).\(origin)"
     var json: JSONObject = [
       "addresses": [.string("\(address)")], "result": .string(result.rawValue),
     ]
@@ -59,7 +59,8 @@ let text = "Address \(address) is not assigned to any Service\(scope).\(origin)"
       text = "Pool \(name) \(rest) and is advertised via \(pool.advertisedBy.inWords())\n\n"
     } else if knowsAdvertisements {
       result = .broken
-      text = "Pool \(name) is \(style.alarming("not working")): no L2Advertisement or BGPAdvertisement selects it\n\n"
+      text =
+        "Pool \(name) is \(style.alarming("not working")): no L2Advertisement or BGPAdvertisement selects it\n\n"
     } else {
       result = .unclear
       let gap = cluster.gap("advertisements", L2Advertisement.resource, BGPAdvertisement.resource)

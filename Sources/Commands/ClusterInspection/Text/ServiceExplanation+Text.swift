@@ -29,14 +29,15 @@ extension ServiceExplanation {
 
   private func headline(_ style: TerminalStyle) -> String {
     let list = addresses.map(\.description).joined(separator: ", ")
-let subject = "Service \(service)" + (list.isEmpty ? "" : " (\(list))")
-switch result {
-case .works: return "\(subject) is working"
-case .looksRight: return "\(subject) looks correct, but connectivity was not verified"
-case .unclear: return "\(subject) \(style.warning("could not be verified"))"
-case .broken:
-let cause = checks.first { $0.state == .failed }
-return "Service \(service) is \(style.alarming("not working")): \(cause?.headline ?? cause?.message ?? "")"
+    let subject = "Service \(service)" + (list.isEmpty ? "" : " (\(list))")
+    switch result {
+    case .works: return "\(subject) is working"
+    case .looksRight: return "\(subject) looks correct, but connectivity was not verified"
+    case .unclear: return "\(subject) \(style.warning("could not be verified"))"
+    case .broken:
+      let cause = checks.first { $0.state == .failed }
+      return
+        "Service \(service) is \(style.alarming("not working")): \(cause?.headline ?? cause?.message ?? "")"
     }
   }
 
@@ -84,7 +85,8 @@ extension SourceReader.Unreadable {
   package func text(_ commands: PastedCommands, _ style: TerminalStyle = .plain) -> String {
     var commands = commands
     commands.user = user
-    var lines = failed.sorted().map { style.wrapped("warning: failed to query \($0)") + "\n" }.joined()
+    var lines = failed.sorted().map { style.wrapped("warning: failed to query \($0)") + "\n" }
+      .joined()
     if !otherInstallations.isEmpty {
       lines += style.line(
         "MetalLB is also installed in \(otherInstallations.inWords()). To inspect another installation, run:",

@@ -9,10 +9,10 @@ extension SessionReport {
     if let absence { return absence.text + "\n" + (isWide ? omissionText : "") }
     let up = sessions.count(where: \.isEstablished)
     let total = sessions.count.counted("BGP session")
-var text =
-isTold
-? "\(up) of \(total) established\n\n"
-: "\(total) configured; no speaker reports session state\n\n"
+    var text =
+      isTold
+      ? "\(up) of \(total) established\n\n"
+      : "\(total) configured; no speaker reports session state\n\n"
     let shown =
       sessions.count > Self.shortListLimit
       ? sessions.filter { !$0.isEstablished } + sessions.filter(\.isEstablished) : sessions
@@ -21,7 +21,9 @@ isTold
     }
     text += table.text(style)
     for peer in idlePeers {
-      text += style.wrapped("warning: BGPPeer \(peer) does not select any node that runs a speaker") + "\n"
+      text +=
+        style.wrapped("warning: BGPPeer \(peer) does not select any node that runs a speaker")
+        + "\n"
     }
     return text + (isWide ? omissionText : "")
   }
@@ -71,7 +73,8 @@ extension SessionReport.Absence {
     switch self {
     case .noPeer: "No BGP peers are configured."
     case .unreadable(let kind): "Cannot list BGP sessions: failed to read \(kind.plural)."
-    case .notSelected: "No BGP sessions are expected: no BGPPeer selects a node that runs a speaker."
+    case .notSelected:
+      "No BGP sessions are expected: no BGPPeer selects a node that runs a speaker."
     }
   }
 }

@@ -70,7 +70,9 @@ extension StatusReport {
     _ style: TerminalStyle = .plain, commands: PastedCommands
   ) -> String {
     let text = problemText(style, commands: commands)
-    let none = result == .unclear ? "No problems found in the resources that could be read.\n" : "No problems found.\n"
+    let none =
+      result == .unclear
+      ? "No problems found in the resources that could be read.\n" : "No problems found.\n"
     return (text.isEmpty ? none : String(text.dropFirst())) + unreadable.text(commands, style)
   }
 
@@ -187,7 +189,7 @@ extension StatusReport {
     let table = TextTable(rows(name, namespace), isWide ? .wide : .list)
     guard table.isEmpty else { return table.text(style) }
     return "No Services of type LoadBalancer found"
-+ (namespace.map { " in namespace \($0). Use -A to list all namespaces" } ?? "") + ".\n"
+      + (namespace.map { " in namespace \($0). Use -A to list all namespaces" } ?? "") + ".\n"
   }
 
   /// A line for each address in use, then the free ranges.

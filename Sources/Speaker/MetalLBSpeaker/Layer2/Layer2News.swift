@@ -4,6 +4,7 @@ import CoreMetrics
 import KubernetesAPI
 import Layer2
 import Logging
+import MetalLBAPI
 import Metrics
 import NetworkAddresses
 import Synchronization
@@ -115,15 +116,17 @@ final class Layer2News: Sendable {
       "not announcing a shared address",
       metadata: [LogKey.service: "\(key)", LogKey.reason: "\(message)"])
     news.record(
-      .warning, "announceFailed",
-      "cannot announce from node \"\(node)\" with protocol \"layer2\": \(message)", on: service)
+      .warning, AnnouncementEvent.failedReason,
+      "cannot announce from \(eventSource): \(message)", on: service)
   }
+
+  private var eventSource: String { AnnouncementEvent.source(node: node, protocolName: "layer2") }
 
   private func record(_ shortage: InterfaceShortage, on service: KubernetesAPI.Service?) {
     let addresses = shortage.addresses.map(\.description).joined(separator: ", ")
     news.record(
-      .warning, "announceFailed",
-      "cannot announce \(addresses) from node \"\(node)\" with protocol \"layer2\": \(shortage)",
+      .warning, AnnouncementEvent.failedReason,
+      "cannot announce \(addresses) from \(eventSource): \(shortage)",
       on: service)
   }
 
