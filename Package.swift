@@ -100,7 +100,7 @@ let wings: [[Target]] = [
       .target(name: "CEmbeddedFiles"),
       .target(name: "CLinuxNetwork"),
       shell("LinuxNetwork", ["CLinuxNetwork", "NetworkAddresses"]),
-      tests("NetworkAddresses", ["SeededRandomness"]),
+      tests("NetworkAddresses", ["SeededRandomness", "GoldenFiles"], exclude: ["Golden"]),
       tests("Timekeeping", ["ManualTime", "SeededRandomness"]),
       tests("Cryptography", ["SeededRandomness", nioSSL]),
       tests("PrometheusMetrics", [coreMetrics]),
@@ -203,14 +203,15 @@ let wings: [[Target]] = [
       tests("MetalLBAPI", ["KubernetesAPI", "KubernetesYAML"]),
       tests(
         "LegacyConfiguration",
-        ["NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI"]),
+        ["NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI", "GoldenFiles"],
+        exclude: ["Golden"]),
       tests("ChartValues", ["KubernetesAPI", "KubernetesYAML", "MetalLBAPI"]),
       tests(
         "ClusterConfiguration",
         [
           "NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "LegacyConfiguration",
-          "SeededRandomness",
-        ]),
+          "SeededRandomness", "GoldenFiles",
+        ], exclude: ["Golden"]),
     ]),
   wing(
     "Controller",
@@ -236,15 +237,16 @@ let wings: [[Target]] = [
         "ServiceAssignment",
         [
           "NetworkAddresses", "IPAllocation", "KubernetesAPI", "MetalLBAPI",
-          "ClusterConfiguration", "SeededRandomness",
-        ]),
+          "ClusterConfiguration", "SeededRandomness", "GoldenFiles",
+        ], exclude: ["Golden"]),
       tests(
         "MetalLBController",
         [
           "Timekeeping", "KubernetesAPI", "MetalLBAPI", "LegacyConfiguration",
           "ClusterConfiguration", "ConfigurationWatch", "KubernetesClient", "ControllerRuntime",
           "KubernetesTesting", "LabCluster", "WebhookServer", "WebhookTesting", "ManualTime",
-          "PrometheusMetrics", coreMetrics, logging, serviceLifecycle,
+          "IPAllocation", "NetworkAddresses", "PrometheusMetrics", coreMetrics, logging,
+          serviceLifecycle,
         ]),
     ]),
   wing(
@@ -307,7 +309,10 @@ let wings: [[Target]] = [
       tests("BFD", ["NetworkAddresses", "SeededRandomness"], resources: [.copy("Fixtures")]),
       tests(
         "BGPMessages", ["NetworkAddresses", "SeededRandomness"], resources: [.copy("Fixtures")]),
-      tests("BGP", ["NetworkAddresses", "BGPMessages", "BGPSimulation", "SeededRandomness"]),
+      tests(
+        "BGP",
+        ["NetworkAddresses", "BGPMessages", "BGPSimulation", "SeededRandomness", "GoldenFiles"],
+        exclude: ["Golden"]),
       tests(
         "BGPTransport",
         [
@@ -318,8 +323,8 @@ let wings: [[Target]] = [
         "Announcement",
         [
           "NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "ClusterConfiguration", "Layer2",
-          "BGP", "SeededRandomness", "Cryptography",
-        ]),
+          "BGP", "SeededRandomness", "Cryptography", "GoldenFiles",
+        ], exclude: ["Golden"]),
       tests(
         "Layer2Transport",
         ["NetworkAddresses", "Layer2", "LinuxNetwork", "NamespaceTesting", logging, metricsTestKit]),

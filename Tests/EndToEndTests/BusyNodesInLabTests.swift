@@ -15,7 +15,8 @@ extension SharedLabTests {
 
     /// The lines in which a speaker gives another one up, or changes what it announces.
     private static let changes = [
-      "is dead", "does not come back", "is away", "inspect ARP", "service withdrawn",
+      "member is dead", "considered dead", "did not return", "speaker is down", "inspect ARP",
+      "service withdrawn",
       "service announced",
     ]
 

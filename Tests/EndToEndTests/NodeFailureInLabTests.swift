@@ -25,7 +25,9 @@ extension SharedLabTests {
         #expect(last < .seconds(8), "the last connection failed after \(last)")
 
         let history = try await shell.output("\(try Program.path()) explain web --history")
-        #expect(history.contains("\(node) is dead: new connections avoid web-"), "\(history)")
+        #expect(
+          history.contains("\(node) has failed: new connections are no longer sent to web-"),
+          "\(history)")
         try await shell.reconnect(node)
       }
     }

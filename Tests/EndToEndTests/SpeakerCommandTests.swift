@@ -150,7 +150,7 @@ import Testing
       for await line in program.lines {
         let event = try JSONValue(parsing: line)
         lines.withLock { $0.append(event) }
-        if event["msg"] == "configuration in force" { break }
+        if event["msg"] == "configuration applied" { break }
       }
     }
     #expect(end.exitCode == 0)
@@ -170,7 +170,7 @@ import Testing
   func `Its probes answer on the loopback address alone`() async throws {
     let port = try FreePort.next()
     let end = try await withSpeaker(["--health-probe-port=\(port)"]) { program in
-      try await program.waitForLine("configuration in force")
+      try await program.waitForLine("configuration applied")
       // The probes come beside the configuration.
       while try FreePort.listeners(on: port).isEmpty {
         try await Task.sleep(for: .milliseconds(20))

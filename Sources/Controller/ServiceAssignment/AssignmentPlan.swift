@@ -102,7 +102,7 @@ package struct AssignmentPlan: Sendable, Hashable {
   package func warnings(limit: Int = 10) -> [String] {
     let lines = changes.filter { $0.kind != .gains }.map(\.description)
     guard lines.count > limit else { return lines }
-    return lines.prefix(limit) + ["and \(lines.count - limit) more Services"]
+    return lines.prefix(limit) + ["and \(lines.count - limit) more"]
   }
 }
 

@@ -100,3 +100,16 @@ extension Memberlist {
     case userMessage
   }
 }
+
+extension Memberlist.StreamFailure: CustomStringConvertible {
+  package var description: String {
+    switch self {
+    case .closed: "the connection was refused or closed"
+    case .timedOut: "the connection timed out"
+    case .refused(let reason): "the peer rejected this member: \(reason)"
+    case .unreadable(let error): "invalid response: \(error)"
+    case .unexpectedMessage: "the peer sent an unexpected message"
+    case .incompatible(let member, _): "member \(member) uses incompatible protocol versions"
+    }
+  }
+}

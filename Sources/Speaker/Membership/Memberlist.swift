@@ -241,3 +241,15 @@ struct Step<Generator: RandomNumberGenerator> {
     actions.append(.cancelTimer(timer))
   }
 }
+
+extension Memberlist.ConfigurationError: CustomStringConvertible {
+  package var description: String {
+    switch self {
+    case .badNameLength(let length):
+      "the node name is \(length) bytes long: must be between 1 and \(Limits.nodeName)"
+    case .labelTooLong(let length): "the label is \(length) bytes long: must be at most 255"
+    case .metadataTooLong(let length):
+      "the metadata is \(length) bytes long: must be at most \(Limits.metadata)"
+    }
+  }
+}

@@ -58,7 +58,7 @@ import Testing
       _ = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
         .connect(host: "127.0.0.1", port: 1).get()
     },
-    Mishap(testDescription: "a cancelled task", text: "it was cancelled") {
+    Mishap(testDescription: "a cancelled task", text: "the operation was canceled") {
       throw CancellationError()
     },
     Mishap(testDescription: "a case", text: "no such pool") { throw Refusal.noSuchPool },
@@ -68,7 +68,7 @@ import Testing
     Mishap(testDescription: "a case with a cause", text: "wrapped: no such pool") {
       throw Refusal.wrapped(Refusal.noSuchPool)
     },
-    Mishap(testDescription: "no words at all", text: "an error without a description") {
+    Mishap(testDescription: "no words at all", text: "unknown error") {
       throw Nameless()
     },
   ]

@@ -1,3 +1,4 @@
+import Glibc
 import LinuxNetwork
 import NIOCore
 import NIOPosix
@@ -168,16 +169,16 @@ struct TCPSignatureNamespaceTests {
       var vrf = peers
       // The loopback is none.
       vrf.vrf = 1
-      for (key, peers, text) in [
-        ("", peers, " to an empty one"),
-        (String(repeating: "ü", count: 41), peers, " to one of more than 80 bytes"),
-        ("secret", vrf, ""),
+      for (key, peers) in [
+        ("", peers), (String(repeating: "ü", count: 41), peers), ("secret", vrf),
       ] {
         let error = await #expect(throws: LinuxError.self) {
           try await link.connect { try TCPSignature.setKey(key, for: peers, on: $0) }
         }
-        #expect(
-          error?.description == "set TCP MD5 key for 192.0.2.0/24\(text): Invalid argument")
+        #expect(error?.code == EINVAL)
+        #expect(error?.operation.contains("192.0.2.0/24") == true)
+        // An oversized key is rejected before the system call, with the limit.
+        #expect(error?.operation.contains("80") == (key.utf8.count > 80))
       }
     }
   }
@@ -215,7 +216,8 @@ struct TCPOptionsNamespaceTests {
         let error = await #expect(throws: LinuxError.self) {
           try await link.connect(Self.options(TCPOptions(device: "eth7")))
         }
-        #expect(error?.description == "use interface eth7: No such device")
+        #expect(error?.code == ENODEV)
+        #expect(error?.operation.contains("eth7") == true)
       }
     }
   }

@@ -1,3 +1,4 @@
+import GoldenFiles
 import NetworkAddresses
 import SeededRandomness
 import Testing
@@ -39,38 +40,34 @@ import Testing
     #expect(range.blocks.map(\.description) == blocks)
   }
 
-  @Test(arguments: [
-    ("", "\"\" is not an IP address"),
-    ("-", "\"\" is not an IP address"),
-    ("10.0.0.1-", "\"\" is not an IP address"),
-    ("10.0.0.1 10.0.0.2", "\"10.0.0.1 10.0.0.2\" is not an IP address"),
-    ("10.0.0.1-10.0.0.2-10.0.0.3", "\"10.0.0.2-10.0.0.3\" is not an IP address"),
-    ("10.0.0.9-10.0.0.1", "the range starts at 10.0.0.9, after its end 10.0.0.1"),
-    ("10.0.0.1-::1", "the range from 10.0.0.1 to ::1 mixes IPv4 and IPv6"),
-    ("::1-10.0.0.1", "the range from ::1 to 10.0.0.1 mixes IPv4 and IPv6"),
-    (
-      "::ffff:10.0.0.1-::ffff:10.0.0.9",
-      "::ffff:10.0.0.1 is an IPv4-mapped IPv6 address: write it as 10.0.0.1"
-    ),
-    ("10.0.0.0/33", "\"33\" is not a prefix length for IPv4: write a number from 0 to 32"),
-    ("fe80::1%eth0-fe80::2", "\"fe80::1%eth0\" is not an IP address"),
-    (
-      "10.0.0.1\u{2013}10.0.0.9",
-      "\"10.0.0.1\u{2013}10.0.0.9\" is not an IP address: \"\u{2013}\" (U+2013) is no character of an address: write - instead"
-    ),
-    (
-      "10.0.0.1\u{a0}- 10.0.0.9",
-      "\"10.0.0.1\u{a0}\" is not an IP address: U+00A0 is no character of an address: remove it"
-    ),
-    (
-      "10.0.0.0/2\u{ff14}",
-      "\"2\u{ff14}\" is not a prefix length for IPv4: write a number from 0 to 32: \"\u{ff14}\" (U+FF14) is no character of an address: write 4 instead"
-    ),
-  ])
-  func `Says what is wrong with an entry`(text: String, message: String) {
-    let error = #expect(throws: AddressNotationError.self) { try AddressRange(notation: text) }
-    #expect(error?.description == message)
+  static func invalidEntries() throws -> [(text: String, error: AddressNotationError)] {
+    func address(_ text: String) throws -> IPAddress { try #require(IPAddress(text)) }
+    return try [
+      ("", .malformedAddress("")),
+      ("-", .malformedAddress("")),
+      ("10.0.0.1-", .malformedAddress("")),
+      ("10.0.0.1 10.0.0.2", .malformedAddress("10.0.0.1 10.0.0.2")),
+      ("10.0.0.1-10.0.0.2-10.0.0.3", .malformedAddress("10.0.0.2-10.0.0.3")),
+      ("10.0.0.9-10.0.0.1", .reversed(address("10.0.0.9"), address("10.0.0.1"))),
+      ("10.0.0.1-::1", .mixedFamilies(address("10.0.0.1"), address("::1"))),
+      ("::1-10.0.0.1", .mixedFamilies(address("::1"), address("10.0.0.1"))),
+      ("::ffff:10.0.0.1-::ffff:10.0.0.9", .mappedAddress(address("::ffff:10.0.0.1"))),
+      ("10.0.0.0/33", .malformedPrefixLength("33", .ipv4)),
+      ("fe80::1%eth0-fe80::2", .malformedAddress("fe80::1%eth0")),
+      ("10.0.0.1\u{2013}10.0.0.9", .malformedAddress("10.0.0.1\u{2013}10.0.0.9")),
+      ("10.0.0.1\u{a0}- 10.0.0.9", .malformedAddress("10.0.0.1\u{a0}")),
+      ("10.0.0.0/2\u{ff14}", .malformedPrefixLength("2\u{ff14}", .ipv4)),
+    ]
+  }
+
+  @Test(arguments: try invalidEntries())
+  func `An invalid entry is rejected with the cause`(text: String, error: AddressNotationError) {
+    #expect(throws: error) { try AddressRange(notation: text) }
     #expect(AddressRange(text) == nil)
+  }
+
+  @Test func `Error messages match the golden file`() throws {
+    try expectGolden(Self.invalidEntries().map { "\($0.error)\n" }.joined(), "range-errors.txt")
   }
 
   @Test func `Counts saturate`() throws {

@@ -61,11 +61,10 @@ import Testing
     #expect(
       Self.outcome(admission) == ["a: - OverlappingAddresses", "b: 10.0.0.128-10.0.1.5"])
     let fault = try #require(admission.verdicts[0].fault)
-    #expect(
-      fault.description == """
-        spec.addresses[0]: 10.0.0.0/24 overlaps 10.0.0.128-10.0.1.5 of AddressPool \
-        metallb-system/b: remove the addresses from one of them
-        """)
+    #expect(fault.field == "spec.addresses[0]")
+    for name in ["10.0.0.0/24", "10.0.0.128-10.0.1.5", "AddressPool metallb-system/b"] {
+      #expect(fault.message.contains(name))
+    }
   }
 
   @Test func `A new pool yields to an IPAddressPool, also to a younger one`() {

@@ -1,3 +1,4 @@
+import GoldenFiles
 import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
@@ -49,12 +50,12 @@ struct BGPAdvertisementTests {
       $0.serviceSelectors = twice
     },
     Row(
-      "A2", .invalidSelector, "spec.ipAddressPoolSelectors[0].matchExpressions[0].values", "needs"
+      "A2", .invalidSelector, "spec.ipAddressPoolSelectors[0].matchExpressions[0].values", "In"
     ) { $0.ipAddressPoolSelectors = malformed },
-    Row("A2", .invalidSelector, "spec.nodeSelectors[0].matchExpressions[0].values", "needs") {
+    Row("A2", .invalidSelector, "spec.nodeSelectors[0].matchExpressions[0].values", "In") {
       $0.nodeSelectors = malformed
     },
-    Row("A2", .invalidSelector, "spec.serviceSelectors[0].matchExpressions[0].values", "needs") {
+    Row("A2", .invalidSelector, "spec.serviceSelectors[0].matchExpressions[0].values", "In") {
       $0.serviceSelectors = malformed
     },
     Row(
@@ -89,10 +90,10 @@ struct BGPAdvertisementTests {
     Row("A6", .invalidCommunity, "spec.communities[0]", "invalid community format") {
       $0.communities = ["1:2:3"]
     },
-    Row("prepend", .invalidExtension, "spec.extensions.asPathPrepend", "from 1 to 10") {
+    Row("prepend", .invalidExtension, "spec.extensions.asPathPrepend", "11") {
       $0.extensions = extensions { $0.asPathPrepend = 11 }
     },
-    Row("next hops", .invalidExtension, "spec.extensions.maxNextHops", "from 1 on") {
+    Row("next hops", .invalidExtension, "spec.extensions.maxNextHops", "0") {
       $0.extensions = extensions { $0.maxNextHops = 0 }
     },
     Row(
@@ -155,6 +156,16 @@ struct BGPAdvertisementTests {
         == [0x0002_FC00_0000_0007, 0x0103_C000_0201_0007])
   }
 
+  @Test func `Error messages match the golden file`() throws {
+    let lines = Self.rows.flatMap { row in
+      assess(
+        ConfigurationSources(
+          ipAddressPools: [pool("a", ["10.0.0.0/24"])], bgpAdvertisements: [row.advertisement])
+      ).problems
+    }.map(\.fault)
+    try expectGolden(lines.map { "\($0)\n" }.joined(), "advertisement-errors.txt")
+  }
+
   @Test(arguments: rows)
   func `An advertisement that breaks a rule is refused with place and remedy`(row: Row) {
     let assessment = assess(
@@ -188,7 +199,7 @@ struct BGPAdvertisementTests {
     let problem = try #require(assessment.problems.first)
     #expect(problem.consequence == .exceptPool("a"))
     #expect(problem.fault.message.hasPrefix("invalid aggregation length \(length): prefix "))
-    #expect(problem.description.hasSuffix("(pool \"a\" is left out of it)"))
+    #expect(problem.description.hasSuffix("pool \"a\")"))
   }
 
   // MARK: What a route has once
@@ -418,7 +429,7 @@ struct BGPAdvertisementTests {
       bgpAdvertisements: [bgpAdvertisement("x") { $0.peers = ["p"] }], bgpPeers: [peer("p")])
     let warnings = assess(sources).warnings
     #expect(warnings.map(\.reason) == [.familyNotCarried])
-    #expect(warnings.first?.message.contains("no router hears of its IPv6 addresses") == true)
+    #expect(warnings.first?.message.contains("IPv6") == true)
     // One that no advertisement names does not help, and one that carries both does.
     sources.bgpPeers?.append(
       peer("q") {
@@ -430,7 +441,7 @@ struct BGPAdvertisementTests {
     #expect(assess(sources).warnings == [])
   }
 
-  @Test func `Interfaces that a selected node lacks are warnings`() {
+  @Test func `Interfaces that a selected node lacks are warnings`() throws {
     let configuration = assess(
       ConfigurationSources(
         ipAddressPools: [pool("a", ["10.0.0.0/24"]), pool("b", ["10.0.1.0/24"])],
@@ -455,9 +466,6 @@ struct BGPAdvertisementTests {
       node: "n", labels: ["rack": "1"], interfaces: ["eth0", "eth1"],
       unusable: ["eth0": "eth0 is a port of br0", "eth1": "eth1 is down"])
     #expect(ports.map(\.reason) == [.noInterface])
-    #expect(
-      ports.first?.message
-        == "node n announces nothing for it, as it has no interface \"eht1\", and eth0 is a port of br0: correct spec.interfaces, or select other nodes"
-    )
+    try expectGolden(ports.map { "\($0)\n" }.joined(), "interface-warning.txt")
   }
 }

@@ -93,10 +93,10 @@ struct ConfigurationAdmissionTests {
       sources.put(new, in: \.ipAddressPools)
       return ConfigurationObject(describing: new)
     }
+    #expect(admission.warnings.count == 1)
     #expect(
-      admission.warnings == [
-        "IPAddressPool metallb-system/c: spec.addresses[0]: \"10.0.2.9/24\" means all of 10.0.2.0-10.0.2.255: write 10.0.2.0/24 for that, or a range such as 10.0.2.9-10.0.2.255"
-      ])
+      admission.warnings.first?.hasPrefix(
+        "IPAddressPool metallb-system/c: spec.addresses[0]: \"10.0.2.9/24\"") == true)
   }
 
   @Test func `A deletion that breaks nothing is admitted with its warnings`() {

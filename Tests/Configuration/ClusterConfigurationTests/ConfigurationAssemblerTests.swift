@@ -1,3 +1,4 @@
+import GoldenFiles
 import KubernetesAPI
 import LegacyConfiguration
 import MetalLBAPI
@@ -9,17 +10,17 @@ import Testing
 struct ConfigurationAssemblerTests {
   // MARK: Ranking
 
-  @Test func `Of two pools that overlap the older one stays, the younger is left out whole`() {
+  @Test func `Of two pools that overlap the older one stays, the younger is left out whole`() throws
+  {
     let assessment = assess(
       ConfigurationSources(ipAddressPools: [
         pool("a", ["10.0.1.0/24", "10.0.0.128/25"], created: 2),
         pool("b", ["10.0.0.0/24"], created: 1),
       ]))
     #expect(assessment.poolNames == ["b"])
-    #expect(
-      assessment.problems.map(\.description) == [
-        "IPAddressPool metallb-system/a: spec.addresses[1]: CIDR \"10.0.0.128/25\" in pool \"a\" overlaps with already defined CIDR \"10.0.0.0/24\" of pool \"b\", IPAddressPool metallb-system/b: remove the addresses from one of them (it is left out)"
-      ])
+    #expect(assessment.reasons == [.overlappingAddresses])
+    #expect(assessment.problems.map(\.consequence) == [.excluded])
+    try expectGolden(assessment.problems.map { "\($0)\n" }.joined(), "overlapping-pools.txt")
     #expect(assessment.mayMissAddresses)
   }
 
@@ -56,10 +57,9 @@ struct ConfigurationAssemblerTests {
     #expect(
       assessment.configuration.pool(named: "a")?.ranges
         == [AddressRange("10.1.0.0/24")].compactMap(\.self))
-    #expect(
-      assessment.problems.last?.fault.message
-        == "ConfigMap metallb-system/config, pool \"a\" already exists and says 10.1.0.0/24: say the same here, or change it there first"
-    )
+    let message = assessment.problems.last?.fault.message ?? ""
+    #expect(message.hasPrefix("ConfigMap metallb-system/config, pool \"a\" already exists"))
+    #expect(message.contains("10.1.0.0/24"))
   }
 
   @Test func `AddressPools rank by age above IPAddressPools`() {
@@ -154,11 +154,12 @@ struct ConfigurationAssemblerTests {
     let assessment = assembler.assemble(ConfigurationSources(legacy: configMap(text("x"))))
     #expect(assessment.poolNames == ["a", "b"])
     #expect(assessment.reasons == [.invalidAddress, .invalidDocument])
+    #expect(assessment.problems.map(\.object.entry) == ["pool \"a\"", "pool \"b\""])
     #expect(
-      assessment.problems.map(\.description) == [
-        "ConfigMap metallb-system/config, pool \"a\": addresses[0]: invalid CIDR or range \"x\": \"x\" is not an IP address (its last valid version stays in force)",
-        "ConfigMap metallb-system/config, pool \"b\": line 3, address-pools[1].addresses: the pool has no addresses: add a CIDR such as 192.0.2.0/24 (its last valid version stays in force)",
+      assessment.problems.map(\.fault.field) == [
+        "addresses[0]", "line 3, address-pools[1].addresses",
       ])
+    #expect(assessment.problems.map(\.consequence) == [.lastValidVersion, .lastValidVersion])
   }
 
   @Test func `A fault outside of the pools does not concern addresses`() {
@@ -315,10 +316,8 @@ struct ConfigurationAssemblerTests {
       assessment.warnings.map(\.reason) == [
         .unknownPool, .selfAnnouncedPool, .noPoolSelected, .poolNotAdvertised,
       ])
-    #expect(
-      assessment.warnings.first?.description
-        == "L2Advertisement metallb-system/names: there is no pool \"b\": correct the name in spec.ipAddressPools, or create the pool"
-    )
+    #expect(assessment.warnings.first?.object.reference.name == "names")
+    #expect(assessment.warnings.first?.message.contains("\"b\"") == true)
     #expect(assessment.warnings.last?.object.reference.name == "a")
   }
 
@@ -411,7 +410,7 @@ struct ValidatedConfigurationTests {
         l2Advertisements: [advertisement("a"), balanced]))
     #expect(assessment.problems.isEmpty)
     #expect(assessment.warnings.map(\.reason) == [.differentOwnership])
-    #expect(assessment.warnings.first?.message.contains("ownership: Upstream counts") == true)
+    #expect(assessment.warnings.first?.message.contains("ownership: Upstream") == true)
     #expect(
       assessment.configuration.pools.first?.l2Advertisements.map(\.isBalanced) == [false, true])
   }

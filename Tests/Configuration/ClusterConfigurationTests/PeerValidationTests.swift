@@ -1,3 +1,4 @@
+import GoldenFiles
 import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
@@ -35,22 +36,22 @@ struct PeerValidationTests {
   ]
 
   static let rows: [Row] = [
-    Row("B1", .invalidASN, "spec.myASN", "missing") { $0.myASN = 0 },
-    Row("B2", .invalidASN, "spec.peerASN", "missing") { $0.peerASN = nil },
-    Row("B2 zero", .invalidASN, "spec.peerASN", "missing") { $0.peerASN = 0 },
-    Row("B3", .invalidASN, "spec.dynamicASN", "exclude") { $0.dynamicASN = "external" },
+    Row("B1", .invalidASN, "spec.myASN", "ASN") { $0.myASN = 0 },
+    Row("B2", .invalidASN, "spec.peerASN", "dynamicASN") { $0.peerASN = nil },
+    Row("B2 zero", .invalidASN, "spec.peerASN", "dynamicASN") { $0.peerASN = 0 },
+    Row("B3", .invalidASN, "spec.dynamicASN", "\"external\"") { $0.dynamicASN = "external" },
     Row("B4", .invalidASN, "spec.dynamicASN", "\"other\"") {
       $0.peerASN = nil
       $0.dynamicASN = "other"
     },
-    Row("B5", .invalidASN, "spec.ebgpMultiHop", "our own AS number") {
+    Row("B5", .invalidASN, "spec.ebgpMultiHop", "ebgpMultiHop") {
       $0.peerASN = 64_512
       $0.ebgpMultiHop = true
     },
     Row("B6", .invalidPeerAddress, "spec.peerAddress", "invalid BGPPeer address") {
       $0.peerAddress = nil
     },
-    Row("B7", .invalidPeerAddress, "spec.interface", "exclude") { $0.interface = "eth0" },
+    Row("B7", .invalidPeerAddress, "spec.interface", "peerAddress") { $0.interface = "eth0" },
     Row("B8", .invalidPeerAddress, "spec.peerAddress", "invalid BGPPeer address \"router.lan\"") {
       $0.peerAddress = "router.lan"
     },
@@ -61,14 +62,14 @@ struct PeerValidationTests {
     Row("B9 IPv6", .invalidRouterID, "spec.routerID", "IPv4") { $0.routerID = "fd00::1" },
     Row("B10", .invalidPeerAddress, "spec.sourceAddress", "\"x\"") { $0.sourceAddress = "x" },
     Row("B11", .invalidTimer, "spec.holdTime", "2s") { $0.holdTime = "2.9s" },
-    Row("B11 text", .invalidTimer, "spec.holdTime", "not a duration") { $0.holdTime = "90" },
-    Row("B11 sign", .invalidTimer, "spec.holdTime", "not a duration") { $0.holdTime = "-9s" },
+    Row("B11 text", .invalidTimer, "spec.holdTime", "\"90\"") { $0.holdTime = "90" },
+    Row("B11 sign", .invalidTimer, "spec.holdTime", "\"-9s\"") { $0.holdTime = "-9s" },
     Row("B11 16 bits", .invalidTimer, "spec.holdTime", "65535s") { $0.holdTime = "24h" },
-    Row("B12", .invalidTimer, "spec.keepaliveTime", "at most the hold time, 9s") {
+    Row("B12", .invalidTimer, "spec.keepaliveTime", "9s") {
       $0.holdTime = "9s"
       $0.keepaliveTime = "10s"
     },
-    Row("connect time", .invalidTimer, "spec.connectTime", "whole seconds") {
+    Row("connect time", .invalidTimer, "spec.connectTime", "1500ms") {
       $0.connectTime = "1500ms"
     },
     Row("connect time", .invalidTimer, "spec.connectTime", "65535s") { $0.connectTime = "0s" },
@@ -82,7 +83,7 @@ struct PeerValidationTests {
     ) {
       $0.nodeSelectors = [LabelSelector(matchExpressions: [.init(key: "a", operator: "Near")])]
     },
-    Row("B14", .invalidPassword, "spec.passwordSecret", "exclude") {
+    Row("B14", .invalidPassword, "spec.passwordSecret", "passwordSecret") {
       $0.password = "x"
       $0.passwordSecret = SecretReference(name: "good")
     },
@@ -92,41 +93,48 @@ struct PeerValidationTests {
     Row("B16", .invalidSecret, "spec.passwordSecret", "kubernetes.io/basic-auth") {
       $0.passwordSecret = SecretReference(name: "opaque")
     },
-    Row("B17", .invalidSecret, "spec.passwordSecret", "lacks the key password") {
+    Row("B17", .invalidSecret, "spec.passwordSecret", "\"empty\"") {
       $0.passwordSecret = SecretReference(name: "empty")
     },
-    Row("nothing but a line break", .invalidSecret, "spec.passwordSecret", "nothing in it") {
+    Row("nothing but a line break", .invalidSecret, "spec.passwordSecret", "\"blank\"") {
       $0.passwordSecret = SecretReference(name: "blank")
     },
-    Row("no text", .invalidPassword, "spec.passwordSecret", "no text") {
+    Row("no text", .invalidPassword, "spec.passwordSecret", "password") {
       $0.passwordSecret = SecretReference(name: "binary")
     },
-    Row("two words", .invalidPassword, "spec.password", "a space") { $0.password = "a b" },
-    Row("two lines", .invalidPassword, "spec.password", "a line break") {
+    Row("two words", .invalidPassword, "spec.password", "password") { $0.password = "a b" },
+    Row("two lines", .invalidPassword, "spec.password", "password") {
       $0.password = "a\nrouter bgp 1"
     },
-    Row("a long password", .invalidPassword, "spec.password", "82 bytes") {
+    Row("a long password", .invalidPassword, "spec.password", "82") {
       $0.password = String(repeating: "é", count: 41)
     },
-    Row("interface", .invalidPeerAddress, "spec.interface", "name of an interface") {
+    Row("interface", .invalidPeerAddress, "spec.interface", "eth0") {
       $0.peerAddress = nil
       $0.interface = "eth0 remote-as 1\nrouter bgp 1"
     },
-    Row("VRF", .invalidPeerAddress, "spec.vrf", "name of a VRF") {
+    Row("VRF", .invalidPeerAddress, "spec.vrf", "a-name-too-long-for-it") {
       $0.vrf = "a-name-too-long-for-it"
     },
-    Row("source of another family", .invalidPeerAddress, "spec.sourceAddress", "same family") {
+    Row("source of another family", .invalidPeerAddress, "spec.sourceAddress", "2001:db8::9") {
       $0.sourceAddress = "2001:db8::9"
     },
     Row("B18", .unknownBFDProfile, "spec.bfdProfile", "\"gone\"") { $0.bfdProfile = "gone" },
-    Row("hops", .invalidExtension, "spec.extensions.ttlSecurityHops", "1 to 254") {
+    Row("hops", .invalidExtension, "spec.extensions.ttlSecurityHops", "254") {
       $0.extensions = .init(ttlSecurityHops: 255)
     },
-    Row("one hop", .invalidExtension, "spec.extensions.ttlSecurityHops", "at least 2") {
+    Row("one hop", .invalidExtension, "spec.extensions.ttlSecurityHops", "ebgpMultiHop") {
       $0.extensions = .init(ttlSecurityHops: 1)
       $0.ebgpMultiHop = true
     },
   ]
+
+  @Test func `Error messages match the golden file`() throws {
+    let lines = Self.rows.flatMap {
+      assess(ConfigurationSources(bgpPeers: [$0.peer], secrets: Self.secrets)).problems
+    }.map(\.fault)
+    try expectGolden(lines.map { "\($0)\n" }.joined(), "peer-errors.txt")
+  }
 
   @Test(arguments: rows)
   func `A peer that breaks a rule is refused with place and remedy`(row: Row) {

@@ -1,3 +1,4 @@
+import GoldenFiles
 import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
@@ -37,22 +38,23 @@ struct PoolValidationTests {
   }
 
   static let rows: [Row] = [
-    Row("P1", pool("", ["10.0.0.0/24"]), .missingName, "metadata.name", "has no name"),
-    Row("P2", pool("a", []), .noAddresses, "spec.addresses", "has no addresses"),
+    Row("P1", pool("", ["10.0.0.0/24"]), .missingName, "metadata.name", "name"),
+    Row("P2", pool("a", []), .noAddresses, "spec.addresses", "CIDR"),
     Row("P3", pool("a", ["10.0.0.0/24", "x"]), .invalidAddress, "spec.addresses[1]", "\"x\""),
-    Row("P3", pool("a", ["10.0.0.0/33"]), .invalidAddress, "spec.addresses[0]", "0 to 32"),
+    Row("P3", pool("a", ["10.0.0.0/33"]), .invalidAddress, "spec.addresses[0]", "\"33\""),
     Row(
-      "P3", pool("a", ["10.0.0.9-10.0.0.1"]), .invalidAddress, "spec.addresses[0]", "after its end"),
-    Row("P3", pool("a", ["10.0.0.1-fd00::1"]), .invalidAddress, "spec.addresses[0]", "mixes"),
+      "P3", pool("a", ["10.0.0.9-10.0.0.1"]), .invalidAddress, "spec.addresses[0]",
+      "10.0.0.9-10.0.0.1"),
+    Row("P3", pool("a", ["10.0.0.1-fd00::1"]), .invalidAddress, "spec.addresses[0]", "fd00::1"),
     Row("P3", pool("a", ["::ffff:10.0.0.0/120"]), .invalidAddress, "spec.addresses[0]", "mapped"),
     Row(
-      "P3", pool("a", ["010.0.0.0/24"]), .invalidAddress, "spec.addresses[0]", "not an IP address"),
+      "P3", pool("a", ["010.0.0.0/24"]), .invalidAddress, "spec.addresses[0]", "\"010.0.0.0\""),
     Row(
-      "P3", pool("a", ["fe80::1%eth0/64"]), .invalidAddress, "spec.addresses[0]",
-      "not an IP address"),
+      "P3", pool("a", ["fe80::1%eth0/64"]), .invalidAddress, "spec.addresses[0]", "\"fe80::1%eth0\""
+    ),
     Row(
-      "P3", pool("a", [" 10.0.0.0/24"]), .invalidAddress, "spec.addresses[0]", "not an IP address"),
-    Row("P3", pool("a", [""]), .invalidAddress, "spec.addresses[0]", "not an IP address"),
+      "P3", pool("a", [" 10.0.0.0/24"]), .invalidAddress, "spec.addresses[0]", "\" 10.0.0.0/24\""),
+    Row("P3", pool("a", [""]), .invalidAddress, "spec.addresses[0]", "\"\""),
     Row(
       "P5", pool("a", ["10.0.0.0/24", "10.0.0.5-10.0.0.9"]), .overlappingAddresses,
       "spec.addresses[1]",
@@ -107,16 +109,23 @@ struct PoolValidationTests {
       "spec.serviceAllocation.namespaceSelectors[0].matchExpressions[0].key", "label key"),
     Row(
       "P8 In without values", selecting(Requirement(key: "a", operator: "In")), .invalidSelector,
-      "spec.serviceAllocation.namespaceSelectors[0].matchExpressions[0].values", "needs values"),
+      "spec.serviceAllocation.namespaceSelectors[0].matchExpressions[0].values", "In"),
     Row(
       "P8 Exists with values",
       selecting(Requirement(key: "a", operator: "Exists", values: ["1"])), .invalidSelector,
-      "spec.serviceAllocation.namespaceSelectors[0].matchExpressions[0].values", "takes no values"),
+      "spec.serviceAllocation.namespaceSelectors[0].matchExpressions[0].values", "Exists"),
     Row(
       "P8 label value", selecting(Requirement(key: "a", operator: "In", values: ["-x"])),
       .invalidSelector,
       "spec.serviceAllocation.namespaceSelectors[0].matchExpressions[0].values[0]", "label value"),
   ]
+
+  @Test func `Error messages match the golden file`() throws {
+    let lines = try Self.rows.map { row in
+      try #require(throws: ConfigurationFault.self) { try ParsedPool(row.pool) }
+    }
+    try expectGolden(lines.map { "\($0)\n" }.joined(), "pool-errors.txt")
+  }
 
   @Test(arguments: rows)
   func `A pool that breaks a rule is refused with place and remedy`(row: Row) throws {
@@ -156,19 +165,22 @@ struct PoolValidationTests {
     }
   }
 
-  @Test(arguments: [
-    ("127.0.0.1-127.0.0.100", "means loopback addresses"),
-    ("0.0.0.0/0", "contains addresses of \"this network\""),
-    ("10.0.0.0-200.0.0.0", "contains loopback addresses"),
-    ("169.254.7.7", "means link-local addresses"), ("224.0.0.5/32", "means multicast addresses"),
-    ("::/0", "contains the loopback address"), ("fe80::/64", "means link-local addresses"),
-    ("192.0.2.17/28", "means all of 192.0.2.16-192.0.2.31: write 192.0.2.16/28 for that"),
-    ("2001:db8::1/64", "means all of 2001:db8::-2001:db8::ffff:ffff:ffff:ffff"),
-  ])
-  func `Addresses that can hardly be meant are told`(text: String, expected: String) throws {
-    let doubts = try ParsedPool(pool("a", [text])).doubtfulAddresses
-    #expect(doubts.map(\.index) == [0])
-    #expect(doubts.first?.message.hasPrefix("\"\(text)\" \(expected)") == true, "\(doubts)")
+  @Test func `Addresses that are probably a mistake cause a warning`() throws {
+    var lines = ""
+    for (text, cause) in [
+      ("127.0.0.1-127.0.0.100", "loopback"), ("0.0.0.0/0", "this network"),
+      ("10.0.0.0-200.0.0.0", "loopback"), ("169.254.7.7", "link-local"),
+      ("224.0.0.5/32", "multicast"), ("::/0", "loopback"), ("fe80::/64", "link-local"),
+      ("192.0.2.17/28", "192.0.2.16-192.0.2.31"),
+      ("2001:db8::1/64", "2001:db8::-2001:db8::ffff:ffff:ffff:ffff"),
+    ] {
+      let warnings = try ParsedPool(pool("a", [text])).doubtfulAddresses
+      #expect(warnings.map(\.index) == [0], "\(text)")
+      let message = try #require(warnings.first?.message)
+      #expect(message.hasPrefix("\"\(text)\"") && message.contains(cause))
+      lines += message + "\n"
+    }
+    try expectGolden(lines, "address-warnings.txt")
   }
 
   @Test(arguments: ["10.0.0.0/8", "192.0.2.7", "192.0.2.7-192.0.2.9", "2001:db8::/64", "240.0.0.1"])

@@ -385,8 +385,8 @@ struct SuccessionTests {
     }
     let told = assessment.warnings.filter { $0.reason == .saidTwice }
     #expect(told.isEmpty == (row.field != nil))
-    #expect(
-      !assessment.problems.contains { "\($0)".contains("says x") || "\($0)".contains("says y") })
+    // No message reveals either password.
+    #expect(!assessment.problems.contains { "\($0)".contains(#/\b[xy]\b/#) })
   }
 
   @Test func `An AddressPool can go too when an IPAddressPool says the same`() {

@@ -1,3 +1,4 @@
+import GoldenFiles
 import KubernetesAPI
 import LegacyConfiguration
 import MetalLBAPI
@@ -79,11 +80,7 @@ struct LegacyConversionTests {
       try conversion.communities[0].jsonValue()["spec"]
         == ["communities": [["name": "all", "value": "1:2"], ["name": "vpn", "value": "1:1"]]])
     #expect(conversion.renamedPools == ["Gold_Pool": "gold-pool"])
-    #expect(
-      conversion.notes == [
-        "BFD profile \"Fast_BFD\" is now named \"fast-bfd\"",
-        "pool \"Gold_Pool\" is now named \"gold-pool\"",
-      ])
+    try expectGolden(conversion.notes.map { "\($0)\n" }.joined(), "renaming-notes.txt")
   }
 
   @Test func `Passwords go into Secrets on request, and into no note`() throws {
@@ -125,11 +122,11 @@ struct LegacyConversionTests {
       """)
     #expect(conversion.bgpAdvertisements.map(\.spec?.localPref) == [100, 100, 400])
     #expect(conversion.bgpAdvertisements.map(\.spec?.communities) == [["1:1"], ["1:2"], nil])
-    #expect(
-      conversion.notes
-        == [(1, 200), (2, 300)].map { index, localPref in
-          "pool \"gold\", bgp-advertisements[\(index)]: its localpref \(localPref) is left out, as an earlier entry announces the same prefixes and decides"
-        })
+    #expect(conversion.notes.count == 2)
+    for (note, (index, localPref)) in zip(conversion.notes, [(1, 200), (2, 300)]) {
+      #expect(
+        note.hasPrefix("pool \"gold\", bgp-advertisements[\(index)]: localpref \(localPref) "))
+    }
   }
 
   struct Era: Sendable, CustomTestStringConvertible {

@@ -1,3 +1,4 @@
+import GoldenFiles
 import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
@@ -185,89 +186,87 @@ struct LegacyDocumentReadingTests {
   struct Fault: Sendable, CustomTestStringConvertible {
     var yaml: String
     var expected: LegacyProblem
-    var testDescription: String { expected.description }
+    var testDescription: String { yaml }
 
     init(
       _ yaml: String, _ reason: LegacyProblem.Reason, _ entry: LegacyProblem.Entry = .document,
-      _ path: String = "", line: Int?, _ message: String
+      _ path: String = "", line: Int?
     ) {
       self.yaml = yaml
-      expected = LegacyProblem(reason, entry: entry, path: path, line: line, message: message)
+      expected = LegacyProblem(reason, entry: entry, path: path, line: line, message: "")
     }
   }
 
   static let faults: [Fault] = [
     Fault(
       "address-pools:\n- name: a\n  protocol: layer2\n  addresses: [10.0.0.0/24]\n  autoAssign: false",
-      .unknownKey, .pool("a"), "address-pools[0].autoAssign", line: 5,
-      "unknown key \"autoAssign\": write auto-assign"),
+      .unknownKey, .pool("a"), "address-pools[0].autoAssign", line: 5),
     Fault(
-      "pools: []", .unknownKey, .document, "pools", line: 1, "unknown key \"pools\": remove it"),
+      "pools: []", .unknownKey, .document, "pools", line: 1),
     Fault(
       "peers:\n- {my-asn: 1, peer-asn: 2, peer-address: 10.0.0.1, bfdProfile: x}", .unknownKey,
-      .peer(0), "peers[0].bfdProfile", line: 2, "unknown key \"bfdProfile\": write bfd-profile"),
+      .peer(0), "peers[0].bfdProfile", line: 2),
     Fault(
       "address-pools:\n- {name: a, addresses: [10.0.0.0/24]}", .missingKey, .pool("a"),
-      "address-pools[0].protocol", line: 2, "protocol is missing: write layer2 or bgp"),
+      "address-pools[0].protocol", line: 2),
     Fault(
       "bgp-communities: {}\naddress-pools:\n- {name: a, cidr: [10.0.0.0/24]}", .missingKey,
-      .pool("a"), "address-pools[0].protocol", line: 3, "protocol is missing: write layer2 or bgp"),
+      .pool("a"), "address-pools[0].protocol", line: 3),
     Fault(
       "address-pools:\n- {name: a, protocol: l2, addresses: [10.0.0.0/24]}", .invalidValue,
-      .pool("a"), "address-pools[0].protocol", line: 2,
-      "\"l2\" is not a protocol: write layer2 or bgp"),
+      .pool("a"), "address-pools[0].protocol", line: 2),
     Fault(
       "address-pools:\n- {protocol: layer2, addresses: [10.0.0.0/24]}", .missingKey, .document,
-      "address-pools[0].name", line: 2, "name is missing"),
+      "address-pools[0].name", line: 2),
     Fault(
       "address-pools:\n- {name: a, protocol: layer2}", .missingKey, .pool("a"),
-      "address-pools[0].addresses", line: 2,
-      "the pool has no addresses: add a CIDR such as 192.0.2.0/24"),
+      "address-pools[0].addresses", line: 2),
     Fault(
       "address-pools:\n- {name: a, protocol: layer2, addresses: 10.0.0.0/24}", .wrongType,
-      .pool("a"), "address-pools[0].addresses", line: 2, "expected a list, found another value"),
+      .pool("a"), "address-pools[0].addresses", line: 2),
     Fault(
       "address-pools:\n- {name: a, protocol: layer2, addresses: [10.0.0.0/24], cidr: [10.1.0.0/24]}",
-      .conflictingKeys, .pool("a"), "address-pools[0].cidr", line: 2,
-      "cidr is the older name of addresses: write all of them there"),
+      .conflictingKeys, .pool("a"), "address-pools[0].cidr", line: 2),
     Fault(
       "address-pools:\n- {name: a, protocol: layer2, addresses: [10.0.0.0/24], bgp-advertisements: [{}]}",
-      .conflictingKeys, .pool("a"), "address-pools[0].bgp-advertisements", line: 2,
-      "a layer2 pool has no BGP advertisements: remove them, or set protocol to bgp"),
+      .conflictingKeys, .pool("a"), "address-pools[0].bgp-advertisements", line: 2),
     Fault(
       "address-pools:\n- {name: a, protocol: arp, cidr: [10.0.0.0/24, 10.0.1.0/24]}",
-      .invalidValue, .pool("a"), "address-pools[0].cidr", line: 2,
-      "10.0.1.0/24 is not inside the ARP network 10.0.0.0/24: set arp-network to a network that holds all of them"
-    ),
+      .invalidValue, .pool("a"), "address-pools[0].cidr", line: 2),
     Fault(
       "address-pools:\n- {name: a, protocol: layer2, addresses: [10.0.0.0/24], auto-assign: maybe}",
-      .wrongType, .pool("a"), "address-pools[0].auto-assign", line: 2,
-      "expected true or false, found another value"),
+      .wrongType, .pool("a"), "address-pools[0].auto-assign", line: 2),
     Fault(
       "peers:\n- {my-asn: 1, peer-address: 10.0.0.1}", .missingKey, .peer(0), "peers[0].peer-asn",
-      line: 2, "peer-asn is missing"),
+      line: 2),
     Fault(
       "peers:\n- {my-asn: -1, peer-asn: 2, peer-address: 10.0.0.1}", .wrongType, .peer(0),
-      "peers[0].my-asn", line: 2,
-      "expected a whole number from 0 to 4294967295, found another value"),
+      "peers[0].my-asn", line: 2),
     Fault(
       "peers:\n- {my-asn: 1, peer-asn: 2, peer-address: 10.0.0.1, hold-time: 90}", .wrongType,
-      .peer(0), "peers[0].hold-time", line: 2,
-      "expected a duration such as 90s or 1m30s, found another value"),
-    Fault("- a", .wrongType, line: 1, "expected keys and values, found a list"),
-    Fault("a: {", .invalidYAML, line: 2, "this is no YAML: did not find expected node content"),
+      .peer(0), "peers[0].hold-time", line: 2),
+    Fault("- a", .wrongType, line: 1),
+    Fault("a: {", .invalidYAML, line: 2),
     Fault(
-      "peers: []\npeers: []", .invalidYAML, line: 1, "the key \"peers\" is written twice: keep one"),
+      "peers: []\npeers: []", .invalidYAML, line: 1),
     Fault(
       "communities: {a: '1:1'}\nbgp-communities: {b: '1:2'}", .conflictingKeys, .document,
-      "communities", line: 1,
-      "communities is the older name of bgp-communities: write all of them there"),
+      "communities", line: 1),
   ]
 
+  @Test func `Error messages match the golden file`() throws {
+    let lines = Self.faults.flatMap { LegacyDocument.read($0.yaml).problems }
+    try expectGolden(lines.map { "\($0)\n" }.joined(), "document-errors.txt")
+  }
+
   @Test(arguments: faults)
-  func `A fault is named with its place and how to write it`(fault: Fault) {
-    #expect(LegacyDocument.read(fault.yaml).problems == [fault.expected])
-    #expect(throws: fault.expected) { try LegacyDocument(parsing: fault.yaml) }
+  func `A fault is named with its place and how to write it`(fault: Fault) throws {
+    var problem = try #require(throws: LegacyProblem.self) {
+      try LegacyDocument(parsing: fault.yaml)
+    }
+    #expect(LegacyDocument.read(fault.yaml).problems == [problem])
+    problem.message = ""
+    #expect(problem == fault.expected)
   }
 
   @Test(.timeLimit(.minutes(3))) func `A document whose aliases multiply is refused`() {

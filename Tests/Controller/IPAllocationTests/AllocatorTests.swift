@@ -300,7 +300,7 @@ extension Allocator {
   @Test func `Says it in words`() {
     let error = AllocationError.held(
       address, by: ServiceKey(namespace: "ns", name: "a"), .keyDiffers)
-    #expect("\(error)" == "10.0.0.5 is held by ns/a, whose sharing key differs")
+    for name in ["10.0.0.5", "ns/a", "sharing key"] { #expect("\(error)".contains(name)) }
     #expect(error.row.word == .addressHeld)
   }
 

@@ -1,3 +1,5 @@
+import NetworkAddresses
+import IPAllocation
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
@@ -46,7 +48,8 @@ struct AddressQuarantineTests {
       }
       let events = try await harness.events(on: "first")
       let cleared = events.first { $0.reason == "ClearAssignment" }
-      #expect(cleared?.message?.contains("another host on the link") == true)
+      let cause = AllocationError.quarantined(try #require(IPAddress("203.0.113.1")))
+      #expect(cleared?.message?.hasSuffix("\(cause)") == true)
     }
   }
 

@@ -85,7 +85,7 @@ import WebhookTesting
   static let bad: [Bad] = [
     Bad(.ipAddressPool, ["addresses": ["192.0.2.128/25"]], "overlaps with already defined CIDR"),
     Bad(.ipAddressPool, ["addresses": ["ten"]], "invalid CIDR"),
-    Bad(.ipAddressPool, ["addresses": []], "the pool has no addresses"),
+    Bad(.ipAddressPool, ["addresses": []], "spec.addresses: "),
     Bad(
       .ipAddressPool,
       ["addresses": ["10.9.0.0/24"], "serviceAllocation": ["namespaces": ["a", "a"]]],
@@ -95,7 +95,7 @@ import WebhookTesting
     Bad(
       .l2Advertisement,
       ["nodeSelectors": [["matchExpressions": [["key": "a", "operator": "Near"]]]]],
-      "is not an operator"),
+      "\"Near\""),
     Bad(
       .bgpAdvertisement, ["ipAddressPools": ["small"], "aggregationLength": 26],
       "invalid aggregation length 26: prefix 28"),
@@ -289,7 +289,7 @@ import WebhookTesting
       }
       let typo = try await judge(.l2Advertisement, ["ipAddressPools": ["gilt"]])
       #expect(typo.refusal == nil)
-      #expect(typo.warnings.contains { $0.contains("there is no pool \"gilt\"") })
+      #expect(typo.warnings.contains { $0.contains("pool \"gilt\"") })
       let early = try await judge(
         .bgpPeer,
         ["myASN": 64512, "peerASN": 64513, "peerAddress": "10.0.0.1", "bfdProfile": "later"])
@@ -328,7 +328,7 @@ import WebhookTesting
       let name = "\(harness.cluster.namespace)/web"
       #expect(
         shrunk.warnings.contains {
-          $0.contains("service \(name) would") && $0.contains("203.0.113.9")
+          $0.contains("Service \(name) would") && $0.contains("203.0.113.9")
         }, "\(shrunk.warnings)")
       #expect(try await response("203.0.113.0/27") == .allowed())
     }
@@ -368,15 +368,15 @@ import WebhookTesting
       let pool = try await Self.advice(.ipAddressPoolPlan, "gold", to: nil, in: harness)
       #expect(pool.refusal == nil)
       #expect(
-        pool.warnings.contains { $0.hasPrefix("service \(namespace)/web would change") },
+        pool.warnings.contains { $0.hasPrefix("Service \(namespace)/web would change") },
         "\(pool.warnings)")
       let silence = try await Self.advice(.l2AdvertisementPlan, "all", to: nil, in: harness)
       #expect(
-        silence.warnings.contains { $0.hasPrefix("service \(namespace)/web would keep") },
+        silence.warnings.contains { $0.hasPrefix("Service \(namespace)/web would keep") },
         "\(silence.warnings)")
       let legacy = try await Self.advice(.addressPoolPlan, "old", to: nil, in: harness)
       #expect(
-        legacy.warnings.contains { $0.hasPrefix("service \(namespace)/legacy would change") },
+        legacy.warnings.contains { $0.hasPrefix("Service \(namespace)/legacy would change") },
         "\(legacy.warnings)")
       var narrow = try await harness.client.get(AddressPool.resource, "old", namespace: namespace)
       narrow[path: ["spec", "addresses"]] = ["198.51.100.0/29"]

@@ -80,7 +80,7 @@ private final class RecordedEndpoint: FloatingIPCalling {
     #expect(entry.after(.outdated(last: 9)).number == 10)
     #expect(entry.after(.outdated(last: nil)).number == 6)
     #expect(FloatingIPEndpoint.answer(409, Array(#"{"number": 9}"#.utf8)) == .outdated(last: 9))
-    #expect(FloatingIPEndpoint.answer(302, []) == .failed("the endpoint answered 302"))
+    #expect(FloatingIPEndpoint.answer(302, []) == .failed(status: 302))
   }
 
   // MARK: The controller
@@ -187,9 +187,9 @@ private final class RecordedEndpoint: FloatingIPCalling {
     call.number = 4
     #expect(await endpoint.call(call, target) == .outdated(last: 6))
     (call.node, call.number) = ("broken", 7)
-    #expect(await endpoint.call(call, target) == .failed("the endpoint answered 502"))
+    #expect(await endpoint.call(call, target) == .failed(status: 502))
     target.headers = [:]
-    #expect(await endpoint.call(call, target) == .failed("the endpoint answered 401"))
+    #expect(await endpoint.call(call, target) == .failed(status: 401))
     target.authorities = nil
     guard case .failed = await endpoint.call(call, target) else {
       Issue.record("a certificate that nobody knows was trusted")
@@ -208,5 +208,12 @@ private final class RecordedEndpoint: FloatingIPCalling {
     try process.run()
     process.waitUntilExit()
     try #require(process.terminationStatus == 0)
+  }
+}
+
+extension FloatingIPAnswer {
+  /// The result of a call that the endpoint rejects with an HTTP status.
+  fileprivate static func failed(status: Int) -> Self {
+    .failed("the hook endpoint returned HTTP status \(status)")
   }
 }

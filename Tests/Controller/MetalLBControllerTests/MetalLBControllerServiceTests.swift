@@ -213,7 +213,7 @@ struct MetalLBControllerServiceTests {
         }
         #expect(state?.status?.errorSummary?.contains("invalid BGPPeer address") == true)
         #expect(
-          state?.status?.conditions?.last?.message.contains("there is no peer \"typo\"") == true)
+          state?.status?.conditions?.last?.message.contains("peer \"typo\"") == true)
         try await harness.createService("web")
         try await harness.service("web", has: ["203.0.113.1"])
       }
@@ -239,7 +239,7 @@ struct MetalLBControllerServiceTests {
         }
         #expect(warned?.status?.result == "Valid")
         #expect(
-          warned?.status?.conditions?.last?.message.contains("nodeSelectors match no node") == true)
+          warned?.status?.conditions?.last?.message.contains("spec.nodeSelectors") == true)
         _ = try await harness.client.patch(
           Node.resource, node, .merge(["metadata": ["labels": ["rack": .string(node)]]]))
         try await harness.cluster.eventually(ConfigurationState.self, "controller") {

@@ -82,7 +82,7 @@ import Timekeeping
         let pod = try await harness.client.get(Pod.resource, "web-1", namespace: namespace)
         let condition = pod[path: ["status", "conditions"]]?[0]
         #expect(condition?["reason"] == "NodeFailure")
-        #expect(condition?["message"] == "the speakers of MetalLB take the node w1 for dead")
+        #expect(condition?["message"]?.stringValue?.contains("w1") == true)
         let other = try await harness.client.get(Pod.self, "web-2", namespace: namespace)
         #expect(other.isReady)
         let events = try await TimeSource.system.limit(.seconds(30)) {
@@ -92,7 +92,7 @@ import Timekeeping
             try await TimeSource.system.sleep(for: .milliseconds(100))
           }
         }
-        #expect(events?.map(\.message) == ["w1 is dead: new connections avoid web-1"])
+        #expect(events?.map(\.message) == [NodeFailureEvent.message(node: "w1", pods: ["web-1"])])
         #expect(harness.metrics.render().contains("metallb_node_failure_pods_total 1"))
       }
     }

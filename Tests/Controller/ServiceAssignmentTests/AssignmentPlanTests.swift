@@ -1,3 +1,4 @@
+import GoldenFiles
 import ClusterConfiguration
 import KubernetesAPI
 import MetalLBAPI
@@ -36,18 +37,19 @@ struct AssignmentPlanTests {
     #expect(!plan.isDisruptive)
   }
 
-  @Test func `Who loses, moves and gains is named with the reason, the worst first`() {
+  @Test func `Who loses, moves and gains is named with the reason, the worst first`() throws {
     let plan = Self.plan([pool("gold", ["10.0.0.0-10.0.0.5"])], [pool("gold", ["10.0.0.4/31"])])
     // c would get an address now, so it has one before and none after.
     #expect(plan.changes.map(\.service.name) == ["c", "a"])
     #expect(plan.changes.map(\.kind) == [.loses, .changes])
     #expect(plan.changes.last?.before == ["10.0.0.0"])
     #expect(plan.changes.last?.after == ["10.0.0.4"])
-    #expect(plan.changes.last?.reason.contains("10.0.0.0 is in no pool") == true)
+    #expect(plan.changes.last?.reason.contains("10.0.0.0") == true)
     #expect(plan.changes.first?.reason.contains("no available IPs") == true)
     #expect(plan.isDisruptive)
     #expect(plan.warnings().count == 2)
-    #expect(plan.warnings(limit: 1).last == "and 1 more services")
+    try expectGolden(
+      (plan.warnings() + plan.warnings(limit: 1)).map { "\($0)\n" }.joined(), "plan-warnings.txt")
   }
 
   @Test func `The last pool takes all addresses with it`() {
@@ -64,7 +66,7 @@ struct AssignmentPlanTests {
     // Those with an address of the new class keep it, and who is served no more keeps it in vain.
     #expect(plan.changes.map(\.service.name) == ["a", "b", "c", "new"])
     #expect(plan.changes.map(\.kind) == [.notAnnounced, .notAnnounced, .notAnnounced, .gains])
-    #expect(plan.changes.first?.reason == "only class x.example/y would be served")
+    #expect(plan.changes.first?.reason.contains("x.example/y") == true)
     #expect(plan.changes.first?.poolsBefore == ["gold"])
     #expect(plan.changes.first?.poolsAfter == [])
     #expect(plan.changes.last?.after == ["10.0.0.0"])

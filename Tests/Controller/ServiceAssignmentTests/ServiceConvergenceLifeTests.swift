@@ -255,7 +255,8 @@ struct ServiceConvergenceLifeTests {
     #expect(decision.reasons == [.ipAllocated])
   }
 
-  @Test func `Of ten thousand that want one address the oldest gets it, then the next one`() {
+  @Test func `Of ten thousand that want one address the oldest gets it, then the next one`() throws
+  {
     var convergence = ServiceConvergence(pool("a", ["10.0.0.0/24"]))
     let services = (0..<10_000).map { index in
       service(
@@ -265,9 +266,12 @@ struct ServiceConvergenceLifeTests {
     let first = services.map { convergence.settle($0).decision }
     #expect(first.filter { $0.update != nil }.count == 1)
     #expect(first.first?.update?.ingressIPs == ["10.0.0.7"])
+    let conflict = AllocationError.held(
+      try #require(IPAddress("10.0.0.7")), by: ServiceKey(namespace: "default", name: "s0"),
+      .holderDoesNotShare)
     #expect(
       first.last?.events.map(\.message) == [
-        "Failed to allocate IP for \"default/s9999\": 10.0.0.7 is held by default/s0, which does not share it"
+        "Failed to allocate IP for \"default/s9999\": \(conflict)"
       ])
     #expect(convergence.waitingCount == 9999)
     // Told once: nobody is told again what has not changed.

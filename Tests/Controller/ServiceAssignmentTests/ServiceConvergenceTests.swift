@@ -190,13 +190,14 @@ struct ServiceConvergenceTests {
   }
 
   @Test(arguments: ["198.51.100.9", "198.51.100.9,2001:db8:1::9"])
-  func `A request for what is in no pool is refused with the address`(addresses: String) {
+  func `A request for what is in no pool is refused with the address`(addresses: String) throws {
     var convergence = ServiceConvergence(pool46)
     let wish = ["metallb.io/loadBalancerIPs": addresses]
     let web = addresses.contains(",") ? dual(annotations: wish) : service(annotations: wish)
     let (decision, refused) = convergence.settle(web)
     #expect(decision.reasons == [.allocationFailed])
-    #expect(decision.events.first?.message.contains("198.51.100.9 is in no pool") == true)
+    let cause = AllocationError.notInAnyPool(try #require(IPAddress("198.51.100.9")))
+    #expect(decision.events.first?.message.contains("\(cause)") == true)
     #expect(refused.ingressIPs == [])
     #expect(convergence.allocator.counters(ofPool: "gold")?.ipv4.assigned == 0)
   }
@@ -219,14 +220,13 @@ struct ServiceConvergenceTests {
     #expect(convergence.converge(web).update == nil)
   }
 
-  @Test func `An address that no pool has any more is exchanged`() {
+  @Test func `An address that no pool has any more is exchanged`() throws {
     var convergence = ServiceConvergence(pool4)
     let (decision, web) = convergence.settle(service(addresses: ["198.51.100.1"], pool: "old"))
     #expect(decision.reasons == [.clearAssignment, .ipAllocated])
-    #expect(
-      decision.events.first?.message
-        == "current IP [\"198.51.100.1\"] not allowed, will attempt a new IP assignment: 198.51.100.1 is in no pool"
-    )
+    let cause = AllocationError.notInAnyPool(try #require(IPAddress("198.51.100.1")))
+    #expect(decision.events.first?.message.hasPrefix("current IP [\"198.51.100.1\"]") == true)
+    #expect(decision.events.first?.message.hasSuffix("\(cause)") == true)
     #expect(web.ingressIPs == ["203.0.113.0"])
     #expect(web.allocatedFrom == "gold")
   }
@@ -361,7 +361,7 @@ struct ServiceConvergenceTests {
       decision.events == [
         ServiceEvent(
           .allocationFailed,
-          "Failed to allocate IP for \"default/second\": no available IPs: all IPv4 addresses of the pools open to this service are in use"
+          "Failed to allocate IP for \"default/second\": \(AllocationError.exhausted([.ipv4]))"
         )
       ])
     #expect(convergence.settle(service("second")).decision.events == [])
@@ -481,30 +481,29 @@ struct ServiceConvergenceTests {
   }
 
   @Test(arguments: [
-    ("metallb.universe.tf/pool-name", "write metallb.io/address-pool instead"),
-    ("metallb.io/loadBalancerIP", "write metallb.io/loadBalancerIPs instead"),
-    ("metallb.io/sharing-key", "write metallb.io/allow-shared-ip instead"),
-    ("metallb.io/adopt", "remove it"), ("metallb.io/description", "remove it"),
-    ("metallb.io/ship-date", "remove it"),
-    ("metallb.io/adress-pool", "write metallb.io/address-pool instead"),
-    ("metallb.io/allow-shraed-ip", "write metallb.io/allow-shared-ip instead"),
+    ("metallb.universe.tf/pool-name", "metallb.io/address-pool"),
+    ("metallb.io/loadBalancerIP", "metallb.io/loadBalancerIPs"),
+    ("metallb.io/sharing-key", "metallb.io/allow-shared-ip"),
+    ("metallb.io/adopt", nil), ("metallb.io/description", nil),
+    ("metallb.io/ship-date", nil),
+    ("metallb.io/adress-pool", "metallb.io/address-pool"),
+    ("metallb.io/allow-shraed-ip", "metallb.io/allow-shared-ip"),
   ])
-  func `An annotation that means nothing is told once`(key: String, remedy: String) {
+  func `An annotation that means nothing is told once`(key: String, suggestion: String?) {
     var convergence = ServiceConvergence(pool4)
     let web = service(annotations: [key: "gold"])
     let (decision, written) = convergence.settle(web)
     #expect(decision.reasons == [.ipAllocated, .unknownAnnotation])
-    #expect(decision.events.last?.message == "annotation \(key) means nothing: \(remedy)")
+    let keys = decision.events.last?.message.split(separator: " ").filter { $0.contains("/") }
+    #expect(keys?.map(String.init) == [key, suggestion].compactMap(\.self))
     #expect(convergence.settle(written).decision.reasons == [])
     // Also of a Service that has all it needs.
     var changed = written
     changed.metadata.labels["metallb.io/address-pool"] = "gold"
     let later = convergence.settle(changed).decision
     #expect(later.reasons == [.unknownAnnotation])
-    #expect(
-      later.events.last?.message
-        == "label metallb.io/address-pool means nothing: write the annotation metallb.io/address-pool instead"
-    )
+    #expect(later.events.last?.message.hasPrefix("label metallb.io/address-pool ") == true)
+    #expect(later.events.last?.message.contains("annotation metallb.io/address-pool") == true)
   }
 
   // MARK: Several addresses

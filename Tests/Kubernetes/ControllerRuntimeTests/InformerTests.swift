@@ -166,7 +166,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
 
     func log(event: LogEvent) {
-      if "\(event.message)".contains("cannot be read") { levels.yield(event.level) }
+      if "\(event.message)".contains("cannot read the resource type") { levels.yield(event.level) }
     }
   }
 

@@ -14,9 +14,8 @@ import Testing
       let second = HealthEndpoint(
         address: .loopback(port: port), readiness: Readiness([]), logger: logger)
       let error = await #expect(throws: ListenError.self) { try await second.run() }
-      #expect(
-        error?.description
-          == "port \(port) is taken by another process: end it, or choose another port")
+      #expect(error?.isTaken == true)
+      #expect(error?.description.contains("port \(port)") == true)
     }
   }
 

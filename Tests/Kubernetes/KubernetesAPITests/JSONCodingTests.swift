@@ -50,7 +50,7 @@ import Testing
     (#"{}"#, "metadata: required value"),
     (
       #"{"metadata":{"creationTimestamp":"yesterday"}}"#,
-      "metadata.creationTimestamp: \"yesterday\" is no RFC 3339 time"
+      "metadata.creationTimestamp: \"yesterday\" is not a valid RFC 3339 timestamp"
     ),
     (#"{"metadata":{"generation":1.5}}"#, "metadata.generation: must be an integer, not a number"),
   ]

@@ -14,7 +14,7 @@ import Testing
 
   static let mishaps = [
     Mishap(
-      testDescription: "a certificate that is none", text: "no certificate can be read from it"
+      testDescription: "a certificate that is none", text: "cannot load the certificate"
     ) {
       _ = try NIOSSLCertificate.fromPEMBytes(Array("nothing".utf8))
     },
@@ -23,7 +23,7 @@ import Testing
     },
     Mishap(
       testDescription: "a handshake that broke off",
-      text: "the TLS handshake failed: the other side closed the connection"
+      text: "the TLS handshake failed: the peer closed the connection"
     ) {
       throw NIOSSLError.handshakeFailed(.zeroReturn)
     },

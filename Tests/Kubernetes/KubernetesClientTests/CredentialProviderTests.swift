@@ -156,7 +156,7 @@ import Timekeeping
       try await ExecPlugin.run(plugin, for: ClientConfiguration(server: "https://x"))
     }
     #expect(error?.failure == .credentials)
-    #expect(error?.detail.contains("exec plug-in sh") == true)
+    #expect(error?.detail.contains("plugin sh") == true)
     #expect(error?.detail.contains("Run setup first.") == true)
     #expect(error?.detail.contains("s3cret") == false)
     let missing = await #expect(throws: KubernetesError.self) {

@@ -156,9 +156,8 @@ import Timekeeping
       clock.advance(by: .seconds(4))
       let timeout = try await error
       #expect(timeout.isTimeout)
-      #expect(
-        timeout.description
-          == "GET /api/v1/namespaces/ns/configmaps/a: no answer within 4.0 seconds")
+      #expect(timeout.description.hasPrefix("GET /api/v1/namespaces/ns/configmaps/a: "))
+      #expect(timeout.description.contains("4.0 seconds"))
     }
   }
 

@@ -48,7 +48,7 @@ import Testing
   }
 
   static let mistakes: [(String, String)] = [
-    ("a: 1\na: 2\n", "stands twice"),
+    ("a: 1\na: 2\n", "key \"a\""),
     ("a: [1\n", "line 2"),
     ("a: b: c\n", "line 1"),
     ("\ta: 1\n", "line 1"),

@@ -173,7 +173,7 @@ import Timekeeping
         let stored = try await fixture.stored()
         let authority = try #require(stored.authorities.first).pem
         #expect(try await fixture.bundle().contains(authority))
-        #expect(ready.failures.withLock { $0.first } == "has no certificate yet")
+        #expect(ready.failures.withLock { $0.first } == "waiting for a certificate")
       }
     }
   }

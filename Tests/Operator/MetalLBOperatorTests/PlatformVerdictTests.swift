@@ -81,12 +81,12 @@ import Testing
     ) { $0.add(node("openstack:///x")) },
     Row(
       testDescription: "an unlisted cloud", status: .unknown, reason: .cloudUnknown,
-      texts: ["test that another machine gets an answer"]
+      texts: ["ARP"]
     ) { $0.add(node("linode://1")) },
     Row(
       testDescription: "several findings, the worst first", status: .unsupported,
       reason: .cloudUnsupported,
-      texts: ["Azure", "strict ARP", "a provider that is not listed", "OVH"]
+      texts: ["Azure", "strict ARP", "unrecognized provider", "OVH"]
     ) {
       $0.add(node("ovh://1"))
       $0.add(node("linode://1"))

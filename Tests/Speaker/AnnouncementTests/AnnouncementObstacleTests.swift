@@ -1,3 +1,4 @@
+import GoldenFiles
 import Announcement
 import ClusterConfiguration
 import KubernetesAPI
@@ -7,6 +8,7 @@ import Testing
 /// One cluster in which no node announces a Service, and the reason for users. Starts from a Service that nodes announce.
 struct Obstacle: CustomTestStringConvertible {
   var testDescription: String
+  /// What the description must contain, or nil if there is no obstacle.
   var expected: String?
   var service = ServiceFacts.web
   var endpoints = UsableEndpoints(exist: true, nodes: ["node1", "node2"])
@@ -27,22 +29,23 @@ struct Obstacle: CustomTestStringConvertible {
     Obstacle("announced on layer 2", nil),
     Obstacle("not ours", nil) { $0.service.loadBalancerClass = "other" },
     Obstacle("without an address", nil) { $0.service.addresses = [] },
-    Obstacle("with an address of no pool", "no pool has its addresses, or several pools have them")
-    { $0.service.addresses = ["198.51.100.1"].compactMap { IPAddress($0) } },
-    Obstacle("no advertisement", "no L2Advertisement or BGPAdvertisement selects its pool gold") {
+    Obstacle("with an address of no pool", Ineligibility.ipNotAllowed.row.sentence) {
+      $0.service.addresses = ["198.51.100.1"].compactMap { IPAddress($0) }
+    },
+    Obstacle("no advertisement", "L2Advertisement") {
       $0.layer2 = []
     },
     Obstacle(
       "an advertisement for other Services",
-      "the serviceSelectors of every advertisement of its pool gold leave it out"
+      "serviceSelectors"
     ) { $0.layer2[0].serviceSelectors = [LabelSelector(matchLabels: ["app": "other"])] },
-    Obstacle("no endpoint", "no endpoint is ready") { $0.endpoints = .none },
+    Obstacle("no endpoint", WithholdReason.noUsableEndpoint.row.sentence) { $0.endpoints = .none },
     Obstacle(
-      "a label on all nodes", "node1, node2 may not (label \(NodeFacts.exclusionLabel))"
+      "a label on all nodes", NodeRefusal.excluded.row.sentence
     ) { $0.cluster.nodes = ["node1": Self.excluded, "node2": Self.excluded] },
     Obstacle(
       "a label here, no speaker there",
-      "node1 may not (label \(NodeFacts.exclusionLabel)); node2 may not (no speaker is alive there)"
+      NodeRefusal.noSpeaker.row.sentence
     ) {
       $0.cluster.nodes["node1"] = Self.excluded
       $0.cluster.members = ["node1"]
@@ -54,7 +57,7 @@ struct Obstacle: CustomTestStringConvertible {
     },
     Obstacle(
       "BGP on excluded nodes",
-      "node1, node2 may not (label \(NodeFacts.exclusionLabel))"
+      NodeRefusal.excluded.row.sentence
     ) {
       $0.layer2 = []
       $0.bgp = [ConfiguredBGPAdvertisement(source: .object)]
@@ -66,6 +69,19 @@ struct Obstacle: CustomTestStringConvertible {
 @Suite struct AnnouncementObstacleTests {
   @Test(arguments: Obstacle.rows) func `Names what keeps every node from announcing`(row: Obstacle)
   {
+    if let expected = row.expected {
+      #expect(obstacle(row)?.description.contains(expected) == true)
+    } else {
+      #expect(obstacle(row) == nil)
+    }
+  }
+
+  @Test func `Descriptions match the golden file`() throws {
+    let lines = Obstacle.rows.compactMap(obstacle).map { "\($0)\n" }
+    try expectGolden(lines.joined(), "obstacles.txt")
+  }
+
+  private func obstacle(_ row: Obstacle) -> AnnouncementObstacle? {
     let pool = ConfiguredPool(
       name: "gold", source: .object,
       ranges: ["192.168.1.0/24"].compactMap { AddressRange($0) }, l2Advertisements: row.layer2,
@@ -74,7 +90,6 @@ struct Obstacle: CustomTestStringConvertible {
       row.service.key, row.service, endpoints: row.endpoints,
       configuration: ValidatedConfiguration(pools: [pool]))
     var memory = ElectionMemory()
-    let obstacle = AnnouncementObstacle(situation, cluster: row.cluster, memory: &memory)
-    #expect(obstacle?.description == row.expected)
+    return AnnouncementObstacle(situation, cluster: row.cluster, memory: &memory)
   }
 }

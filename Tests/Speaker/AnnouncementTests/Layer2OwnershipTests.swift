@@ -214,19 +214,19 @@ import Testing
 
   @Test(
     arguments: [
-      ([:], "it has no interface to announce on"),
+      ([:], []),
       (
         ["eth0": .unusable(.hasMaster, master: "br0")],
-        "no interface can be used: eth0 is a port of br0"
+        [.unusable("eth0", .hasMaster, master: "br0")]
       ),
       (
         ["eth0": .unusable(.hasMaster, master: "bond0"), "eth1": .unusable(.isDown, master: nil)],
-        "no interface can be used: eth0 is a port of bond0, eth1 is down"
+        [.unusable("eth0", .hasMaster, master: "bond0"), .unusable("eth1", .isDown, master: nil)]
       ),
-      (["tun0": .answers([.ipv6])], "no interface has broadcast, which ARP needs"),
-    ] as [([String: LocalInterfaces.Ability], String)])
+      (["tun0": .answers([.ipv6])], [.lacksFamily("tun0", .ipv4)]),
+    ] as [([String: LocalInterfaces.Ability], [InterfaceObstacle])])
   func `Does not claim to announce where no interface can answer`(
-    abilities: [String: LocalInterfaces.Ability], reason: String
+    abilities: [String: LocalInterfaces.Ability], obstacles: [InterfaceObstacle]
   ) throws {
     var ownership = ownership()
     let change = try #require(
@@ -236,7 +236,7 @@ import Testing
       Issue.record("\(change.outcome)")
       return
     }
-    #expect("\(shortage)" == reason)
+    #expect(shortage.obstacles == obstacles)
     #expect(shortage.addresses == [address])
     #expect(change.commands.isEmpty && change.addresses.isEmpty)
     let able = try #require(look(&ownership, members: ["node1"], after: .zero))
@@ -257,7 +257,7 @@ import Testing
     #expect(change.addresses == [address])
     let shortage = try #require(change.outcome.announcement?.shortage)
     #expect(shortage.addresses == [six])
-    #expect("\(shortage)" == "no interface has a link-local IPv6 address")
+    #expect(shortage.obstacles == [.lacksFamily("eth0", .ipv6)])
     // It gets one.
     let both = try #require(
       look(
@@ -267,14 +267,23 @@ import Testing
     #expect(both.addresses == [address, six])
   }
 
-  @Test(arguments: [
-    (["eth8", "eth9"], "it has none of the interfaces eth8, eth9"),
-    (["eth9"], "it has no interface eth9"),
-    (["port", "eth9"], "it has no interface eth9, port is a port of br0"),
-    (["port", "noarp"], "noarp has no address resolution (NOARP), port is a port of br0"),
-    (["tun0"], "tun0 has no broadcast, which ARP needs"),
-  ])
-  func `Says of each interface that is named why it is not used`(names: [String], reason: String)
+  @Test(
+    arguments: [
+      (["eth8", "eth9"], [.missing("eth8"), .missing("eth9")]),
+      (["eth9"], [.missing("eth9")]),
+      (["port", "eth9"], [.missing("eth9"), .unusable("port", .hasMaster, master: "br0")]),
+      (
+        ["port", "noarp"],
+        [
+          .unusable("noarp", .hasNoAddressResolution, master: nil),
+          .unusable("port", .hasMaster, master: "br0"),
+        ]
+      ),
+      (["tun0"], [.lacksFamily("tun0", .ipv4)]),
+    ] as [([String], [InterfaceObstacle])])
+  func `Says of each interface that is named why it is not used`(
+    names: [String], obstacles: [InterfaceObstacle]
+  )
     throws
   {
     var ownership = ownership()
@@ -289,6 +298,6 @@ import Testing
       Issue.record("\(change.outcome)")
       return
     }
-    #expect("\(shortage)" == reason)
+    #expect(shortage.obstacles == obstacles)
   }
 }

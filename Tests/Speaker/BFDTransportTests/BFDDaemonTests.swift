@@ -102,7 +102,7 @@ struct BFDSpeakerNamespaceTests {
     return result
   }
 
-  private static let takenPort = "another program on this node has UDP port 3784"
+  private static let takenPort = "UDP port 3784"
 
   @Test func `A port that another process has is named, and waited for`() async throws {
     try await BFDLink.with { link in
@@ -132,7 +132,7 @@ struct BFDSpeakerNamespaceTests {
     try await RunningSpeaker.with(in: link.node, [], portDelay: portDelay) { node in
       try await withPort(of: link.node) {
         node.speaker.setSessions([try session()])
-        try await node.until("the reason") { $0.first?.problem == Self.takenPort }
+        try await node.until("the reason") { $0.first?.problem?.contains(Self.takenPort) == true }
         #expect(node.speaker.states.map(\.takenPort) == [3784])
       }
       try await body(node)

@@ -289,8 +289,7 @@ struct ConnectionTests {
     session.fire(.connectRetry(peer))
     session.connected()
     session.closed()
-    let text = session.status.explainingFailure?.description ?? ""
-    #expect(text.contains("Administrative Shutdown") && text.contains("neighbour statement"))
+    #expect(session.status.explainingFailure == .rejectedSince(.cease(.administrativeShutdown)))
   }
 
   @Test func `A text that somebody wrote to a farewell explains the silence after it`() {

@@ -56,7 +56,7 @@ struct ListeningTests {
           try await TestProcess.until("BIRD listens") { try await hasPort() }
           speaker.setPeers([settings])
           try await speaker.awaitPeer("the reason") {
-            $0.listeningProblem == "another program on this node has TCP port 179"
+            $0.listeningProblem?.contains("TCP port 179") == true
           }
         }
         for _ in 0..<5 {

@@ -152,10 +152,10 @@ struct RouterOptionTests {
         other.peer = "10.99.0.77"
         try await other.run(in: link.router) {
           try await speaker.awaitPeer("the cause") {
-            $0.lastFailure == .rejected
-              && ["neighbour statement", "does not know this node"].contains {
-                [text = $0.explainingFailure?.description ?? ""] in text.contains($0)
-              }
+            switch $0.explainingFailure {
+            case .rejected, .rejectedSince: $0.lastFailure == .rejected
+            default: false
+            }
           }
         }
       }

@@ -54,7 +54,7 @@ import Testing
   @Test func `A refusal says why, where the reloader does`() async throws {
     try await withReloader(answer: "failure") { folder, handover in
       let first = try await handover.hand(over: "a")
-      #expect(first == .refused("see the log of the container reloader"))
+      #expect(first == .refused("check the logs of the reloader container"))
       try "line 3".write(
         to: folder.appending(path: ".problem"), atomically: true, encoding: .utf8)
       let second = try await handover.hand(over: "a")
@@ -73,7 +73,7 @@ import Testing
       VtyshException: vtysh returned status 1 for command "configure"
       """
     let complaint = FRRComplaint(output: "Exiting: failed to connect to any daemons.\n\(stack)")
-    #expect(complaint.description == "FRR does not run: see the log of the container frr")
+    #expect(complaint.description == FRRComplaint.notRunning)
     #expect(
       FRRComplaint(output: stack).description == #"vtysh returned status 1 for command "configure""#
     )
@@ -89,7 +89,7 @@ import Testing
     try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(at: folder) }
     let pidFile = folder.appending(path: "reloader.pid")
-    let nobody = FRRHandover.Outcome.unheard("no reloader runs beside FRR")
+    let nobody = FRRHandover.Outcome.unheard("the FRR reloader is not running")
     let outcome = try await handover(folder).hand(over: "a")
     #expect(outcome == nobody)
     // SIGHUP would end this process.

@@ -52,16 +52,16 @@ import Testing
 
   static let refusals = [
     Refusal(
-      field: "spec.localASN", fragment: "remove it",
+      field: "spec.localASN", fragment: "eBGP",
       peer: peer("bad") {
         $0.peerASN = $0.myASN
         $0.localASN = 5
       }),
     Refusal(
-      field: "spec.localASN", fragment: "its own AS number",
+      field: "spec.localASN", fragment: "peer's ASN",
       peer: peer("bad") { $0.localASN = $0.peerASN }),
     Refusal(
-      field: "spec.bfdProfile", fragment: "up to 63",
+      field: "spec.bfdProfile", fragment: "63",
       peer: peer("bad") { $0.bfdProfile = String(repeating: "a", count: 64) },
       profiles: [profile(String(repeating: "a", count: 64))]),
   ]

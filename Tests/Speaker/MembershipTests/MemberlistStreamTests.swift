@@ -121,7 +121,7 @@ struct MemberlistStreamTests {
     #expect(
       bench.receive([MessageType.alive.rawValue, 0x80], on: stream) == [
         .event(.ignored(.unreadable(.unexpectedType(4)), from: nil)),
-        .finish(stream, .error("message type 4 is not expected here")),
+        .finish(stream, .error(WireError.unexpectedType(4).description)),
       ])
     #expect(bench.receive([1, 2, 3], on: stream) == [])
     // another cluster hears nothing

@@ -89,7 +89,7 @@ import Testing
           try await scene.setNode(scene.nodes[0], ready: false)
           try await speaker.isAnnouncing([])
           #expect(
-            log.lines.count { $0.message == "entries of the status are not announced" } == 1)
+            log.lines.count { $0.metadata[LogKey.entries] != nil } == 1)
         }
         let left = try await scene.client.get(Service.self, "web", namespace: scene.namespace)
         #expect(left.status?.loadBalancer?.ingress == entries)

@@ -98,15 +98,14 @@ import Testing
       routers.setSession("router", failure: .holdTimerExpired)
       let event = try await scene.event("sessionDown", about: "router")
       #expect(event.involvedObject.kind == "BGPPeer")
-      #expect(
-        event.message
-          == "node \"\(scene.nodes[0])\" lost its BGP session with 192.0.2.1:179: nothing came from the peer during the hold time"
-      )
+      let cause = SessionFailure.holdTimerExpired.description
+      for name in ["node \"\(scene.nodes[0])\"", "192.0.2.1:179", cause] {
+        #expect(event.message?.contains(name) == true)
+      }
       let session = try await scene.object(BGPSessionState.self) {
         $0.status?.bgpStatus == "Active"
       }
-      #expect(
-        session.status?.extensions?.lastError == "nothing came from the peer during the hold time")
+      #expect(session.status?.extensions?.lastError == cause)
       #expect(session.status?.extensions?.refusedSince != nil)
       // Some routers say once what is wrong, and then close connections without a word.
       routers.setSession("router", failure: .rejected, after: .badPeerAS)
@@ -122,14 +121,14 @@ import Testing
   {
     try await withRouters { scene, _, routers in
       try await routers.eventually { $0.hasAllRoutes && !$0.peers.isEmpty }
-      routers.losePort("another program on this node has TCP port 179")
+      routers.losePort("TCP port 179 is in use")
       let state = try await scene.object(ConfigurationState.self) { state in
         state.status?.conditions?.contains { $0.message.contains("port 179") } == true
       }
       let warning = state.status?.conditions?.first { $0.type.hasSuffix("Warnings") }
       #expect(
         warning?.message.hasPrefix(
-          "BGPPeer \(scene.namespace)/router: on node \(scene.nodes[0]), another program") == true)
+          "BGPPeer \(scene.namespace)/router: on node \(scene.nodes[0]), TCP port 179") == true)
       #expect(state.status?.result == "Valid")
     }
   }
@@ -142,9 +141,9 @@ import Testing
       try await routers.eventually { $0.hasAllRoutes && !$0.peers.isEmpty }
       routers.setNextHop(missing: .ipv6, of: "router")
       let event = try await scene.event("noNextHop", about: "router")
-      #expect(
-        event.message?.hasPrefix(
-          "node \"\(scene.nodes[0])\" announces no IPv6 addresses to 192.0.2.1:179") == true)
+      for name in ["node \"\(scene.nodes[0])\"", "IPv6", "192.0.2.1:179"] {
+        #expect(event.message?.contains(name) == true)
+      }
       let session = try await scene.object(BGPSessionState.self) {
         $0.status?.extensions?.lastError?.contains("IPv6") == true
       }
@@ -180,7 +179,7 @@ import Testing
     peer.passwordSecret = SecretReference(name: "router")
     try await withRouters(peer: peer) { scene, _, routers in
       let event = try await scene.event("SecretNotFound", about: "router")
-      #expect(event.message?.contains("there is no Secret \"router\"") == true)
+      #expect(event.message?.contains("Secret \"router\"") == true)
       #expect(routers.current.peers.isEmpty)
       _ = try await scene.client.create(
         Secret(

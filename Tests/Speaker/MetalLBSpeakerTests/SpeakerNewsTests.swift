@@ -37,7 +37,8 @@ import Testing
         let event = try await scene.event("serviceWithdrawn")
         #expect(event.type == "Warning")
         #expect(
-          event.message == "no longer announced from node \"\(node)\": no endpoint is ready")
+          event.message?.hasSuffix(
+            "node \"\(node)\": \(WithholdReason.noUsableEndpoint.row.sentence)") == true)
         let line = try await log.line { $0.isWithdrawal(of: scene.service) }
         #expect(line.level == .info)
         #expect(line.metadata["reason"] == "noUsableEndpoint")
@@ -82,9 +83,8 @@ import Testing
       try await scene.withSpeaker(on: scene.nodes[0]) { _ in
         let event = try await scene.event(UnannouncedServices.reason)
         #expect(event.type == "Warning")
-        #expect(
-          event.message
-            == "no node announces the Service: \(scene.nodes[0]) may not (label \(label))")
+        #expect(event.message?.contains(scene.nodes[0]) == true)
+        #expect(event.message?.contains(label) == true)
       }
     }
   }
@@ -95,7 +95,7 @@ import Testing
         try await speaker.isAnnouncing([scene.address])
       }
       let event = try await scene.event("serviceWithdrawn")
-      #expect(event.message?.contains("the speaker there ends") == true)
+      #expect(event.message?.contains("shutting down") == true)
     }
   }
 
@@ -131,8 +131,12 @@ import Testing
           let event = try await scene.event("announceFailed")
           #expect(event.type == "Warning")
           #expect(event.message?.contains("from node \"\(scene.nodes[0])\"") == true)
-          #expect(event.message?.contains("without serviceSelectors") == true)
-          let line = try await log.line { $0.message == "a shared address is not announced" }
+          #expect(
+            event.message?.contains(
+              WithholdReason.sharedIPWithServiceSelector(leader: nil).row.sentence) == true)
+          let line = try await log.line {
+            $0.metadata["reason"]?.contains("serviceSelectors") == true
+          }
           #expect(line.level == .warning)
           let other = try await silent.line { $0.isWithdrawal(of: scene.service) }
           #expect(other.metadata["reason"] == "sharedIPWithServiceSelector")

@@ -71,7 +71,7 @@ import Testing
       try await createPool("old", "198.51.100.0-198.51.100.255", scene)
       // Says something else, and so shows when the speaker has seen both, and the deletion.
       try await createPool("other", "192.0.2.0/25", scene)
-      try await eventually(scene, "Invalid", "says 192.0.2.0/24")
+      try await eventually(scene, "Invalid", "192.0.2.0/24")
       try await deleteConfigMap(scene)
       try await eventually(scene, "Valid")
     }
@@ -80,7 +80,7 @@ import Testing
   @Test func `The deletion first, then the objects`() async throws {
     try await check { scene in
       try await deleteConfigMap(scene)
-      try await eventually(scene, "Invalid", "the ConfigMap is gone")
+      try await eventually(scene, "Invalid", "metallb convert")
       try await createPool("old", "198.51.100.0/24", scene)
       try await createPool("other", "192.0.2.0/24", scene)
       try await eventually(scene, "Valid")

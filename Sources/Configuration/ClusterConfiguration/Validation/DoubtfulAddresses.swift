@@ -37,6 +37,6 @@ extension ParsedPool {
     else { return nil }
     let length = notation[slash...]
     return
-      "the prefix has host bits set and covers all of \(range.first)-\(range.last): use \(range.first)\(length) if that is intended, or a range such as \(written)-\(range.last)"
+      "has host bits set and covers all of \(range.first)-\(range.last): use \(range.first)\(length) if that is intended, or a range such as \(written)-\(range.last)"
   }
 }

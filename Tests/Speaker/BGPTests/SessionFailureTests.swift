@@ -1,0 +1,16 @@
+import NetworkAddresses
+import BGP
+import BGPMessages
+import GoldenFiles
+import Testing
+
+struct SessionFailureTests {
+  @Test func `Descriptions match the golden file`() throws {
+    let failures: [SessionFailure] = [
+      .notConnected(.refused), .notConnected(.timedOut), .notConnected(.unreachable), .rejected,
+      .rejectedSince(.cease(.administrativeShutdown)), .noOpen, .noAnswer, .connectionLost,
+      .notification(.badPeerAS), .unexpectedAS(64_513), .holdTimerExpired, .bfdDown,
+    ]
+    try expectGolden(failures.map { "\($0)\n" }.joined(), "session-failures.txt")
+  }
+}
