@@ -52,66 +52,25 @@ extension Trait where Self == ConditionTrait {
   }
 }
 
-/// From a release to a Service that answers, by the commands of the pages that people install by, as they stand there.
 extension SharedLabTests {
+  /// Makes a release, then runs the commands of the README and the installation guide as written.
   @Suite(.needsReleasePrograms) struct ReleaseTests {
-    /// Commands that other tests run, or none.
-    private static let elsewhere = [
-      "metallb explain web -n shop": "ToolsTests has a Service with that fault",
-      "hack/lab demo": "LabDemoTests",
-      "hack/image": "it would compile for an hour; `hack/release` calls it here with a program",
-      "kubectl apply --server-side -f bundle/metallb-operator.yaml": "QuickStartTests",
-    ]
-
     @Test(.timeLimit(.minutes(20)))
-    func `Who follows the pages gets a release, checks it, and reaches a Service`() async throws {
+    func `The documented commands verify, install, migrate and remove a release`() async throws {
       try await Shell.withCleanCluster { shell in
         var shell = shell
         try await shell.release(programs: programs ?? "")
-
-        var pages: [String: [String]] = [:]
-        for page in ["README.md", "docs/installation.md"] {
-          for section in try DocumentedCommands(page: page).sections {
-            pages["\(page): \(section.heading)"] = section.commands
+        for stage in InstallationScenario.stages {
+          try await withThrowingDiscardingTaskGroup { [shell] group in
+            for step in stage {
+              group.addTask {
+                for script in try step.scripts() {
+                  try await shell("set -e\ncd $HOME/page\n\(script)")
+                }
+              }
+            }
           }
         }
-        func run(_ heading: String) async throws {
-          let commands = pages.removeValue(forKey: heading)
-          for command in try #require(commands, "\(heading)") {
-            guard !Self.elsewhere.keys.contains(where: command.hasPrefix) else { continue }
-            try await shell("cd $HOME/page && { \(command)\n}")
-          }
-        }
-
-        try await run("README.md: Install on a cluster")
-        try await shell.fetchWeb()
-        try await run("docs/installation.md: Check a release")
-        try await run("docs/installation.md: A support case on OpenShift")
-        try await shell(
-          "tar -xOf $HOME/page/must-gather.local.*/*/metallb.tar --wildcards '*/services.json' | grep web"
-        )
-        try await run("README.md: Come from upstream")
-        try await shell.fetchWeb()
-        try await run("docs/installation.md: Upgrade, and remove")
-        try await shell("! kubectl get namespace metallb-system")
-
-        try await run("docs/installation.md: Helm")
-        try await shell(
-          """
-          kubectl apply -f $HOME/page/samples/ipaddresspool.yaml
-          helm -n metallb-system list | grep metallb-\(ProductVersion.current)
-          kubectl -n metallb-system get pods -o jsonpath='{..image}' | grep -F "$REGISTRY/metallb@sha256:"
-          """)
-        try await shell.fetchWeb()
-        // Here the release is of this chart, and so little is left over.
-        try await run("docs/installation.md: Coming from")
-        try await shell.fetchWeb()
-
-        // What is left has a reason.
-        let rest = pages.values.joined().filter { command in
-          !Self.elsewhere.keys.contains(where: command.hasPrefix)
-        }
-        #expect(rest == [])
       }
     }
   }
@@ -128,8 +87,10 @@ extension Shell {
     git -C $HOME/clone -c user.name=test -c user.email=test@example.org commit --quiet --allow-empty --message test
     """
 
-  /// Makes a release of the files of this checkout, twice, in a registry that every node reaches as `localhost`. Afterwards there are
-  /// `RELEASE`, `REGISTRY`, and a folder `page` as it is for somebody who has put in addresses of the network.
+  /// Releases this checkout twice, to a registry that every node reaches as `localhost`.
+  ///
+  /// Sets `RELEASE` and `REGISTRY`, and prepares `$HOME/page`, the directory in which the documented
+  /// commands run. Its sample pool has addresses of the lab's network.
   fileprivate mutating func release(programs: String) async throws {
     let folder = try Program.path().dropLast("/metallb".count)
     variables["PATH"] = "\(variables["HOME"] ?? "")/bin:\(variables["PATH"] ?? ""):\(programs)"
@@ -143,7 +104,7 @@ extension Shell {
       mkdir -p $HOME/page $HOME/bin
       cp -r samples bundle $HOME/page/
       sed -i "s/192.0.2.240-192.0.2.250/$ADDRESSES/" $HOME/page/samples/ipaddresspool.yaml
-      (cd $HOME/page && cosign generate-key-pair)
+      (cd $HOME && cosign generate-key-pair)
       # Helm wants to be told that a registry of this machine speaks no TLS.
       cat >$HOME/bin/helm <<'END'
       #!/bin/sh
@@ -169,7 +130,7 @@ extension Shell {
       until curl --silent --fail --noproxy '*' http://127.0.0.1:5077/v2/; do sleep 0.1; done
       """)
     // The second one would be refused if any digest were another.
-    for (attempt, key) in [(1, ""), (2, "--key $HOME/page/cosign.key")] {
+    for (attempt, key) in [(1, ""), (2, "--key $HOME/cosign.key")] {
       try await self(
         """
         set -e
@@ -178,14 +139,7 @@ extension Shell {
           hack/release \(ProductVersion.current) --registry $REGISTRY --parts $HOME/parts-\(attempt) --output $RELEASE \(key)
         """)
     }
-  }
-
-  /// Returns once the Service of the samples answers the client.
-  fileprivate func fetchWeb() async throws {
-    try await self(
-      """
-      kubectl wait --for=condition=Available deployment/web --timeout=3m
-      until nsenter --net="$CLIENT" curl --silent --fail --noproxy '*' --max-time 1 "http://${ADDRESSES%%-*}/"; do :; done
-      """)
+    // The guide tells users of a release to use its manifest in place of the checkout's.
+    try await self("cp $RELEASE/metallb-operator.yaml $HOME/page/bundle/")
   }
 }
