@@ -11,7 +11,8 @@ import Testing
     let directory = InstallationScenario.directory
     let names = try FileManager.default.contentsOfDirectory(
       atPath: Program.checkout.appending(path: directory).path)
-    return try ([InstallationScenario.readme] + names.map { "\(directory)/\($0)" }).flatMap { page in
+    return try ([InstallationScenario.readme] + names.map { "\(directory)/\($0)" }).flatMap {
+      page in
       try DocumentedCommands(page: page).sections.map {
         (Section(page: page, heading: $0.heading), $0.commands)
       }
