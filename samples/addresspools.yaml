@@ -1,5 +1,7 @@
-# The pools of the layer 2 documentation: a range, a reserved pool that only those Services use that ask for it by
-# name, and an IPv6 pool. A pool may mix single addresses, CIDRs and ranges.
+# Three layer 2 pools that use the older AddressPool kind. For new installations,
+# see ipaddresspool.yaml.
+#
+# A pool can combine ranges, CIDR blocks and single addresses.
 apiVersion: metallb.io/v1beta1
 kind: AddressPool
 metadata:
@@ -13,6 +15,8 @@ spec:
   - 203.0.113.128/30
   - 203.0.113.200
 ---
+# A reserved pool. A Service gets one of these addresses only if it requests the
+# pool or the address; see service-reserved-pool.yaml.
 apiVersion: metallb.io/v1beta1
 kind: AddressPool
 metadata:
@@ -24,14 +28,13 @@ spec:
   addresses:
   - 198.51.100.0/28
 ---
-# The first version of the API still works; its spec.name is ignored.
+# An IPv6 pool. The v1alpha1 API version is still served.
 apiVersion: metallb.io/v1alpha1
 kind: AddressPool
 metadata:
   name: doc-example-ipv6
   namespace: metallb-system
 spec:
-  name: ignored
   protocol: layer2
   addresses:
-  - 2002:2:2::1-2002:2:2::100
+  - 2001:db8:2::1-2001:db8:2::100

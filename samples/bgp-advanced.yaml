@@ -1,5 +1,5 @@
-# A pool that is announced to one router beyond others, with a community for the corporate VPN. Nodes that are drained leave
-# the traffic to others first.
+# Advertises a pool to a router that is two hops away, from the nodes of one rack.
+# The routes carry a community that the router can use in its routing policy.
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
 metadata:
@@ -15,28 +15,28 @@ metadata:
   name: router-1
   namespace: metallb-system
 spec:
-  myASN: 64512
-  peerASN: 64513
-  peerAddress: 192.0.2.254
-  holdTime: 90s
-  keepaliveTime: 30s
+  myASN: 64513
+  peerASN: 64512
+  peerAddress: 203.0.113.254
+  holdTime: 30s
   ebgpMultiHop: true
   bfdProfile: fast
   nodeSelectors:
   - matchLabels:
       rack: a
   extensions:
+    # Drop packets from more than two hops away. Enable TTL security on the router too.
     ttlSecurityHops: 2
 ---
+# Detects a failure after 3 x 150 ms, if the router accepts these intervals.
 apiVersion: metallb.io/v1beta1
 kind: BFDProfile
 metadata:
   name: fast
   namespace: metallb-system
 spec:
-  receiveInterval: 300
-  transmitInterval: 300
-  detectMultiplier: 3
+  receiveInterval: 150
+  transmitInterval: 150
 ---
 apiVersion: metallb.io/v1beta1
 kind: Community
@@ -46,7 +46,7 @@ metadata:
 spec:
   communities:
   - name: vpn-only
-    value: "1234:1"
+    value: "64512:100"
 ---
 apiVersion: metallb.io/v1beta1
 kind: BGPAdvertisement
@@ -55,10 +55,11 @@ metadata:
   namespace: metallb-system
 spec:
   ipAddressPools: [edge]
-  aggregationLength: 32
-  localPref: 100
   communities: [vpn-only]
   peers: [router-1]
   extensions:
+    # For Services with externalTrafficPolicy: Local, weight each node by its
+    # number of ready endpoints.
     linkBandwidth: Endpoints
-    drainOn: [Cordoned, OutOfService, DrainInProgress, GracefulNodeShutdownInProgress]
+    # Move traffic away from nodes that are cordoned or tainted as out of service.
+    drainOn: [Cordoned, OutOfService]

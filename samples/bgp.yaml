@@ -1,11 +1,15 @@
-# With BFD the router notices a dead node after 0.9 seconds, without it after the hold time.
+# Advertises a pool to one router over BGP. For the router's configuration, see
+# samples/routers.
+#
+# With the default BFD settings, the router detects a failed node after 0.9
+# seconds. Without BFD, it waits for the BGP hold time to expire.
 apiVersion: metallb.io/v1beta1
 kind: BFDProfile
 metadata:
   name: standard
   namespace: metallb-system
 ---
-# A router on the network of the nodes sends packets for these addresses to all of them. Its own side is in samples/routers.
+# Every node opens a BGP session to this router.
 apiVersion: metallb.io/v1beta2
 kind: BGPPeer
 metadata:

@@ -1,4 +1,6 @@
-# For clouds that emulate ARP: an endpoint of yours moves the addresses. samples/floating-ip has one.
+# For clouds in which ARP cannot move an address between nodes. MetalLB calls an
+# HTTPS endpoint that you provide, and the endpoint moves the address through the
+# cloud's API. See floating-ip/README.md.
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
 metadata:
@@ -17,7 +19,8 @@ metadata:
 spec:
   ipAddressPools: [floating]
   extensions:
-    # Every move is a call: addresses stay where they are until there is a reason.
+    # Do not move addresses back when a node recovers, because each move is a
+    # call to the cloud's API.
     ownership: Balanced
     addressResolution: Disabled
     floatingIPHook:

@@ -1,5 +1,5 @@
-# A pool for Services of two kinds of namespaces, announced with ARP and NDP from the nodes of one rack, on one
-# interface. See ipaddresspool.yaml for the plainest one.
+# A dual-stack pool that is reserved for the namespace "shop" and for namespaces
+# with the label stage=production. For a minimal example, see ipaddresspool.yaml.
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
 metadata:
@@ -9,16 +9,20 @@ metadata:
     visibility: public
 spec:
   addresses:
-  - 192.0.2.0/26
+  - 198.51.100.192/26
   - 2001:db8:100::/120
+  # Do not allocate 198.51.100.255.
   avoidBuggyIPs: true
   serviceAllocation:
+    # If several reserved pools match a Service, the lowest priority value is tried first.
     priority: 10
     namespaces: [shop]
     namespaceSelectors:
     - matchLabels:
         stage: production
 ---
+# Announces the pool on eth0 of the nodes in one zone. Nodes with the label
+# uplink=fast are preferred.
 apiVersion: metallb.io/v1beta1
 kind: L2Advertisement
 metadata:

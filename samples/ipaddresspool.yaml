@@ -1,5 +1,5 @@
-# Addresses for Services, announced with ARP and NDP. Put in free addresses of the network that the nodes are on; the
-# ones below are for documentation and lead nowhere.
+# The addresses that MetalLB assigns to Services. The range below is reserved for
+# documentation: replace it with unused addresses from your nodes' subnet.
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
 metadata:
@@ -9,7 +9,8 @@ spec:
   addresses:
   - 192.0.2.240-192.0.2.250
 ---
-# From every node, on every interface. Without ipAddressPools it would announce every pool.
+# Announces the pool with ARP and NDP. Any node and any interface can be used.
+# Without ipAddressPools, the advertisement would apply to all pools.
 apiVersion: metallb.io/v1beta1
 kind: L2Advertisement
 metadata:

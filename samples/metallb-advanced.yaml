@@ -1,4 +1,4 @@
-# Every knob of the installation at work.
+# Customizes the logging, scheduling and resources of the controller and the speakers.
 apiVersion: metallb.io/v1beta1
 kind: MetalLB
 metadata:
@@ -6,7 +6,9 @@ metadata:
   namespace: metallb-system
 spec:
   logLevel: debug
+  # Handle only Services that set spec.loadBalancerClass to this value.
   loadBalancerClass: example.com/metallb
+  # Run speakers only on nodes with this label.
   nodeSelector:
     node-role.kubernetes.io/worker: ""
   speakerTolerations:
@@ -22,7 +24,8 @@ spec:
   controllerNodeSelector:
     kubernetes.io/arch: amd64
   controllerConfig:
-    priorityClassName: system-cluster-critical
+    # Replaces the default, system-cluster-critical. The PriorityClass must exist.
+    priorityClassName: network-critical
     annotations:
       example.com/team: network
     resources:
@@ -32,16 +35,16 @@ spec:
       limits:
         memory: 128Mi
   speakerConfig:
-    priorityClassName: system-node-critical
+    # Replaces the default, system-node-critical.
+    priorityClassName: network-critical
     affinity:
       nodeAffinity:
-        preferredDuringSchedulingIgnoredDuringExecution:
-        - weight: 50
-          preference:
-            matchExpressions:
+        requiredDuringSchedulingIgnoredDuringExecution:
+          nodeSelectorTerms:
+          - matchExpressions:
             - key: example.com/uplink
               operator: In
               values: [fast]
     resources:
-      limits:
+      requests:
         cpu: 200m

@@ -1,4 +1,5 @@
-# Installs MetalLB in the namespace of the operator. The name must be metallb.
+# Deploys the controller and the speakers. The resource must be named "metallb"
+# and must be in the operator's namespace.
 apiVersion: metallb.io/v1beta1
 kind: MetalLB
 metadata:

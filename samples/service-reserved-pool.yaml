@@ -1,4 +1,5 @@
-# A Service that asks for an address of the reserved pool of addresspools.yaml, and keeps the addresses of clients.
+# Requests an address from the reserved pool in addresspools.yaml. The Local
+# traffic policy preserves the client's source IP address.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,4 +1,5 @@
-# A web server, and the Service that gives it an address of any pool.
+# A web server and a LoadBalancer Service for it. The Service gets an address from
+# any pool that allows automatic assignment.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -52,9 +52,7 @@ import Testing
         let stored = try await cluster.client.create(
           document, resource, options: WriteOptions(fieldValidation: "Strict"))
         let written = try Self.decoded(document, as: kind)
-        var expected = document["spec"] ?? .null
-        // Ignored on purpose: the pool's name is its object's.
-        if resource.version == "v1alpha1" { expected["name"] = nil }
+        let expected = document["spec"] ?? .null
         #expect(written["spec"] ?? .null == expected)
         let read = try Self.decoded(stored, as: kind)
         #expect(read["metadata"]?["name"] == document["metadata"]?["name"])

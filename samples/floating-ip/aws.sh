@@ -1,6 +1,10 @@
 #!/bin/sh
-# AWS. The pool holds free private addresses of the nodes' subnet; an Elastic IP that is associated with one moves with it. Needs the
-# AWS CLI, and the right to DescribeInstances and AssignPrivateIpAddresses.
+# Moves a secondary private IP address to another AWS EC2 instance. The pool must
+# contain unused private addresses from the nodes' subnet. An Elastic IP that is
+# associated with the address moves with it.
+#
+# Requires the AWS CLI and the IAM permissions ec2:DescribeInstances and
+# ec2:AssignPrivateIpAddresses.
 set -eu
 interface=$(aws ec2 describe-instances --instance-ids "${PROVIDER_ID##*/}" --output text \
   --query 'Reservations[0].Instances[0].NetworkInterfaces[?Attachment.DeviceIndex==`0`].NetworkInterfaceId')

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Hetzner Cloud. The floating IP stays in the pool as it is. Needs HCLOUD_TOKEN, curl and jq.
+# Assigns a Hetzner Cloud floating IP to another server. The pool must contain the
+# floating IPs. Requires curl, jq, and an API token in HCLOUD_TOKEN.
 set -eu
 api=https://api.hetzner.cloud/v1/floating_ips
 id=$(curl -fsS -H "Authorization: Bearer $HCLOUD_TOKEN" "$api?per_page=50" |

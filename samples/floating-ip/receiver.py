@@ -1,10 +1,14 @@
 #!/usr/bin/env python3
-"""Takes the calls of MetalLB's floatingIPHook and runs a command for each. The README beside it describes the request.
+"""Receive floatingIPHook requests from MetalLB and run a command for each one.
+
+Example:
 
     receiver.py --cert tls.crt --key tls.key --token-file token -- ./hetzner.sh
 
-The command gets ADDRESS, NODE, PROVIDER_ID, PREVIOUS_NODE, PREVIOUS_PROVIDER_ID and NUMBER in its environment. When it fails, the
-call fails, and MetalLB calls again.
+The command runs with the environment variables ADDRESS, NODE, PROVIDER_ID,
+PREVIOUS_NODE, PREVIOUS_PROVIDER_ID and NUMBER. If it fails or runs for more than
+9 seconds, the receiver returns an error and MetalLB retries the request.
+See README.md for the request format.
 """
 import argparse
 import hmac
@@ -18,13 +22,13 @@ import sys
 import threading
 
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-parser.add_argument("--cert", required=True, help="certificate (PEM)")
-parser.add_argument("--key", required=True, help="its key (PEM)")
-parser.add_argument("--host", default="", help="address to listen at; all by default")
-parser.add_argument("--port", type=int, default=8443)
-parser.add_argument("--token-file", help="callers must send `Authorization: Bearer` and this")
-parser.add_argument("--state", default="floating-ips.json", help="remembers the last call for each address")
-parser.add_argument("command", nargs="+")
+parser.add_argument("--cert", required=True, help="TLS certificate file in PEM format")
+parser.add_argument("--key", required=True, help="TLS private key file in PEM format")
+parser.add_argument("--host", default="", help="address to listen on (default: all IPv4 addresses)")
+parser.add_argument("--port", type=int, default=8443, help="port to listen on (default: %(default)s)")
+parser.add_argument("--token-file", help="file with the bearer token that requests must include")
+parser.add_argument("--state", default="floating-ips.json", help="file that stores the last request for each address (default: %(default)s)")
+parser.add_argument("command", nargs="+", help="command that moves an address, and its arguments")
 options = parser.parse_args()
 
 state_file = pathlib.Path(options.state)
@@ -35,7 +39,7 @@ locks = {}
 
 
 def move(call):
-    """Returns a status and an answer. For one address one call after the other: the last one wins."""
+    """Run the command and return the HTTP status and response body. Requests for the same address are serialized."""
     address, number = call["address"], call["number"]
     with guard:
         lock = locks.setdefault(address, threading.Lock())
@@ -67,20 +71,20 @@ class Handler(http.server.BaseHTTPRequestHandler):
         sent = self.headers.get("Authorization", "")
         body = self.rfile.read(min(int(self.headers.get("Content-Length", 0)), 65536))
         if token is not None and not hmac.compare_digest(sent.encode(), f"Bearer {token}".encode()):
-            return self.answer(401, {})
+            return self.respond(401, {})
         try:
             call = json.loads(body)
             if not (isinstance(call["number"], int) and call["address"] and call["node"]):
                 raise ValueError
         except (ValueError, KeyError, TypeError):
-            return self.answer(400, {})
+            return self.respond(400, {})
         try:
-            self.answer(*move(call))
+            self.respond(*move(call))
         except (OSError, subprocess.SubprocessError) as error:
-            print(f"{call['address']}: {error}", file=sys.stderr, flush=True)
-            self.answer(502, {})
+            print(f"failed to move {call['address']}: {error}", file=sys.stderr, flush=True)
+            self.respond(502, {})
 
-    def answer(self, status, content):
+    def respond(self, status, content):
         body = json.dumps(content).encode()
         self.send_response(status)
         self.send_header("Content-Type", "application/json")
@@ -91,7 +95,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 class Server(http.server.ThreadingHTTPServer):
     def get_request(self):
-        # The handshake happens in the connection's own thread: nobody holds up the others.
+        # Defer the TLS handshake to the connection's thread, so that a slow client cannot block others.
         connection, peer = super().get_request()
         return context.wrap_socket(connection, server_side=True, do_handshake_on_connect=False), peer
 

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Vultr. The reserved IP stays in the pool as it is. Needs VULTR_API_KEY, curl and jq.
+# Attaches a Vultr reserved IP to another instance. The pool must contain the
+# reserved IPs. Requires curl, jq, and an API key in VULTR_API_KEY.
 set -eu
 api=https://api.vultr.com/v2/reserved-ips
 call() { curl -fsS -H "Authorization: Bearer $VULTR_API_KEY" -H "Content-Type: application/json" "$@"; }

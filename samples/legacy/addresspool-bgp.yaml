@@ -1,4 +1,6 @@
-# A pool with advertisements of its own, each with its own local preference.
+# An AddressPool with two BGP advertisements: one route for each address, and one
+# aggregate for the whole pool. localPref is sent only to iBGP peers, that is,
+# where the BGPPeer has the same myASN and peerASN.
 apiVersion: metallb.io/v1beta1
 kind: AddressPool
 metadata:

@@ -1,4 +1,5 @@
-# Pools as the operator's first release took them: a range, a reserved network, and an IPv6 range.
+# Pools in the format of the first release of the upstream operator: an IPv4
+# range, a reserved CIDR block and an IPv6 range.
 apiVersion: metallb.io/v1alpha1
 kind: AddressPool
 metadata:

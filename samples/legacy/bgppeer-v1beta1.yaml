@@ -1,4 +1,5 @@
-# A peer in the first version of its API, which the webhook server converts.
+# A BGPPeer in the deprecated v1beta1 API version. The conversion webhook converts
+# it to v1beta2.
 apiVersion: metallb.io/v1beta1
 kind: BGPPeer
 metadata:

@@ -1,4 +1,5 @@
-# The basic configuration of the ConfigMap era: one BGP router and one range of addresses.
+# A minimal configuration in the ConfigMap format of MetalLB 0.1 and 0.2, with one
+# BGP peer and one pool. MetalLB still reads this format.
 apiVersion: v1
 kind: ConfigMap
 metadata:

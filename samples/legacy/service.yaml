@@ -1,10 +1,11 @@
-# A Service that asks for an address of one pool, in the words of the first releases.
+# Requests a pool from config-production.yaml with the deprecated annotation prefix.
+# The current annotation is metallb.io/address-pool.
 apiVersion: v1
 kind: Service
 metadata:
   name: nginx
   annotations:
-    metallb.universe.tf/address-pool: production-public-ips
+    metallb.universe.tf/address-pool: sandbox
 spec:
   ports:
   - port: 80
@@ -13,7 +14,8 @@ spec:
     app: nginx
   type: LoadBalancer
 ---
-# And one that asks for exactly one address.
+# Requests a specific address with the deprecated field spec.loadBalancerIP. The
+# current equivalent is the annotation metallb.io/loadBalancerIPs.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,4 +1,4 @@
-# Values of MetalLB's Helm chart, for `metallb render install --values`.
+# Values for the upstream Helm chart. Use them with `metallb render install --values`.
 loadBalancerClass: example.com/metallb
 prometheus:
   metricsPort: 7472

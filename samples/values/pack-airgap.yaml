@@ -1,4 +1,5 @@
-# The pack in an airgapped installation, with the labels that let speakers come up.
+# Values for an air-gapped installation of the Spectro Cloud Palette pack. The
+# namespace labels allow the speaker Pods under Pod Security admission.
 pack:
   content:
     images:

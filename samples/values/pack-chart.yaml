@@ -1,4 +1,5 @@
-# The chart flavour of the vendor's pack: objects by name, and the chart's own values beside them.
+# Values for the Helm-based Spectro Cloud Palette pack. "configuration" defines
+# MetalLB resources by name, and "metallb" holds values for the upstream chart.
 charts:
   metallb-full:
     configuration:

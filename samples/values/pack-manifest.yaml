@@ -1,4 +1,5 @@
-# The manifest flavour of the vendor's pack: a list of addresses.
+# Values for the manifest-based Spectro Cloud Palette pack, which defines one
+# layer 2 pool.
 manifests:
   metallb:
     images:
