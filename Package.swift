@@ -535,7 +535,8 @@ let wings: [[Target]] = [
       name: "DocumentationTests",
       dependencies: [
         "KubernetesAPI", "KubernetesYAML", "KubernetesClient", "KubernetesTesting", "MetalLBAPI",
-        "GoldenFiles",
+        "GoldenFiles", "MetalLBController", "MetalLBOperator", "OperatorRendering", "WebhookServer",
+        "WebhookTesting",
       ],
       path: "Tests/DocumentationTests", swiftSettings: settings),
     .testTarget(

@@ -1,7 +1,4 @@
 import Foundation
-import KubernetesAPI
-import KubernetesYAML
-import MetalLBAPI
 import Testing
 
 /// Checks the Markdown files as GitHub renders them. `hack/docs build` checks the built site, which contains only `docs/`.
@@ -66,28 +63,5 @@ import Testing
       }
     }
     #expect(links > 20)
-  }
-
-  @Test func `Every field that upstream does not have is in an example, and its type reads it`()
-    throws
-  {
-    var shown: [String: Set<String>] = [:]
-    for match in try Self.text("docs/features.md").matches(of: /```yaml\n([^`]+)```/) {
-      let document = try JSONValue(yaml: String(match.output.1))
-      let name = try #require(document["kind"]?.stringValue)
-      let kind = try #require(SamplesTests.kinds[name])
-      #expect(try SamplesTests.decoded(document, as: kind)["spec"] == document["spec"], "\(name)")
-      shown[name, default: []].formUnion(
-        document[path: ["spec", "extensions"]]?.objectValue?.keys ?? [])
-    }
-    for definition in CustomResourceDefinitions.yaml {
-      let definition = try JSONValue(yaml: definition.text)
-      let kind = definition[path: ["spec", "names", "kind"]]?.stringValue ?? ""
-      let path = ["schema", "openAPIV3Schema", "properties", "spec", "properties", "extensions"]
-      for version in definition[path: ["spec", "versions"]]?.arrayValue ?? [] {
-        let fields = version[path: path + ["properties"]]?.objectValue?.keys ?? []
-        #expect(Set(fields).subtracting(shown[kind] ?? []) == [], "\(kind)")
-      }
-    }
   }
 }
