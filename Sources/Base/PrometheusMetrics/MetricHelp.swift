@@ -5,6 +5,7 @@ package enum MetricHelp {
     .merging(bgp) { first, _ in first }.merging(bfd) { first, _ in first }
 
   private static let process = [
+    "metallb_floating_ip_calls_total": "Number of calls to floating IP hooks, by result.",
     "metallb_k8s_client_updates_total":
       "Number of k8s object updates that have been processed.",
     "metallb_k8s_client_update_errors_total":
@@ -95,6 +96,8 @@ package enum MetricHelp {
   ]
 
   private static let bfd = [
+    "metallb_bfd_packets_dropped_total":
+      "Number of received BFD packets that were discarded, by reason",
     "metallb_bfd_session_up": "BFD session state (1 is up, 0 is down)",
     "metallb_bfd_control_packet_input": "Number of received BFD control packets",
     "metallb_bfd_control_packet_output": "Number of sent BFD control packets",

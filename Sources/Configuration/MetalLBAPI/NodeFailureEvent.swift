@@ -1,6 +1,6 @@
 /// The event on a Service whose Pods on a dead node are no endpoints any more, with `nodeFailure: Fast`.
 package enum NodeFailureEvent {
-  package static let reason = "nodeFailure"
+  package static let reason = EventReason.nodeFailure.rawValue
 
   /// - Parameter pods: at least one.
   package static func message(node: String, pods: [String]) -> String {

@@ -40,7 +40,8 @@ struct MetalLBReporter: Sendable {
     }
     if let available = change.news(of: "Available"), available.status == "True" {
       recorder.record(
-        .normal, reason: "Available", "the controller and speakers are running", on: metalLB)
+        .normal, reason: EventReason.available.rawValue, "the controller and speakers are running",
+        on: metalLB)
     }
     let held = change.conditions.filter { $0.status == "True" }.map(\.type)
     logger.info("updated status", metadata: ["conditions": "\(held.joined(separator: ","))"])

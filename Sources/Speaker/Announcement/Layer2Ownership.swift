@@ -1,5 +1,6 @@
 package import KubernetesAPI
 package import Layer2
+import MetalLBAPI
 package import NetworkAddresses
 
 /// The announcements of one node for the addresses of all Services. Follows the decisions of ``Layer2Rules`` from one to
@@ -33,7 +34,7 @@ package struct Layer2Ownership: Sendable {
     }
 
     /// The word for two halves of the cluster that lost each other, also as the reason of events.
-    package static let splitBrain = "splitBrain"
+    package static let splitBrain = EventReason.splitBrain.rawValue
 
     /// Why this node announces nothing; nil while it does.
     package var reason: ReasonRow? {

@@ -32,7 +32,7 @@ struct AnnouncementNews: Sendable {
         LogKey.ips: "\(addresses)", LogKey.protocolName: "\(protocolName)",
       ])
     record(
-      .normal, AnnouncementEvent.assignedReason,
+      .normal, .nodeAssigned,
       "announcing from \(AnnouncementEvent.source(node: node, protocolName: protocolName))",
       on: service)
   }
@@ -46,7 +46,7 @@ struct AnnouncementNews: Sendable {
       "not announcing ingress entries that are outside all pools",
       metadata: [LogKey.service: "\(key)", LogKey.entries: "\(list)"])
     record(
-      .warning, "foreignIngress",
+      .warning, .foreignIngress,
       "node \"\(node)\" is not announcing \(list) from status.loadBalancer.ingress: not in any pool",
       on: service)
   }
@@ -74,9 +74,9 @@ struct AnnouncementNews: Sendable {
   }
 
   func record(
-    _ type: EventType, _ reason: String, _ message: String, on service: KubernetesAPI.Service?
+    _ type: EventType, _ reason: EventReason, _ message: String, on service: KubernetesAPI.Service?
   ) {
     guard let service else { return }
-    recorder.record(type, reason: reason, message, on: service)
+    recorder.record(type, reason: reason.rawValue, message, on: service)
   }
 }

@@ -2,6 +2,7 @@ import Announcement
 import ControllerRuntime
 import KubernetesAPI
 import Logging
+import MetalLBAPI
 import Synchronization
 import Timekeeping
 
@@ -10,7 +11,7 @@ import Timekeeping
 /// Only the first member in alphabetical order reports, for the whole cluster. It waits for a second check, because objects
 /// that belong together are rarely created in one moment. Events expire after an hour, so a lasting state is reported again.
 final class UnannouncedServices: Sendable {
-  static let reason = "notAnnounced"
+  static let reason = EventReason.notAnnounced.rawValue
   private static let delay = Duration.seconds(5)
   private static let repetition = Duration.seconds(2700)
 

@@ -214,7 +214,7 @@ final class FloatingIPReconciler: Sendable {
       logger.info("floating IP moved", metadata: metadata)
       guard let service else { return }
       recorder.record(
-        .normal, reason: "floatingIPMoved",
+        .normal, reason: EventReason.floatingIPMoved.rawValue,
         "the floating IP hook of L2Advertisement \(assignment.advertisement.name) moved \(entry.address) to node \"\(entry.node)\"",
         on: service)
     case .outdated, .failed:
@@ -224,7 +224,7 @@ final class FloatingIPReconciler: Sendable {
       )
       guard let service, isNews else { return }
       recorder.record(
-        .warning, reason: "floatingIPFailed",
+        .warning, reason: EventReason.floatingIPFailed.rawValue,
         "failed to move \(entry.address) to node \"\(entry.node)\", will retry: \(reason)",
         on: service)
     }

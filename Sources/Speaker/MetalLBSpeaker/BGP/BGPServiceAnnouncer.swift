@@ -5,6 +5,7 @@ import ControllerRuntime
 import KubernetesAPI
 import KubernetesClient
 import Logging
+import MetalLBAPI
 import NetworkAddresses
 import Synchronization
 import Timekeeping
@@ -150,10 +151,10 @@ final class BGPServiceAnnouncer: Sendable {
       switch aggregate.reason {
       case .localPolicy:
         news.record(
-          .warning, "notAggregated", aggregate.explanation, on: services[situation.key])
+          .warning, .notAggregated, aggregate.explanation, on: services[situation.key])
       case .holdsNodes:
         news.recorder.record(
-          .warning, reason: "notAggregated", aggregate.explanation,
+          .warning, reason: EventReason.notAggregated.rawValue, aggregate.explanation,
           on: aggregate.advertisement.reference)
       }
     }
@@ -184,7 +185,7 @@ final class BGPServiceAnnouncer: Sendable {
       news.noteWithdrawal(key, before, reason: "\(reason)")
       guard reason.row.weight == .fault else { return }
       news.record(
-        .warning, "announceFailed",
+        .warning, .announceFailed,
         "cannot announce from node \"\(news.node)\" with protocol \"bgp\": \(reason.row.sentence)",
         on: service)
     }

@@ -83,26 +83,27 @@ final class BGPSessionReporter: ServiceLifecycle.Service, NodeStatusSource {
   private func tell(_ report: PeerReport) {
     guard let peer = sessions.peers.first(where: { $0.name == report.peer }) else { return }
     let type: EventType
-    let reason, message: String
+    let reason: EventReason
+    let message: String
     switch report.event {
     case .established:
-      (type, reason) = (.normal, "sessionUp")
+      (type, reason) = (.normal, .sessionUp)
       message = "node \"\(node)\" established a BGP session with \(peer.seriesName)"
     case .lost(let failure):
-      (type, reason) = (.warning, "sessionDown")
+      (type, reason) = (.warning, .sessionDown)
       message = "node \"\(node)\" lost its BGP session with \(peer.seriesName): \(failure)"
     case .failed(let failure):
-      (type, reason) = (.warning, "sessionFailed")
+      (type, reason) = (.warning, .sessionFailed)
       message =
         "node \"\(node)\" cannot establish a BGP session with \(peer.seriesName): \(failure)"
     case .noNextHop(let family):
-      (type, reason) = (.warning, "noNextHop")
+      (type, reason) = (.warning, .noNextHop)
       message =
         "node \"\(node)\" cannot advertise \(family) addresses to \(peer.seriesName): \(family.noNextHop)"
     // ``ConfigurationCheck`` reports the second one.
     case .synchronized, .cannotAccept: return
     }
-    recorder.record(type, reason: reason, message, on: peer.source.reference)
+    recorder.record(type, reason: reason.rawValue, message, on: peer.source.reference)
   }
 
   // MARK: Objects

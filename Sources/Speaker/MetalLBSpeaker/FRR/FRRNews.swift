@@ -1,6 +1,7 @@
 import BGP
 import ControllerRuntime
 import KubernetesAPI
+import MetalLBAPI
 import Synchronization
 
 /// Reports in events on Services why FRR does not announce their routes.
@@ -34,7 +35,7 @@ final class FRRNews: Sendable {
     for source in news {
       guard let service = services[source.service] else { continue }
       recorder.record(
-        .warning, reason: "announceFailed",
+        .warning, reason: EventReason.announceFailed.rawValue,
         "cannot announce from node \"\(node)\" with protocol \"bgp\": \(message)", on: service)
     }
   }

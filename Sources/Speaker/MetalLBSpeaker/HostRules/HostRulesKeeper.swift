@@ -5,6 +5,7 @@ import HostRules
 import KubernetesAPI
 import LinuxNetwork
 import Logging
+import MetalLBAPI
 import NetworkAddresses
 import ServiceLifecycle
 import Synchronization
@@ -259,7 +260,7 @@ final class HostRulesKeeper: ServiceLifecycle.Service {
       return
     }
     recorder.record(
-      .warning, reason: "hostRulesRemoved",
+      .warning, reason: EventReason.hostRulesRemoved.rawValue,
       "another process on node \"\(node)\" removed rules from the nftables table \"inet \(HostTable.name)\"; the speaker restored them",
       on: object)
   }

@@ -80,7 +80,7 @@ final class Layer2News: Sendable {
         tellSharing(of: key, row.sentence, service)
       } else if !change.addressesBefore.isEmpty, reason.owner == nil {
         news.record(
-          row.weight == .wanted ? .normal : .warning, "serviceWithdrawn",
+          row.weight == .wanted ? .normal : .warning, .serviceWithdrawn,
           "no longer announced from node \"\(node)\": \(row.sentence)", on: service)
       }
     case .yielded:
@@ -104,7 +104,7 @@ final class Layer2News: Sendable {
     }
     guard isNews else { return }
     news.record(
-      .warning, Layer2Ownership.Outcome.splitBrain,
+      .warning, .splitBrain,
       "node \"\(node)\" stopped announcing: node \"\(leader)\", which was considered dead, is announcing the same addresses and takes precedence",
       on: services[key])
   }
@@ -116,7 +116,7 @@ final class Layer2News: Sendable {
       "not announcing a shared address",
       metadata: [LogKey.service: "\(key)", LogKey.reason: "\(message)"])
     news.record(
-      .warning, AnnouncementEvent.failedReason,
+      .warning, .announceFailed,
       "cannot announce from \(eventSource): \(message)", on: service)
   }
 
@@ -125,7 +125,7 @@ final class Layer2News: Sendable {
   private func record(_ shortage: InterfaceShortage, on service: KubernetesAPI.Service?) {
     let addresses = shortage.addresses.map(\.description).joined(separator: ", ")
     news.record(
-      .warning, AnnouncementEvent.failedReason,
+      .warning, .announceFailed,
       "cannot announce \(addresses) from \(eventSource): \(shortage)",
       on: service)
   }
@@ -159,24 +159,24 @@ final class Layer2News: Sendable {
       switch event {
       case .addressInUse(let claim):
         (
-          claim, "addressInUse",
+          claim, EventReason.addressInUse,
           "node \"\(node)\" is not announcing \(claim.address): the address is already in use by \(claim.host)"
         )
       case .addressConflict(let claim):
         (
-          claim, "addressConflict",
+          claim, EventReason.addressConflict,
           "\(claim.host) is claiming \(claim.address), which node \"\(node)\" is announcing"
         )
       case .splitBrain(let claim, let other):
         (
-          claim, Layer2Ownership.Outcome.splitBrain,
+          claim, EventReason.splitBrain,
           "\(claim.address) is announced by both node \"\(node)\" and node \"\(other)\" (or a host that impersonates it)"
         )
       }
     news.logger.warning(
       "another host is using the address",
       metadata: [
-        LogKey.event: "\(reason)", LogKey.ips: "\(claim.address)",
+        LogKey.event: "\(reason.rawValue)", LogKey.ips: "\(claim.address)",
         LogKey.mac: "\(claim.hardwareAddress)", LogKey.interface: "\(claim.interface)",
       ])
     for key in keys { news.record(.warning, reason, message, on: services[key]) }
@@ -199,7 +199,7 @@ final class Layer2News: Sendable {
       news.count(key, from: addresses, to: [])
       guard isLast else { continue }
       news.record(
-        .warning, "serviceWithdrawn",
+        .warning, .serviceWithdrawn,
         "no longer announced from node \"\(node)\": its speaker is shutting down and no other speaker is running",
         on: services[key])
     }

@@ -3,6 +3,7 @@ import ControllerRuntime
 import KubernetesAPI
 import Layer2Transport
 import Logging
+import MetalLBAPI
 import NetworkAddresses
 import Timekeeping
 
@@ -48,7 +49,7 @@ final class StrictARPCheck: Sendable {
         LogKey.service: "\(service)", LogKey.ips: "\(address)",
         LogKey.interface: "\(exposure.holder)",
       ])
-    recorder.record(.warning, reason: "kernelAnswersARP", message, on: object)
+    recorder.record(.warning, reason: EventReason.kernelAnswersARP.rawValue, message, on: object)
     return .done
   }
 

@@ -1,0 +1,32 @@
+/// The reason of an event that is not about address assignment, configuration validation or a condition.
+///
+/// Those events have their own enums. The event reference in `docs/` is generated from all of them,
+/// so add a case here instead of passing a string literal to the event recorder.
+package enum EventReason: String, Sendable, Hashable, CaseIterable {
+  // On a Service.
+  case nodeAssigned
+  case serviceWithdrawn
+  case announceFailed
+  case notAnnounced
+  case notAggregated
+  case foreignIngress
+  case addressInUse
+  case addressConflict
+  case splitBrain
+  case nodeFailure
+  case floatingIPMoved
+  case floatingIPFailed
+
+  // On a BGPPeer.
+  case sessionUp
+  case sessionDown
+  case sessionFailed
+  case noNextHop
+
+  // On a Node.
+  case kernelAnswersARP
+  case hostRulesRemoved
+
+  // On the MetalLB resource.
+  case available = "Available"
+}
