@@ -30,7 +30,7 @@ struct Comparison<Figures> {
   func row(_ name: String, _ unit: String, _ value: (Figures) -> Double?) {
     let medians = runs.map { $0.map { value($0) ?? .infinity }.sorted()[$0.count / 2] }
     let cells = medians.enumerated().map { index, median in
-      guard median.isFinite else { return "not reached" }
+      guard median.isFinite else { return "timed out" }
       let hasRatio = index > 0 && medians[0] > 0 && unit != "×"
       return "\(Self.text(median)) \(unit)"
         + (hasRatio ? " (\(Self.text(median / medians[0])) ×)" : "")
@@ -41,8 +41,8 @@ struct Comparison<Figures> {
   /// Prints the private and the shared memory.
   func memory(_ moment: String, _ figures: (Figures) -> ProcessFigures) {
     let megabyte = Double(1 << 20)
-    row("private memory \(moment)", "MB") { Double(figures($0).anonymous) / megabyte }
-    row("with the shared pages of the program", "MB") { Double(figures($0).resident) / megabyte }
+    row("Private memory \(moment)", "MB") { Double(figures($0).anonymous) / megabyte }
+    row("Resident memory", "MB") { Double(figures($0).resident) / megabyte }
   }
 
   /// At least two significant digits.

@@ -6,8 +6,8 @@ enum Implementation: Sendable, CustomStringConvertible {
 
   var description: String {
     switch self {
-    case .ours: "ours"
-    case .upstream: "upstream"
+    case .ours: "This project"
+    case .upstream: "Upstream"
     }
   }
 }

@@ -18,18 +18,18 @@ let implementations: [Implementation] =
 
 func measureBacklog(_ count: Int, _ cluster: BenchmarkCluster) async throws {
   let single = try await Comparison(
-    "A Service is created beside an idle controller", of: implementations
+    "Creating one Service on an idle controller", of: implementations
   ) { try await LatencyFigures(200, $0, cluster) }
-  single.row("until it has its address, p50", "ms") { $0.delays.milliseconds(percentile: 50) }
-  single.row("p99", "ms") { $0.delays.milliseconds(percentile: 99) }
+  single.row("Time to assign the address, p50", "ms") { $0.delays.milliseconds(percentile: 50) }
+  single.row("Time to assign the address, p99", "ms") { $0.delays.milliseconds(percentile: 99) }
 
   try await cluster.createServices(count)
   let table = try await Comparison(
-    "\(count) Services wait when the controller starts", of: implementations, rounds: 3
+    "Controller startup with \(count) pending Services", of: implementations, rounds: 3
   ) { try await BacklogFigures(count, $0, cluster) }
-  table.row("until the last one has its address", "s") { $0.time.seconds }
-  table.row("beside a bare loop of status writes", "×") { $0.time / $0.bareTime }
-  table.row("processor time", "s") { $0.process.processorTime.seconds }
+  table.row("Time to assign all addresses", "s") { $0.time.seconds }
+  table.row("Relative to a plain loop of status writes", "×") { $0.time / $0.bareTime }
+  table.row("CPU time", "s") { $0.process.processorTime.seconds }
   table.memory("at the end", \.process)
 }
 
@@ -37,15 +37,15 @@ func measureSpeaker(_ count: Int, _ cluster: BenchmarkCluster) async throws {
   try await cluster.createAdvertisement()
   try await cluster.createAnnouncedServices(count)
   let start = try await Comparison(
-    "A speaker starts with \(count) addresses on layer 2", of: implementations, rounds: 5
+    "Layer 2 speaker startup with \(count) addresses", of: implementations, rounds: 5
   ) { try await SpeakerFigures.start(count, $0, cluster) }
-  start.row("until the link is told of the last one", "s") { $0.time.seconds }
-  start.row("processor time", "s") { $0.process.processorTime.seconds }
+  start.row("Time to announce all addresses", "s") { $0.time.seconds }
+  start.row("CPU time", "s") { $0.process.processorTime.seconds }
   let status = try await Comparison(
-    "It writes \(count) status objects", of: implementations, rounds: 3
+    "Writing \(count) ServiceL2Status resources", of: implementations, rounds: 3
   ) { try await SpeakerFigures.statusObjects(count, $0, cluster) }
-  status.row("until the last one exists", "s") { $0.time.seconds }
-  status.row("processor time", "s") { $0.process.processorTime.seconds }
+  status.row("Time to write all resources", "s") { $0.time.seconds }
+  status.row("CPU time", "s") { $0.process.processorTime.seconds }
   status.memory("at the end", \.process)
 }
 
@@ -54,16 +54,17 @@ func measureStatus(_ count: Int, _ cluster: BenchmarkCluster) async throws {
     try await StatusFigures(count, cluster)
   }
   table.row("\(count) Services on 100 nodes, median", "s") { $0.time.seconds }
-  table.row("slowest", "s") { $0.slowest.seconds }
+  table.row("Slowest run", "s") { $0.slowest.seconds }
 }
 
 func measureRoutes(_ count: Int) async throws {
-  let table = try await Comparison("\(count) routes", of: RouteFigures.Speaker.allCases, rounds: 3)
-  {
+  let table = try await Comparison(
+    "Sending \(count) routes", of: RouteFigures.Speaker.allCases, rounds: 3
+  ) {
     try await RouteFigures($0, count, program)
   }
-  table.row("from `connect` until one router has all", "s") { $0.toOne.seconds }
-  table.row("two routers", "s") { $0.toTwo.seconds }
+  table.row("Time for one router, from `connect`", "s") { $0.toOne.seconds }
+  table.row("Time for two routers", "s") { $0.toTwo.seconds }
   table.memory("at the end", \.process)
 }
 
@@ -72,25 +73,29 @@ func measureRouting(
 ) async throws {
   try await RoutingFigures.prepare(count, cluster)
   let table = try await Comparison(
-    "A speaker starts with \(count) Services and four routers, backend `\(backend)`",
+    "BGP speaker startup with \(count) Services and four routers, backend `\(backend)`",
     of: backend == .native ? implementations : [.ours]
   ) { try await RoutingFigures(count, backend, $0, cluster) }
-  table.row("until all have all routes (\(RouteSinks.timeout) at most)", "s") { $0.told?.seconds }
-  table.row("right afterwards an endpoint changes every 20 ms: until all know, p50", "ms") {
+  table.row("Time to advertise all routes", "s") { $0.told?.seconds }
+  table.row("Route update, one change every 20 ms, p50", "ms") {
     $0.series.map(\.told).milliseconds(percentile: 50)
   }
-  table.row("p99", "ms") { $0.series.map(\.told).milliseconds(percentile: 99) }
-  table.row("until the API server has answered those changes, p50", "ms") {
+  table.row("Route update, one change every 20 ms, p99", "ms") {
+    $0.series.map(\.told).milliseconds(percentile: 99)
+  }
+  table.row("API server response, one change every 20 ms, p50", "ms") {
     $0.series.map(\.answered).milliseconds(percentile: 50)
   }
-  table.row("p99", "ms") { $0.series.map(\.answered).milliseconds(percentile: 99) }
-  table.row("then one every 300 ms: until all know, p50", "ms") {
+  table.row("API server response, one change every 20 ms, p99", "ms") {
+    $0.series.map(\.answered).milliseconds(percentile: 99)
+  }
+  table.row("Route update, one change every 300 ms, p50", "ms") {
     $0.singles.map(\.told).milliseconds(percentile: 50)
   }
-  table.row("until the API server has answered, p50", "ms") {
+  table.row("API server response, one change every 300 ms, p50", "ms") {
     $0.singles.map(\.answered).milliseconds(percentile: 50)
   }
-  table.memory("after the start", \.process)
+  table.memory("after startup", \.process)
 }
 
 /// The counts of the command line, or else the usual ones.
