@@ -223,16 +223,21 @@ struct LabNamespaceTests {
 
   @Test func `A killed process no longer owns its lab, even before it is reaped`() async throws {
     try await withLab { lab in
-      // `sleep` never reaps the child that it inherits from the shell.
-      let namespace = try await lab.addNamespace("a")
-      let output = try await namespace.run([
-        "setsid", "--fork", "sh", "-c", "sleep 1000 >&- 2>&- & echo $!; exec sleep 1000 >&- 2>&-",
+      // Prints the ID of a process whose parent never reaps it.
+      let output = try await lab.addNamespace("a").run([
+        "python3", "-c",
+        """
+        import os, signal
+        reader, writer = os.pipe()
+        if os.fork() == 0:
+            os.closerange(0, 3)
+            if os.fork() == 0:
+                os.write(writer, b"%d" % os.getpid())
+            signal.pause()
+        print(os.read(reader, 16).decode(), end="")
+        """,
       ])
-      let owner = try #require(Int32(output.trimmingTrailingNewlines))
-      // The shell itself would reap it, so wait until both processes run `sleep`.
-      while try await !namespace.processes().allSatisfy({
-        LabFiles.arguments(ofProcess: $0).first == "sleep"
-      }) {}
+      let owner = try #require(Int32(output))
       let journal = LabJournal(path: "\(lab.directory)/killed.journal")
       try journal.append(
         .process(id: owner, startTime: #require(LabJournal.startTime(ofProcess: owner))))
