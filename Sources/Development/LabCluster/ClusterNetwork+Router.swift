@@ -43,6 +43,11 @@ extension ClusterNetwork {
     try await router.prepare()
     if let routed = topology.routedLoadBalancers {
       try await client.addRoute(to: routed, via: topology.router.address)
+      // `metallb explain` connects to Services from this machine. The kernel removes the route together with the interface.
+      try await Tool.run([
+        "ip", "route", "replace", "\(routed)", "via", "\(topology.router.address)", "dev",
+        machineInterface,
+      ])
     }
     return router
   }
