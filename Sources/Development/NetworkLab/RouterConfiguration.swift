@@ -49,9 +49,9 @@ package struct RouterConfiguration: Sendable, Hashable {
   private var frrText: String {
     var lines = [
       "log stdout informational", "!", "router bgp \(asn)", " bgp router-id \(address)",
-      " ! Without a policy, FRR takes nothing from another AS (RFC 8212).",
+      " ! By default, FRR accepts eBGP routes only with an import policy (RFC 8212).",
       " no bgp ebgp-requires-policy",
-      " ! Nodes in different AS share the traffic, too.",
+      " ! Use ECMP even if the nodes have different ASNs.",
       " bgp bestpath as-path multipath-relax",
     ]
     if !networks.isEmpty { lines.append(" no bgp network import-check") }
@@ -73,13 +73,14 @@ package struct RouterConfiguration: Sendable, Hashable {
   private var birdText: String {
     var lines = [
       "log stderr all;", "router id \(address);", "", "protocol device {}",
-      "# Without it, routes of neighbours in our own AS or behind another router are unreachable.",
+      "# Required to resolve the next hops of iBGP and multihop neighbors.",
       "protocol direct { ipv4; ipv6; }", "",
     ]
     for family in AddressFamily.allCases {
       lines += [
         "protocol kernel {", "  \(Self.name(of: family)) { export where source = RTS_BGP; };",
-        "  # All nodes share the traffic.", "  merge paths yes limit \(Self.nextHops);", "}",
+        "  # Spread traffic across all nodes (ECMP).", "  merge paths yes limit \(Self.nextHops);",
+        "}",
       ]
       let own = networks.filter { $0.family == family }
       if !own.isEmpty {
@@ -91,7 +92,7 @@ package struct RouterConfiguration: Sendable, Hashable {
     if usesBFD { lines.append("protocol bfd {}") }
     lines += [
       "", "template bgp node {", "  local as \(asn);",
-      "  # By default, a node that was dead is refused for a minute, and longer each time.",
+      "  # Let a node reconnect quickly after a crash. The default delay is at least a minute.",
       "  error wait time 1, 5;",
     ]
     if usesBFD { lines.append("  bfd on;") }

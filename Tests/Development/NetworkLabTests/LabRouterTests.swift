@@ -24,9 +24,9 @@ struct RouterConfigurationTests {
         !
         router bgp 64512
          bgp router-id 192.0.2.1
-         ! Without a policy, FRR takes nothing from another AS (RFC 8212).
+         ! By default, FRR accepts eBGP routes only with an import policy (RFC 8212).
          no bgp ebgp-requires-policy
-         ! Nodes in different AS share the traffic, too.
+         ! Use ECMP even if the nodes have different ASNs.
          bgp bestpath as-path multipath-relax
          no bgp network import-check
          neighbor 192.0.2.11 remote-as 64513
