@@ -536,7 +536,8 @@ let wings: [[Target]] = [
       dependencies: [
         "KubernetesAPI", "KubernetesYAML", "KubernetesClient", "KubernetesTesting", "MetalLBAPI",
         "GoldenFiles", "MetalLBController", "MetalLBOperator", "OperatorRendering", "WebhookServer",
-        "WebhookTesting",
+        "WebhookTesting", "ClusterConfiguration", "ConfigurationWatch", "PrometheusMetrics",
+        "ControllerRuntime", "ServiceAssignment", "metallb", subprocess,
       ],
       path: "Tests/DocumentationTests", swiftSettings: settings),
     .testTarget(

@@ -1,0 +1,133 @@
+import MetalLBAPI
+import Testing
+
+@Suite struct AnnotationReferenceTests {
+  private typealias Key = (name: String, place: String, description: String)
+
+  private static func description(of annotation: ServiceAnnotation) -> String {
+    switch annotation {
+    case .addressPool:
+      "Requests an address from the pool with this name, such as `production`. This also works for a pool with `autoAssign: false`."
+    case .loadBalancerIPs:
+      "Requests a specific address, such as `192.0.2.10`. For a dual-stack Service, list one IPv4 and one IPv6 address, separated by a comma. The addresses must belong to a pool that the Service can use. Do not combine this annotation with `spec.loadBalancerIP`."
+    case .allowSharedIP:
+      "Allows Services with the same value to share an address. The value is a sharing key of your choice. The Services must use different ports, and must either all have `externalTrafficPolicy: Cluster` or select the same Pods."
+    case .allocatedFromPool:
+      "Names the pool that the addresses of the Service come from. The controller sets this annotation. Do not edit it."
+    case .addressCount:
+      "Requests several addresses of each IP family, from `\"1\"` to `\"16\"`. In layer 2 mode, MetalLB spreads the addresses across nodes, so that you can balance traffic with DNS. Cannot be combined with a request for specific addresses or with address sharing. Upstream MetalLB does not support this annotation."
+    }
+  }
+
+  private static let otherAnnotations: [Key] = [
+    (
+      "metallb.io/adopt", "on the ConfigMap `config`",
+      "Set this to `\"true\"` to let the operator take over a ConfigMap that you created. The operator waits until every entry of the ConfigMap also exists as a custom resource. See [AddressPool and the ConfigMap](../configuration/addresspool.md)."
+    )
+  ]
+
+  private static let internalAnnotations: [Key] = [
+    (
+      "metallb.io/question", "on ConfigurationState",
+      "Contains a request from a command such as `metallb explain` to a speaker."
+    ),
+    (
+      "metallb.io/answer", "on ConfigurationState",
+      "Contains the speaker's response to that request."
+    ),
+    (
+      "metallb.io/answers", "on ConfigurationState",
+      "Indicates that the speaker responds to such requests."
+    ),
+    (
+      "metallb.io/successors", "on ServiceL2Status",
+      "Names the nodes that addresses move to next. `metallb rebalance` sets this annotation."
+    ),
+    (
+      "metallb.io/priority-class-refused", "on the speaker DaemonSet and the controller Deployment",
+      "Records why the API server rejected the default priority class of the Pods."
+    ),
+  ]
+
+  private static let labels: [Key] = [
+    (
+      "metallb.io/inventory", "on objects that the operator creates",
+      "The namespace of the operator. The operator uses this label to find and delete objects that are no longer needed."
+    ),
+    (
+      "metallb.io/rendered-by", "on the ConfigMap `config`",
+      "Has the value `metallb-operator` if the operator generates the ConfigMap from AddressPools. The operator does not modify a ConfigMap without this label."
+    ),
+    (
+      "metallb.io/node", "on ServiceL2Status and ServiceBGPStatus",
+      "The node that announces the Service."
+    ),
+    (
+      "metallb.io/service-name", "on ServiceL2Status and ServiceBGPStatus",
+      "The name of the Service."
+    ),
+    (
+      "metallb.io/service-namespace", "on ServiceL2Status and ServiceBGPStatus",
+      "The namespace of the Service."
+    ),
+    (
+      "metallb.io/component-type", "on ConfigurationState",
+      "The component that reports the state: `controller` or `speaker`."
+    ),
+    (
+      "metallb.io/node-name", "on ConfigurationState",
+      "The node of the speaker that reports the state."
+    ),
+    ("frrk8s.metallb.io/node", "on BGPSessionState", "The node that the session belongs to."),
+    ("frrk8s.metallb.io/peer", "on BGPSessionState", "The router at the other end of the session."),
+    ("frrk8s.metallb.io/vrf", "on BGPSessionState", "The VRF of the session."),
+  ]
+
+  @Test func `Every annotation and label in the source code is described`() throws {
+    let used = try SourceFile.all(containing: "metallb.io/")
+      .flatMap { $0.captures(/"((?:\w+\.)*metallb\.io\/(?!v\d)[\w-]+)"/) }
+    let described = (Self.otherAnnotations + Self.internalAnnotations + Self.labels).map(\.name)
+    #expect(Set(used).subtracting(ServiceAnnotation.allCases.map(\.key)) == Set(described))
+  }
+
+  @Test func `The annotation reference is up to date`() throws {
+    var page = ReferencePage(title: "Annotations and labels")
+    page.add("This page lists the annotations and labels that MetalLB defines.")
+    page.add("## Annotations on Services")
+    page.add("For complete examples, see [Services](../configuration/services.md).")
+    for annotation in ServiceAnnotation.allCases {
+      page.entry(annotation.key, [], Self.description(of: annotation))
+    }
+    page.add("### Deprecated names")
+    page.add(
+      """
+      The following names still work, but cause a `deprecatedAnnotation` event. To migrate, replace the prefix with \
+      `metallb.io`. If a Service has both names, the `metallb.io` annotation takes precedence.
+      """)
+    page.add(
+      ServiceAnnotation.allCases.compactMap(\.deprecatedKey).map { "- `\($0)`" }.joined(
+        separator: "\n"))
+    func add(_ keys: [Key]) {
+      for key in keys { page.entry(key.name, [key.place], key.description) }
+    }
+    page.add("## Annotations on other objects")
+    add(Self.otherAnnotations)
+    page.add("## Labels")
+    page.add(
+      """
+      MetalLB sets these labels. You can use them to select objects. For example, this command shows which node announces \
+      the Service `web`:
+
+      ```sh
+      kubectl get servicel2statuses -n metallb-system -l metallb.io/service-name=web
+      ```
+      """)
+    add(Self.labels)
+    page.add("## Internal annotations")
+    page.add(
+      "MetalLB components use these annotations to exchange information. Do not edit them or depend on their format."
+    )
+    add(Self.internalAnnotations)
+    try page.expect(named: "annotations.md")
+  }
+}

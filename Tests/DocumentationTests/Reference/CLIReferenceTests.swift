@@ -1,0 +1,143 @@
+import Foundation
+import Subprocess
+import Testing
+
+/// The page is generated from the help that the built `metallb` binary reports about itself.
+@Suite struct CLIReferenceTests {
+  /// The output of ArgumentParser's `--experimental-dump-help`.
+  private struct Dump: Decodable {
+    var command: Command
+  }
+
+  private struct Command: Decodable {
+    var commandName: String
+    var abstract: String?
+    var discussion: String?
+    var shouldDisplay: Bool
+    var arguments: [Argument]?
+    var subcommands: [Command]?
+
+    var visibleSubcommands: [Command] {
+      (subcommands ?? []).filter { $0.shouldDisplay && $0.commandName != "help" }
+    }
+  }
+
+  private struct Argument: Decodable {
+    struct Name: Decodable {
+      var kind: String
+      var name: String
+    }
+
+    var kind: String
+    var names: [Name]?
+    var valueName: String?
+    var abstract: String?
+    var discussion: String?
+    var defaultValue: String?
+    var allValues: [String]?
+    var isOptional: Bool
+    var isRepeating: Bool
+    var shouldDisplay: Bool
+
+    /// The argument as it is written on a command line, such as `-n, --namespace <name>`.
+    var synopsis: String {
+      let flags = (names ?? []).map { ($0.kind == "long" ? "--" : "-") + $0.name }
+        .sorted { !$0.hasPrefix("--") && $1.hasPrefix("--") }.joined(separator: ", ")
+      let value = kind == "flag" ? "" : "<\(valueName ?? "")>"
+      return [flags, value].filter { !$0.isEmpty }.joined(separator: " ")
+    }
+
+    var facts: [String] {
+      var facts = (isOptional ? [] : ["required"]) + (isRepeating ? ["repeatable"] : [])
+      if let defaultValue, !defaultValue.isEmpty, kind != "flag" {
+        facts.append("default: `\(defaultValue)`")
+      }
+      return facts
+    }
+  }
+
+  @Test func `The CLI reference is up to date`() async throws {
+    let tests = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
+    let binary = URL(filePath: tests).deletingLastPathComponent().appending(path: "metallb").path
+    // Some defaults come from environment variables, so the environment must be empty.
+    let result = try await Subprocess.run(
+      .name("env"), arguments: ["-i", binary, "--experimental-dump-help"],
+      output: .string(limit: 1 << 22))
+    let output: String? = result.standardOutput
+    let dump = try JSONDecoder().decode(Dump.self, from: Data(try #require(output).utf8))
+
+    var page = ReferencePage(title: "Command line")
+    page.add(
+      """
+      The `metallb` binary contains the diagnostic tools and all MetalLB components. The commands from `status` to \
+      `render` are also available as a kubectl plugin, for example as `kubectl metallb status`. For an introduction, see \
+      [Command-line tools](../operations/cli-tools.md).
+
+      Every command accepts `-h` or `--help` to show its help, and `--version` to show the version.
+      """)
+    page.add(
+      dump.command.visibleSubcommands.map {
+        "- [`\($0.commandName)`](#metallb-\($0.commandName)): \(ReferencePage.markdown($0.abstract ?? ""))"
+      }.joined(separator: "\n"))
+    for command in dump.command.visibleSubcommands {
+      Self.add(command, parents: ["metallb"], to: &page)
+    }
+    try page.expect(named: "cli.md")
+  }
+
+  private static func add(_ command: Command, parents: [String], to page: inout ReferencePage) {
+    let path = parents + [command.commandName]
+    let name = path.joined(separator: " ")
+    let arguments = (command.arguments ?? []).filter {
+      $0.shouldDisplay && !($0.kind == "flag" && ["help", "version"].contains($0.valueName))
+    }
+    #expect(command.abstract?.isEmpty == false, "\(name) has no description")
+    page.add("\(String(repeating: "#", count: path.count)) \(name)")
+    page.add(ReferencePage.markdown(command.abstract ?? ""))
+
+    var usage = [name] + (command.visibleSubcommands.isEmpty ? [] : ["<command>"])
+    for argument in arguments where argument.kind == "positional" {
+      let synopsis = argument.synopsis + (argument.isRepeating ? "..." : "")
+      usage.append(argument.isOptional ? "[\(synopsis)]" : synopsis)
+    }
+    if arguments.contains(where: { $0.kind != "positional" }) { usage.append("[options]") }
+    page.add("```text\n\(usage.joined(separator: " "))\n```")
+    for block in blocks(ofDiscussion: command.discussion ?? "") { page.add(block) }
+
+    if !arguments.isEmpty {
+      page.add(
+        arguments.contains { $0.kind == "positional" } ? "Arguments and options:" : "Options:")
+    }
+    for argument in arguments {
+      #expect(
+        argument.abstract?.isEmpty == false, "\(name) \(argument.synopsis) has no description")
+      var text = ReferencePage.markdown(
+        [argument.abstract, argument.discussion].compactMap(\.self).joined(separator: " "))
+      if let values = argument.allValues, !values.allSatisfy({ text.contains($0) }) {
+        text += " Allowed values: \(values.map { "`\($0)`" }.joined(separator: ", "))."
+      }
+      page.entry(argument.synopsis, argument.facts, text)
+    }
+    for subcommand in command.visibleSubcommands { add(subcommand, parents: path, to: &page) }
+  }
+
+  /// Converts a help text to Markdown blocks. Indented lines become code blocks.
+  private static func blocks(ofDiscussion text: String) -> [String] {
+    var blocks: [String] = []
+    var lines = text.split(separator: "\n", omittingEmptySubsequences: false)[...]
+    while let first = lines.first {
+      if first.hasPrefix("  ") {
+        let code = lines.prefix { $0.hasPrefix("  ") || $0.isEmpty }
+        let body = code.map { $0.dropFirst(2) }.joined(separator: "\n").trimmingCharacters(
+          in: .newlines)
+        blocks.append(
+          "```\(blocks.last?.hasPrefix("Example") == true ? "sh" : "text")\n\(body)\n```")
+        lines = lines.dropFirst(code.count)
+      } else {
+        if !first.isEmpty { blocks.append(ReferencePage.markdown(String(first))) }
+        lines = lines.dropFirst()
+      }
+    }
+    return blocks
+  }
+}

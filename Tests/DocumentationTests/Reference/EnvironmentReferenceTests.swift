@@ -1,0 +1,204 @@
+import Testing
+
+@testable import OperatorRendering
+
+@Suite struct EnvironmentReferenceTests {
+  private typealias Variable = (name: String, fact: String?, description: String)
+
+  private static func sections() throws -> [(
+    title: String, introduction: String, variables: [Variable]
+  )] {
+    let defaults = try OperatorEnvironment(variables: [
+      "OPERATOR_NAMESPACE": "metallb-system", "CONTROLLER_IMAGE": "metallb:1",
+      "SPEAKER_IMAGE": "metallb:1",
+    ])
+    let (images, ports) = (defaults.images, defaults.ports)
+    func standard(_ value: some CustomStringConvertible) -> String { "default: `\(value)`" }
+    let curves = TLSNames.curves.sorted().map(String.init).joined(separator: ", ")
+    return [
+      (
+        "Images", "The manifests and the Helm chart set the two required variables.",
+        [
+          ("CONTROLLER_IMAGE", "required", "Image of the controller."),
+          ("SPEAKER_IMAGE", "required", "Image of the speakers."),
+          (
+            "FRR_IMAGE", standard(images.effectiveFRR),
+            "FRR image for the `frr` and `frr-k8s` backends."
+          ),
+          (
+            "FRRK8S_IMAGE", standard(images.effectiveFRRK8s),
+            "Image of the frr-k8s daemon for the `frr-k8s` backend."
+          ),
+          (
+            "UPSTREAM_IMAGES", nil,
+            "Set to `true` or `false` to specify whether the controller and speaker images are builds of upstream MetalLB. By default, the operator treats images named `controller` and `speaker` as upstream images."
+          ),
+        ]
+      ),
+      (
+        "Ports",
+        "Speakers and frr-k8s use the host network, so each of their ports must be different and must be free on every node.",
+        [
+          (
+            "MEMBER_LIST_BIND_PORT", standard(ports.memberlist),
+            "TCP and UDP port for gossip between speakers."
+          ),
+          (
+            "METRICS_PORT", standard(ports.metrics),
+            "Metrics port of the controller and the speakers."
+          ),
+          (
+            "OPERAND_LIVENESS_PORT", standard(ports.liveness),
+            "Port for the health probes of the controller and the speakers."
+          ),
+          (
+            "FRR_METRICS_PORT", standard(ports.frrMetrics),
+            "Port for the BGP and BFD metrics of the `frr` backend."
+          ),
+          (
+            "FRRK8S_HTTPS_METRICS_PORT", standard(ports.frrK8sMetrics),
+            "Metrics port of the frr-k8s daemon."
+          ),
+          (
+            "FRRK8S_FRR_HTTPS_METRICS_PORT", standard(ports.frrK8sFRRMetrics),
+            "Port for the BGP and BFD metrics of the `frr-k8s` backend."
+          ),
+        ]
+      ),
+      (
+        "Monitoring",
+        "These options require the CRDs of the Prometheus Operator. See [Monitoring](../operations/monitoring.md).",
+        [
+          (
+            "DEPLOY_SERVICEMONITORS", standard(defaults.monitors == .services),
+            "Set to `true` to create ServiceMonitors. Cannot be combined with `DEPLOY_PODMONITORS`."
+          ),
+          (
+            "DEPLOY_PODMONITORS", standard(defaults.monitors == .pods),
+            "Set to `true` to create PodMonitors. Cannot be combined with `DEPLOY_SERVICEMONITORS`."
+          ),
+          (
+            "DEPLOY_PROMETHEUSRULES", standard(defaults.hasPrometheusRules),
+            "Set to `true` to create a PrometheusRule with the MetalLB alerts."
+          ),
+          (
+            "RUNBOOKS_URL", nil,
+            "URL of the [runbooks](../operations/runbooks.md) page. The `runbook_url` annotation of each alert links to a section of this page. If the variable is not set, the links point to a placeholder address."
+          ),
+        ]
+      ),
+      (
+        "Networking",
+        "These variables control network policies and the nodes that announce addresses.",
+        [
+          (
+            "DISABLE_NETWORK_POLICIES", standard(!defaults.hasNetworkPolicies),
+            "Set to `true` to stop the operator from creating NetworkPolicies. This does not remove the policies that are part of the installation manifest."
+          ),
+          (
+            "KUBERNETES_API_PORT", nil,
+            "Additional API server port to allow in NetworkPolicies. The operator discovers the usual ports from the `default/kubernetes` EndpointSlice."
+          ),
+          (
+            "IGNORE_EXCLUDE_LB", standard(defaults.ignoresExclusionLabel),
+            "Set to `true` to also announce from nodes that have the `node.kubernetes.io/exclude-from-external-load-balancers` label. kubeadm sets this label on control plane nodes."
+          ),
+        ]
+      ),
+      (
+        "TLS", "These variables apply to the metrics and webhook servers.",
+        [
+          (
+            "TLS_MIN_VERSION", nil,
+            "Minimum TLS version: `VersionTLS12` or `VersionTLS13`. `VersionTLS10` and `VersionTLS11` are accepted, but this implementation treats them as `VersionTLS12`."
+          ),
+          (
+            "TLS_CIPHER_SUITES", nil,
+            "Comma-separated IANA names of the TLS 1.2 cipher suites to allow, such as `TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256`. Takes effect only if `TLS_MIN_VERSION` is set and allows TLS 1.2."
+          ),
+          (
+            "TLS_CURVE_PREFERENCES", nil,
+            "Comma-separated IANA numbers of the key exchange groups to allow, such as `29,23` for X25519 and P-256. Accepted numbers: \(curves)."
+          ),
+        ]
+      ),
+      (
+        "External frr-k8s",
+        "These variables apply to the `frr-k8s-external` backend. See [Backends](../configuration/backends.md).",
+        [
+          (
+            "FRRK8S_EXTERNAL_NAMESPACE", nil,
+            "Namespace that frr-k8s runs in. `spec.frrk8sConfig.namespace` of the MetalLB resource takes precedence."
+          ),
+          (
+            "DEPLOY_FRRK8S_FROM_CNO", standard(defaults.usesFRRK8sOfNetworkOperator),
+            "Set to `true` on OpenShift to have the Cluster Network Operator deploy frr-k8s. New installations then use the `frr-k8s-external` backend by default."
+          ),
+          (
+            "CNO_MIN_FRRK8S_VERSION", nil,
+            "Earliest version of the Cluster Network Operator that can deploy frr-k8s, as a semantic version. If this variable is not set, the operator does not check the version."
+          ),
+        ]
+      ),
+      (
+        "Pod information",
+        "Kubernetes or the installation manifest provides these variables. You only need to set them to run the operator outside a cluster.",
+        [
+          (
+            "OPERATOR_NAMESPACE", "required",
+            "Namespace of the operator, the controller, the speakers, and the custom resources."
+          ),
+          (
+            "WATCH_NAMESPACE", nil,
+            "Earlier name of `OPERATOR_NAMESPACE`. The operator reads it only if that variable is not set."
+          ),
+          ("POD_NAME", nil, "Identity of this replica for leader election."),
+          (
+            "HOSTNAME", nil,
+            "Prefix of the random identity that the operator uses if `POD_NAME` is not set."
+          ),
+          (
+            "SERVICE_ACCOUNT_NAME", nil,
+            "Name of the operator's ServiceAccount. The operator derives the Kustomize `namePrefix` and `nameSuffix` of the installation from it."
+          ),
+          (
+            "KUBERNETES_SERVICE_PORT", nil,
+            "Port of the API server as seen from a Pod. The NetworkPolicies allow this port."
+          ),
+        ]
+      ),
+    ]
+  }
+
+  @Test func `Every variable that the operator reads is described`() throws {
+    let files =
+      try SourceFile.all(containing: "VariableReader")
+      + SourceFile.all(containing: "struct OperatorCommand")
+    let read = files.flatMap { $0.captures(/[(\[ ]"([A-Z][A-Z0-9_]{3,})"/) }
+    #expect(try Set(read) == Set(Self.sections().flatMap(\.variables).map(\.name)))
+  }
+
+  @Test func `The operator environment reference is up to date`() throws {
+    var page = ReferencePage(title: "Operator environment variables")
+    page.add(
+      """
+      The operator reads these environment variables when it starts. They control the images, ports, and optional objects \
+      that it deploys. An empty value is the same as an unset variable.
+
+      With Helm, set variables in the [`environment` value](helm-values.md). With the Operator Lifecycle Manager, set them \
+      in `spec.config.env` of the Subscription. With the manifest, set them on the operator's Deployment:
+
+      ```sh
+      kubectl set env -n metallb-system deployment/\(OperatorDeployment.name) DEPLOY_PODMONITORS=true
+      ```
+      """)
+    for section in try Self.sections() {
+      page.add("## \(section.title)")
+      page.add(section.introduction)
+      for variable in section.variables {
+        page.entry(variable.name, [variable.fact].compactMap(\.self), variable.description)
+      }
+    }
+    try page.expect(named: "operator-environment.md")
+  }
+}

@@ -1,0 +1,157 @@
+import ClusterConfiguration
+import ControllerRuntime
+import KubernetesAPI
+import MetalLBAPI
+import ServiceAssignment
+import Testing
+
+@testable import ConfigurationWatch
+@testable import MetalLBOperator
+
+@Suite struct EventReferenceTests {
+  /// The page is generated from enums, so a reason or a condition that bypasses them would be missing.
+  @Test func `Events and conditions are created only from described types`() throws {
+    for file in try SourceFile.all(containing: "ecorder.record(") {
+      #expect(file.captures(/record\(\s*[^,()]+,\s*reason:\s*"([^"]*)"/) == [], "\(file.name)")
+    }
+    #expect(
+      try SourceFile.all(containing: " Condition(").map(\.name).sorted() == [
+        "AddressPoolReconciler.swift", "ConfigurationState+Assessment.swift",
+        "MetalLBConditions.swift",
+      ])
+  }
+
+  @Test func `Every condition of a ConfigurationState is described`() {
+    let object = ConfigurationObject(
+      reference: ObjectReference(Community(metadata: ObjectMeta(name: "a"))))
+    let worst = ConfigurationAssessment(
+      problems: ConfigurationFault.Reason.allCases.map {
+        ConfigurationProblem(
+          object: object, fault: ConfigurationFault($0, field: "", ""), consequence: .excluded,
+          concernsPools: false)
+      },
+      warnings: ConfigurationWarning.Reason.allCases.map {
+        ConfigurationWarning(object: object, reason: $0, "")
+      })
+    var reasons: [String: Set<String>] = [:]
+    for component in [ConfigurationStateWriter.Component.controller, .speaker(node: "a")] {
+      for assessment in [ConfigurationAssessment(), worst] {
+        let status = ConfigurationState.Status(
+          assessment, by: component.reconciler, previous: nil, now: Timestamp(microseconds: 0))
+        for condition in status.conditions ?? [] {
+          reasons[condition.type, default: []].insert(condition.reason)
+        }
+      }
+    }
+    let described = ReasonDescriptions.configurationState.map { ($0.type, Set($0.reasons)) }
+    #expect(reasons == Dictionary(uniqueKeysWithValues: described))
+  }
+
+  @Test func `The event reference is up to date`() throws {
+    var page = ReferencePage(title: "Events and conditions")
+    page.add(
+      """
+      MetalLB reports what it does in Kubernetes events, and reports lasting states in conditions. Match on reasons in \
+      scripts and alerts, because messages can change between versions. To see the events of an object, describe it:
+
+      ```sh
+      kubectl describe service web
+      ```
+
+      To diagnose a problem by its symptom, see [Troubleshooting](../operations/troubleshooting.md).
+      """)
+    Self.addEvents(to: &page)
+    Self.addConditions(to: &page)
+    try page.expect(named: "events.md")
+  }
+
+  private static func addEvents(to page: inout ReferencePage) {
+    func add(on subject: ReasonDescriptions.Subject) {
+      for reason in EventReason.allCases {
+        let description = ReasonDescriptions.of(reason)
+        if description.subject == subject {
+          page.entry(reason.rawValue, [description.type], description.text)
+        }
+      }
+    }
+    page.add("## Events on Services")
+    page.add("### Address assignment")
+    for reason in ServiceEvent.Reason.allCases {
+      page.entry(
+        reason.rawValue, [reason.isWarning ? "Warning" : "Normal"], ReasonDescriptions.of(reason))
+    }
+    page.add("### Announcement")
+    add(on: .service)
+    page.add("## Events on BGPPeers")
+    page.add("Speakers record these events if they use the `native` backend.")
+    add(on: .peer)
+    page.add("## Events on Nodes")
+    page.add("These events are stored in the `default` namespace.")
+    add(on: .node)
+    page.add("## Events on the MetalLB resource")
+    add(on: .metalLB)
+    page.add(
+      """
+      When the `Degraded` or `PlatformSupported` [condition](#metallb-conditions) reports a new problem, the operator also \
+      records a Warning event with the same reason.
+      """)
+    page.add("## Events on configuration resources")
+    page.add(
+      "These Warning events are recorded on the pool, advertisement, peer, or other resource that causes them."
+    )
+    page.add("### Configuration errors")
+    page.add(
+      """
+      The admission webhooks reject most invalid resources. If an invalid resource is stored anyway, MetalLB keeps using its \
+      last valid version or ignores the resource. The rest of the configuration stays in effect.
+      """)
+    for reason in ConfigurationFault.Reason.allCases.sorted(by: { $0.rawValue < $1.rawValue }) {
+      page.entry(reason.rawValue, [], ReasonDescriptions.of(reason))
+    }
+    page.add("### Configuration warnings")
+    page.add(
+      "A warning points to a setting that is valid but is probably a mistake. The resource stays in effect."
+    )
+    for reason in ConfigurationWarning.Reason.allCases.sorted(by: { $0.rawValue < $1.rawValue }) {
+      page.entry(reason.rawValue, [], ReasonDescriptions.of(reason))
+    }
+  }
+
+  private static func addConditions(to page: inout ReferencePage) {
+    page.add("## MetalLB conditions")
+    page.add(
+      "The operator sets these conditions on the MetalLB resource. If none of the listed reasons applies, the reason is the name of the condition."
+    )
+    for type in MetalLBConditions.ConditionType.allCases {
+      page.add("### \(type.rawValue)")
+      page.add("This condition is \(ReasonDescriptions.of(type))")
+      for reason in MetalLBReason.allCases where ReasonDescriptions.of(reason).condition == type {
+        page.entry(reason.rawValue, [], ReasonDescriptions.of(reason).text)
+      }
+    }
+    page.add("## AddressPool conditions")
+    page.add(
+      """
+      The operator sets the `Accepted` condition on each AddressPool, and records an event when the pool is rejected or \
+      recovers. The reason is one of the following, or a [configuration error](#configuration-errors).
+      """)
+    for reason in AddressPoolReason.allCases {
+      page.entry(reason.rawValue, [], ReasonDescriptions.of(reason))
+    }
+    page.add("## ConfigurationState conditions")
+    page.add(
+      "The controller and each speaker set these conditions on their own ConfigurationState.")
+    for condition in ReasonDescriptions.configurationState {
+      page.entry(
+        condition.type,
+        ["reason: " + condition.reasons.map { "`\($0)`" }.joined(separator: " or ")], condition.text
+      )
+    }
+    page.add("## Pod conditions")
+    page.add(
+      """
+      With `nodeFailure: Fast`, the controller sets the `Ready` condition of a Service's Pods on a failed node to `False`, \
+      with the reason `NodeFailure`. See [Failover](../operations/failover.md).
+      """)
+  }
+}

@@ -1,0 +1,54 @@
+import KubernetesAPI
+import Testing
+
+@testable import OperatorRendering
+
+@Suite struct HelmReferenceTests {
+  @Test func `The Helm value reference is up to date`() throws {
+    let settings = ChartSetting.all(
+      repository: try ImageReference(Installation.defaultImage).repository)
+    var page = ReferencePage(title: "Helm values")
+    page.add(
+      """
+      This page lists the values of the Helm chart. Helm validates values against the chart's schema and rejects \
+      misspelled names. To install the chart, see [Install with Helm](../installation/helm.md).
+      """)
+    page.add("## Chart values")
+    func add(_ setting: ChartSetting, prefix: String) {
+      page.entry(
+        prefix + setting.name, setting.standard.map { ["default: `\($0.jsonText)`"] } ?? [],
+        ReferencePage.markdown(setting.description))
+      for member in setting.members { add(member, prefix: "\(prefix)\(setting.name).") }
+    }
+    for setting in settings { add(setting, prefix: "") }
+    page.add(
+      """
+      For the fields of `spec`, see the [MetalLB resource](crds.md#metallb-spec). For the keys of `environment`, see \
+      [Operator environment variables](operator-environment.md).
+      """)
+
+    // The chart's README ends with two tables about the upstream chart.
+    let readme = try HelmChart.readme(settings: settings)
+    let tables = readme.split(separator: "\n\n").filter { $0.hasPrefix("|") }.suffix(2).map {
+      table in
+      table.split(separator: "\n").dropFirst(2).map {
+        $0.dropFirst(2).dropLast(2).split(separator: " | ")
+      }
+    }
+    try #require(tables.count == 2 && tables.joined().allSatisfy { $0.count == 2 })
+    page.add("## Supported values of the upstream chart")
+    page.add(
+      """
+      You can reuse a values file that was written for the upstream MetalLB chart. Each of the following values maps to \
+      the setting shown next to it. Settings in `spec` and `environment` take precedence.
+      """)
+    page.add(tables[0].map { "- **\($0[0])**: \($0[1])" }.joined(separator: "\n"))
+    page.add("## Ignored values of the upstream chart")
+    page.add("The chart accepts the following values, but they have no effect.")
+    for row in tables[1] {
+      page.add("- \(row[0])")
+      page.add("    Reason: \(ReferencePage.markdown(String(row[1]))).")
+    }
+    try page.expect(named: "helm-values.md")
+  }
+}

@@ -1,0 +1,193 @@
+import PrometheusMetrics
+import Testing
+
+/// The descriptions on the page are the metrics' own help texts.
+@Suite struct MetricReferenceTests {
+  private struct Metric {
+    var name: String
+    var type: String
+    var labels: [String]
+    /// Markdown that follows the help text.
+    var note: String
+  }
+
+  private static func gauge(_ name: String, _ labels: String..., note: String = "") -> Metric {
+    Metric(name: "metallb_\(name)", type: "gauge", labels: labels, note: note)
+  }
+
+  private static func counter(_ name: String, _ labels: String..., note: String = "") -> Metric {
+    Metric(name: "metallb_\(name)", type: "counter", labels: labels, note: note)
+  }
+
+  private static let sections: [(title: String, introduction: String, metrics: [Metric])] = [
+    (
+      "Configuration", "The controller and the speakers export these metrics.",
+      [
+        gauge("k8s_client_config_loaded_bool"),
+        gauge(
+          "k8s_client_config_stale_bool",
+          note: "The value is 1 while at least one configuration resource is invalid."),
+        counter("k8s_client_updates_total"), counter("k8s_client_update_errors_total"),
+      ]
+    ),
+    (
+      "Controller",
+      "The controller exports these metrics. The pool metrics are gauges, although their names end in `_total`.",
+      [
+        "addresses", "addresses_in_use", "ipv4_addresses", "ipv4_addresses_in_use",
+        "ipv6_addresses", "ipv6_addresses_in_use",
+      ]
+      .map { gauge("allocator_\($0)_total", "pool") } + [
+        counter(
+          "floating_ip_calls_total", "result",
+          note: "The result is `accepted`, `outdated`, or `failed`."),
+        counter("node_failure_pods_total", note: "This happens only with `nodeFailure: Fast`."),
+      ]
+    ),
+    (
+      "Announcements", "Each speaker exports these metrics.",
+      [
+        gauge(
+          "speaker_announced", "service", "protocol", "node", "ip",
+          note:
+            "The value is always 1, and the series disappears when the node stops announcing the address."
+        ),
+        gauge(
+          "speaker_services", "state",
+          note:
+            "The state is `announced`, `waiting` (the Service has no address), `idle` (it has no ready endpoints), or `unannounced` (no node can announce it). Every speaker counts all Services, so aggregate this metric with `max` instead of `sum`."
+        ),
+      ]
+    ),
+    (
+      "Layer 2",
+      "Each speaker exports these metrics. A series with an `ip` label appears when its first event is counted.",
+      [
+        counter("layer2_requests_received", "ip"), counter("layer2_responses_sent", "ip"),
+        counter("layer2_gratuitous_sent", "ip"),
+        counter(
+          "layer2_takeovers_total", "ip", "cause",
+          note:
+            "The cause is `death`, `handover`, `drain`, `configuration`, `rebalance`, or `start`."),
+        Metric(name: "metallb_layer2_failover_seconds", type: "histogram", labels: [], note: ""),
+        counter("layer2_conflicts_total", "ip", "claimant"),
+        counter("layer2_unanswered_total", "ip"),
+        counter("layer2_frames_ignored_total", "reason"), counter("layer2_failures_total"),
+      ]
+    ),
+    (
+      "Gossip",
+      "Speakers use the memberlist gossip protocol to detect failed nodes. Each speaker exports these metrics.",
+      ["members", "health_score", "peers_out_of_reach", "streams_open"].map {
+        gauge("memberlist_\($0)")
+      }
+        + [
+          "streams_refused", "datagrams_received", "datagrams_sent", "datagrams_unsent",
+          "datagram_bytes_received",
+          "datagram_bytes_sent", "join_failures", "socket_losses",
+        ].map { counter("memberlist_\($0)_total") } + [
+          counter("memberlist_ignored_total", "reason")
+        ]
+    ),
+    (
+      "BGP",
+      """
+      With the `native` backend, each speaker exports these metrics, and the `peer` label contains the address and port of \
+      the router. With the `frr` backend, the `frr-metrics` container exports them and adds a `vrf` label. frr-k8s exports \
+      its own BGP and BFD metrics with the prefix `frrk8s_`.
+      """,
+      [
+        gauge("bgp_session_up", "peer"), gauge("bgp_announced_prefixes_total", "peer"),
+        gauge(
+          "bgp_pending_prefixes_total", "peer",
+          note:
+            "This includes the prefixes that are already advertised. Only the `native` backend exports this metric."
+        ),
+      ]
+        + [
+          "opens_sent", "opens_received", "updates_total", "updates_total_received",
+          "keepalives_sent",
+          "keepalives_received", "notifications_sent", "route_refresh_sent", "total_sent",
+          "total_received",
+        ].map { counter("bgp_\($0)", "peer") }
+    ),
+    (
+      "BFD",
+      "The component that exports the BGP metrics also exports these metrics for peers that use BFD.",
+      [gauge("bfd_session_up", "peer", "vrf")]
+        + [
+          "session_up_events", "session_down_events", "control_packet_input",
+          "control_packet_output",
+          "echo_packet_input", "echo_packet_output",
+        ].map { counter("bfd_\($0)", "peer", "vrf") } + [
+          counter(
+            "bfd_zebra_notifications", "peer", "vrf",
+            note:
+              "With the `native` backend, this counts the state changes that BFD reports to BGP."),
+          counter(
+            "bfd_packets_dropped_total", "reason",
+            note: "Only the `native` backend exports this metric."),
+        ]
+    ),
+    (
+      "Operator", "The operator exports these metrics.",
+      [
+        gauge("operator_leader_bool"),
+        counter(
+          "operator_reconciles_total", "what", "result",
+          note:
+            "The `what` label is `installation`, `addresspools`, or `refusal` (a resource with the wrong name or namespace). The result is `success` or `error`."
+        ),
+      ]
+    ),
+  ]
+
+  private static let metrics = sections.flatMap(\.metrics)
+
+  @Test func `Every metric in the source code is described, with its type`() throws {
+    #expect(Self.metrics.map(\.name).sorted() == MetricHelp.texts.keys.sorted())
+    let types = ["Counter": "counter", "Gauge": "gauge", "Timer": "histogram"]
+    var found = 0
+    for file in try SourceFile.all(containing: "\"metallb_") {
+      // A name that is not complete is the prefix of several metrics.
+      for name in file.captures(/"(metallb_\w+)/) {
+        #expect(Self.metrics.contains { $0.name.hasPrefix(name) }, "\(file.name): \(name)")
+      }
+      // These files build names from a prefix and a short name.
+      if file.text.contains("_\\(name)") {
+        for name in file.captures(/\("([a-z0-9]+_[a-z0-9_]+)"[,)]/) {
+          #expect(Self.metrics.contains { $0.name.contains(name) }, "\(file.name): \(name)")
+        }
+      }
+      for match in file.text.matches(of: /(Counter|Gauge|Timer)\(\s*label: "(\w+)"/) {
+        found += 1
+        let metric = Self.metrics.first { $0.name == match.output.2 }
+        #expect(metric?.type == types[String(match.output.1)], "\(match.output.2)")
+      }
+    }
+    #expect(found > 20)
+  }
+
+  @Test func `The metric reference is up to date`() throws {
+    var page = ReferencePage(title: "Metrics")
+    page.add(
+      """
+      MetalLB exports metrics in the Prometheus text format at `/metrics`, by default on port 9120. To collect them and to \
+      install the alerts and the dashboard, see [Monitoring](../operations/monitoring.md).
+      """)
+    for section in Self.sections {
+      page.add("## \(section.title)")
+      page.add(section.introduction)
+      for metric in section.metrics {
+        let help = ReferencePage.markdown(try #require(MetricHelp.texts[metric.name]))
+        let labels = metric.labels.map { "`\($0)`" }.joined(separator: ", ")
+        let facts =
+          labels.isEmpty
+          ? metric.type : "\(metric.type); label\(metric.labels.count > 1 ? "s" : ""): \(labels)"
+        let sentences = [help.hasSuffix(".") ? help : "\(help).", metric.note]
+        page.entry(metric.name, [facts], sentences.filter { !$0.isEmpty }.joined(separator: " "))
+      }
+    }
+    try page.expect(named: "metrics.md")
+  }
+}

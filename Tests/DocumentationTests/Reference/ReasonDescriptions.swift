@@ -1,0 +1,399 @@
+import ClusterConfiguration
+import MetalLBAPI
+import ServiceAssignment
+
+@testable import MetalLBOperator
+
+/// The descriptions of event reasons and conditions, in Markdown.
+///
+/// The switches are exhaustive, so a new reason does not compile until it has a description.
+enum ReasonDescriptions {
+  /// The object that an event is recorded on.
+  enum Subject {
+    case service, peer, node, metalLB
+  }
+
+  static func of(_ reason: ServiceEvent.Reason) -> String {
+    switch reason {
+    case .ipAllocated:
+      "The controller assigned an address to the Service."
+    case .clearAssignment:
+      "The controller released the address of the Service, because the address is no longer in a pool or is no longer allowed for the Service."
+    case .additionalAssignFailed:
+      "The Service has an address, but the controller could not assign the address of the second IP family, or all the addresses that `metallb.io/addresses` requests. The controller tries again when addresses become available."
+    case .allocationFailed:
+      "The controller could not assign an address. For example, no pool matches the Service, the matching pools are exhausted, or the requested address is in use. The message gives the cause."
+    case .loadBalancerFailed:
+      "The address request of the Service is invalid. For example, an annotation contains a malformed address, or two requests conflict."
+    case .noLBIPsIPFamily:
+      "The status of the Service contains invalid addresses. The controller discards them and assigns new addresses."
+    case .noClusterIPsIPFamily:
+      "The controller cannot determine the IP families of the Service from its cluster IPs."
+    case .notEnoughClusterIPs:
+      "The Service has `ipFamilyPolicy: RequireDualStack`, but does not have a cluster IP in both families. This reason contains spaces for compatibility with upstream MetalLB."
+    case .deprecatedAnnotation:
+      "The Service uses an annotation with the deprecated prefix `metallb.universe.tf`. Replace the prefix with `metallb.io`."
+    case .unknownAnnotation:
+      "The Service has an annotation that looks like a MetalLB annotation but has no effect. Check its spelling against the [annotation reference](annotations.md)."
+    case .foreignIngress:
+      "The status of the Service contains entries that belong to no pool. They usually come from another load balancer controller. The message includes a command that removes them."
+    case .addressOfNode:
+      "The Service has the address of a node, so it captures traffic to that node on the ports of the Service. Request a different address unless you intend this."
+    case .internalError:
+      "An assigned address does not belong to any known pool. This indicates a bug in MetalLB."
+    }
+  }
+
+  static func of(_ reason: EventReason) -> (subject: Subject, type: String, text: String) {
+    switch reason {
+    case .nodeAssigned:
+      (
+        .service, "Normal",
+        "A node started to announce the Service. The message names the node and the protocol."
+      )
+    case .serviceWithdrawn:
+      (
+        .service, "Normal or Warning",
+        "A node stopped announcing the Service in layer 2 mode for a reason other than a move to another node. The message gives the cause."
+      )
+    case .announceFailed:
+      (
+        .service, "Warning",
+        "A node should announce the Service but cannot. For example, the node has no suitable interface, two BGPAdvertisements conflict, or FRR rejected the configuration."
+      )
+    case .notAnnounced:
+      (
+        .service, "Warning",
+        "The Service has an address, but no node announces it. The message names the cause, such as a pool that no advertisement selects."
+      )
+    case .notAggregated:
+      (
+        .service, "Warning",
+        "The speakers advertise host routes instead of the configured aggregate, because the Service has `externalTrafficPolicy: Local`. If the aggregate is skipped because it contains node addresses, this event is recorded on the BGPAdvertisement instead."
+      )
+    case .foreignIngress:
+      (
+        .service, "Warning",
+        "A speaker does not announce some entries in the status of the Service, because they belong to no pool."
+      )
+    case .addressInUse:
+      (
+        .service, "Warning",
+        "Another host on the network already uses the newly assigned address, so the speaker does not announce it. The controller quarantines the address. Remove the address from the pool, or reconfigure the other host."
+      )
+    case .addressConflict:
+      (
+        .service, "Warning",
+        "Another host claims an address that a node is already announcing. The node continues to announce it, but some clients might reach the other host. The message contains the MAC address of that host."
+      )
+    case .splitBrain:
+      (
+        .service, "Warning",
+        "Two nodes announce the same address. This usually means that their speakers cannot reach each other. Check that TCP and UDP port 7946 are open between the nodes."
+      )
+    case .nodeFailure:
+      (
+        .service, "Warning",
+        "The controller marked the Service's Pods on a failed node as not ready. This happens only with `nodeFailure: Fast`."
+      )
+    case .floatingIPMoved:
+      (
+        .service, "Normal",
+        "The floating IP hook of an L2Advertisement moved the address to a node."
+      )
+    case .floatingIPFailed:
+      (
+        .service, "Warning",
+        "A call to the floating IP hook failed. The controller retries the call."
+      )
+    case .sessionUp:
+      (.peer, "Normal", "A node established a BGP session with the router.")
+    case .sessionDown:
+      (
+        .peer, "Warning",
+        "A node lost its BGP session with the router. The message gives the cause."
+      )
+    case .sessionFailed:
+      (
+        .peer, "Warning",
+        "A node cannot establish a BGP session with the router. The message gives the cause."
+      )
+    case .noNextHop:
+      (
+        .peer, "Warning",
+        "A node cannot advertise the routes of one IP family to the router, because it has no next-hop address for that family."
+      )
+    case .kernelAnswersARP:
+      (
+        .node, "Warning",
+        "The node's kernel responds to ARP requests for Service addresses, so clients might reach the wrong node. Run kube-proxy in nftables mode, or enable `strictARP` in IPVS mode."
+      )
+    case .hostRulesRemoved:
+      (
+        .node, "Warning",
+        "Another process removed rules from the nftables table `inet metallb`, and the speaker restored them. This happens only with `hostRules: Enabled`."
+      )
+    case .available:
+      (.metalLB, "Normal", "The controller and the speakers became ready.")
+    }
+  }
+
+  static func of(_ reason: ConfigurationFault.Reason) -> String {
+    switch reason {
+    case .missingName:
+      "A pool has no name."
+    case .noAddresses:
+      "A pool has no addresses."
+    case .invalidAddress:
+      "An entry of a pool is not a valid CIDR block or address range."
+    case .overlappingAddresses:
+      "The addresses of a pool overlap with each other or with another pool."
+    case .duplicateName:
+      "Two definitions have the same name, for example an IPAddressPool and a pool in the ConfigMap."
+    case .duplicateNamespace:
+      "A pool lists the same namespace twice."
+    case .duplicatePool:
+      "An advertisement lists the same pool twice."
+    case .duplicateSelector:
+      "A list contains the same label selector twice."
+    case .invalidSelector:
+      "A label selector has an invalid key, operator, or value."
+    case .invalidWeight:
+      "The weight of a preferred node selector is not between 1 and 100."
+    case .duplicateEntry:
+      "A BGPAdvertisement lists the same peer or community twice."
+    case .invalidAggregationLength:
+      "An aggregation length is out of range, covers addresses outside the pool, or is combined with a field that does not support aggregation."
+    case .conflictingLocalPref:
+      "Two BGPAdvertisements set different local preferences on the same route to the same peer."
+    case .conflictingAttribute:
+      "Two BGPAdvertisements set different values for `med`, `asPathPrepend`, or `linkBandwidth` on the same route to the same peer."
+    case .invalidCommunity:
+      "A BGP community is malformed."
+    case .unknownCommunity:
+      "A BGPAdvertisement uses a community name that no Community resource defines."
+    case .duplicateCommunity:
+      "A community name is defined twice."
+    case .invalidASN:
+      "An ASN of a BGPPeer is missing or conflicts with another field."
+    case .invalidPeerAddress:
+      "The address, source address, interface, VRF, or port of a BGPPeer is missing or invalid."
+    case .invalidRouterID:
+      "The router ID of a BGPPeer is not an IPv4 address."
+    case .invalidTimer:
+      "The hold time, keepalive time, or connect time of a BGPPeer is invalid."
+    case .invalidPassword:
+      "A BGP password is too long or contains whitespace, or both `password` and `passwordSecret` are set."
+    case .secretNotFound:
+      "The Secret that a BGPPeer refers to does not exist in MetalLB's namespace."
+    case .invalidSecret:
+      "The Secret that a BGPPeer refers to has the wrong type or has no `password` key."
+    case .invalidBFDProfile:
+      "A value in a BFDProfile is out of range or is not supported by the backend."
+    case .unknownBFDProfile:
+      "A BGPPeer refers to a BFDProfile that does not exist."
+    case .echoWithIPv6:
+      "A peer that receives IPv6 routes uses BFD echo mode, which the FRR backends do not support."
+    case .conflictingPeers:
+      "Two BGPPeers cannot be used on the same node. They refer to the same router, or they have different router IDs or local ASNs with an FRR backend."
+    case .refusedByFRR:
+      "FRR or frr-k8s rejected the generated configuration. The last accepted configuration stays in effect."
+    case .invalidExtension:
+      "A field under `spec.extensions` has an invalid value."
+    case .invalidAdvertisement:
+      "An entry in `spec.bgpAdvertisements` of an AddressPool is invalid."
+    case .invalidDocument:
+      "The ConfigMap `config` contains invalid YAML, an unknown key, or a value of the wrong type."
+    case .configMapGone:
+      "The ConfigMap `config` was deleted, and it had entries that no custom resource replaces."
+    }
+  }
+
+  static func of(_ reason: ConfigurationWarning.Reason) -> String {
+    switch reason {
+    case .unknownPool:
+      "An advertisement names a pool that does not exist."
+    case .selfAnnouncedPool:
+      "An advertisement names an AddressPool or a pool in the ConfigMap. Such a pool is announced according to its own `protocol` field."
+    case .unknownPeer:
+      "A BGPAdvertisement names a peer that does not exist."
+    case .noPeer:
+      "A BGPAdvertisement exists, but no BGPPeer does."
+    case .familyNotCarried:
+      "No BGP session carries one of the IP families of an advertised pool. Add a peer for that family, or set `dualStackAddressFamily`."
+    case .unknownInterface:
+      "An L2Advertisement names an interface that a node does not have. This warning appears in the ConfigurationState of that node's speaker instead of in an event."
+    case .noInterface:
+      "An L2Advertisement selects a node that has none of the listed interfaces."
+    case .noPoolSelected:
+      "The pool selectors of an advertisement match no pool."
+    case .noNodeSelected:
+      "The node selectors of a resource match no node."
+    case .poolNotAdvertised:
+      "No L2Advertisement or BGPAdvertisement selects the pool. Unless an AddressPool or the ConfigMap also defines the pool, its addresses are assigned but not announced."
+    case .saidTwice:
+      "The ConfigMap or an AddressPool repeats the definition of another resource. MetalLB treats the two as one."
+    case .doubtfulAddresses:
+      "A pool contains addresses that clients are unlikely to reach, or a CIDR block that is written with a host address."
+    case .occupiedAddresses:
+      "A pool contains addresses of nodes, Pods, or cluster IPs."
+    case .differentOwnership:
+      "Two L2Advertisements for the same Services differ in `ownership`, `addressResolution`, or `floatingIPHook`."
+    case .portTaken:
+      "Another process on a node uses a port that BGP or BFD needs."
+    case .nothingMovesAddresses:
+      "An L2Advertisement has `addressResolution: Disabled` but no `floatingIPHook`, so clients cannot reach its addresses."
+    case .noHostRules:
+      "`hostRules` is enabled, but a node cannot use the nftables rules. This warning appears in the ConfigurationState of that node's speaker instead of in an event."
+    }
+  }
+
+  static func of(_ type: MetalLBConditions.ConditionType) -> String {
+    switch type {
+    case .available:
+      "`True` when the controller and the speakers are ready."
+    case .upgradeable:
+      "`True` when the installation is available and is not degraded."
+    case .progressing:
+      "`True` while the operator waits for Pods to become ready."
+    case .degraded:
+      "`True` when a problem needs your attention. The reason and the message describe the problem."
+    case .platformSupported:
+      "`False` if MetalLB is not expected to work on this cluster, and `Unknown` if the operator cannot determine that. It is advisory and never blocks the installation."
+    }
+  }
+
+  static func of(_ reason: MetalLBReason) -> (
+    condition: MetalLBConditions.ConditionType, text: String
+  ) {
+    switch reason {
+    case .resourcesNotReady:
+      (.progressing, "Some Pods are not ready. The message names the workloads.")
+    case .failedToSync:
+      (.degraded, "A request to the API server failed. The operator retries it.")
+    case .noNodeSelected:
+      (
+        .degraded,
+        "No node runs a speaker. Check `spec.nodeSelector` and `spec.speakerTolerations`."
+      )
+    case .invalidSpec:
+      (.degraded, "A field of the MetalLB resource is invalid. The message names the field.")
+    case .incorrectName:
+      (.degraded, "The resource is not named `metallb`, so the operator ignores it.")
+    case .incorrectNamespace:
+      (.degraded, "The resource is not in the operator's namespace, so the operator ignores it.")
+    case .invalidEnvironment:
+      (
+        .degraded,
+        "The [operator's environment variables](operator-environment.md) conflict with each other or with the selected backend."
+      )
+    case .waitingForNetworkOperator:
+      (.degraded, "The OpenShift Cluster Network Operator cannot deploy frr-k8s yet.")
+    case .monitorsUnavailable:
+      (
+        .degraded,
+        "Monitors or alerting rules are enabled, but the CRDs of the Prometheus Operator are not installed."
+      )
+    case .imageUnavailable:
+      (
+        .degraded,
+        "No node can pull the new speaker image. The speakers continue to run the previous image."
+      )
+    case .nodeFailureUnavailable:
+      (
+        .degraded,
+        "`nodeFailure: Fast` has no effect, because it requires Kubernetes 1.30 or later and does not work with the upstream controller image."
+      )
+    case .kubernetesTooOld:
+      (.platformSupported, "The Kubernetes version is older than the oldest supported version.")
+    case .refusedByFRR:
+      (
+        .degraded,
+        "FRR rejected the configuration on some nodes, so routers do not receive changes from those nodes."
+      )
+    case .supported:
+      (.platformSupported, "The operator found no problem.")
+    case .supportedWithAdvice:
+      (
+        .platformSupported,
+        "MetalLB works on this infrastructure provider after you follow the steps in the message."
+      )
+    case .cloudUnsupported:
+      (
+        .platformSupported,
+        "The nodes run on a cloud provider whose network does not support MetalLB."
+      )
+    case .cloudUnknown:
+      (
+        .platformSupported,
+        "The operator cannot determine whether MetalLB works on this infrastructure provider."
+      )
+    case .otherMetalLBPresent:
+      (
+        .platformSupported,
+        "Speakers of another MetalLB installation run in the cluster. Remove one of the installations."
+      )
+    case .ipFailoverPresent:
+      (
+        .platformSupported,
+        "OpenShift IP failover runs in the cluster. It is incompatible with MetalLB."
+      )
+    case .serviceLBPresent:
+      (
+        .platformSupported,
+        "The ServiceLB of K3s handles the same Services. Disable it, or set `spec.loadBalancerClass`."
+      )
+    case .strictARPRequired:
+      (
+        .platformSupported,
+        "kube-proxy runs in IPVS mode without `strictARP`, so every node responds to ARP requests for every Service address."
+      )
+    case .priorityClassRefused:
+      (
+        .platformSupported,
+        "The namespace does not allow the system-critical priority classes, so the Pods run without a priority class and without a CPU request."
+      )
+    case .hostRulesOff:
+      (.platformSupported, "`hostRules` is enabled, but the rules are not in effect on some nodes.")
+    }
+  }
+
+  static func of(_ reason: AddressPoolReason) -> String {
+    switch reason {
+    case .accepted:
+      "The pool is valid and is part of the configuration."
+    case .configMapNotOwned:
+      "The operator does not manage the ConfigMap `config`, so it cannot add the pool. Delete the ConfigMap, or let the operator adopt it with the `metallb.io/adopt` annotation."
+    case .incorrectNamespace:
+      "The pool is not in the operator's namespace."
+    }
+  }
+
+  /// The conditions of a ConfigurationState, with the reasons that each can have.
+  static let configurationState: [(type: String, reasons: [String], text: String)] = [
+    (
+      "poolReconcilerValid", ["ConfigurationError", "Reconciled"],
+      "`True` if the controller accepted the whole configuration. Otherwise, the message lists the [errors](#configuration-errors)."
+    ),
+    (
+      "poolReconcilerWarnings", ["LikelyMistakes", "NoWarnings"],
+      "`True` if the controller found likely mistakes. The message lists the [warnings](#configuration-warnings)."
+    ),
+    (
+      "configReconcilerValid", ["ConfigurationError", "Reconciled"],
+      "`True` if the speaker accepted the whole configuration. Otherwise, the message lists the errors."
+    ),
+    (
+      "configReconcilerWarnings", ["LikelyMistakes", "NoWarnings"],
+      "`True` if the speaker found likely mistakes. The message lists the warnings."
+    ),
+    (
+      "refusedByFRR", ["RefusedByFRR"],
+      "Present only while FRR rejects the configuration of the speaker's node."
+    ),
+    (
+      "withoutHostRules", ["NoHostRules"],
+      "Present only while `hostRules` is enabled but is not in effect on the speaker's node."
+    ),
+  ]
+}
