@@ -25,6 +25,7 @@ let hummingbirdHTTP2 = Target.Dependency.product(
   name: "HummingbirdHTTP2", package: "hummingbird")
 let hummingbirdTLS = Target.Dependency.product(name: "HummingbirdTLS", package: "hummingbird")
 let httpTypes = Target.Dependency.product(name: "HTTPTypes", package: "swift-http-types")
+let inMemoryLogging = Target.Dependency.product(name: "InMemoryLogging", package: "swift-log")
 let logging = Target.Dependency.product(name: "Logging", package: "swift-log")
 let metrics = Target.Dependency.product(name: "Metrics", package: "swift-metrics")
 let metricsTestKit = Target.Dependency.product(name: "MetricsTestKit", package: "swift-metrics")
@@ -317,7 +318,7 @@ let wings: [[Target]] = [
         "BGPTransport",
         [
           "NetworkAddresses", "PrometheusMetrics", "BGPMessages", "BGP", "LinuxNetwork",
-          "NamespaceTesting", coreMetrics, logging,
+          "NamespaceTesting", coreMetrics, inMemoryLogging, logging,
         ]),
       tests(
         "Announcement",

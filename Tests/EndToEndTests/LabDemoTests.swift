@@ -22,26 +22,29 @@ struct LabDemoTests {
     // One session of each node at a time is a condition of the step.
     let switches = try #require(summary[path: ["router", "switches"]]?.arrayValue)
     #expect(switches.map { $0["backend"] } == ["frr", "native"])
-    for figures in switches { #expect(figures["withoutRouteSeconds"] == 0) }
+    for change in switches {
+      let seconds = try #require(change["withoutRouteSeconds"]?.doubleValue)
+      Benchmark.record("seconds without a route during a backend change", seconds, atMost: 0)
+    }
     let failover = try #require(summary["failoverSeconds"]?.doubleValue)
-    #expect(failover < 30, "speakers notice a dead one by themselves")
+    Benchmark.record("seconds until failover in the demo", failover, atMost: 10)
     let proxy = try #require(steps.firstIndex { $0[path: ["figures", "proxyMode"]] == "iptables" })
     #expect(steps[proxy...].contains { $0[path: ["figures", "reachableSeconds"]] != nil })
   }
 
   @Test(.timeLimit(.minutes(10)))
-  func `An address moves when its node crashes or stands still, and without loss on SIGTERM`()
+  func `An address moves when its node crashes or pauses, or its speaker terminates`()
     async throws
   {
     let json = try await Self.run(["failover", "--rounds", "1", "--node-grace-period", "8"])
-    // Generous, as the machine may be busy: hack/lab failover measures.
     for (cause, limit) in [("crash", 20.0), ("termination", 5.0), ("pause", 20.0)] {
       let figures = try #require(json[path: ["summary", cause]])
       #expect(figures["rounds"] == 1)
       let longest = try #require(figures[path: ["announcedSeconds", "max"]]?.doubleValue)
-      #expect(longest < limit, "until another node announced after a \(cause)")
+      Benchmark.record("seconds until another node announces (\(cause))", longest, atMost: limit)
     }
-    #expect(json[path: ["summary", "termination", "lost"]] == 0)
+    let lost = try #require(json[path: ["summary", "termination", "lost"]]?.integerValue)
+    Benchmark.record("requests lost when a speaker terminates", lost, atMost: 0)
   }
 
   /// Runs a command of `metallb-lab`, and returns the report that it writes.

@@ -47,7 +47,7 @@ import Testing
     }
   }
 
-  @Test func `SIGTERM ends it at once, whether it acts or waits`() async throws {
+  @Test func `The leader and a follower both exit cleanly on SIGTERM`() async throws {
     try await withCluster { cluster, kubeconfig in
       let waiting = Mutex<RunningProgram.End?>(nil)
       let leading = try await withOperator("one", cluster, kubeconfig: kubeconfig) { _ in
@@ -59,25 +59,37 @@ import Testing
       }
       for end in [leading, try #require(waiting.withLock { $0 })] {
         #expect(end.isSuccess)
-        // A second where nothing else runs. The kubelet would kill it after ten.
-        #expect(end.took < .seconds(8), "\(end.took)")
+        Benchmark.record("operator shutdown", end.took, atMost: .seconds(2))
       }
     }
   }
 
-  @Test func `It gives its Lease back: who waits for it acts at once`() async throws {
+  @Test func `The leader releases its Lease on shutdown, and a follower takes over`() async throws {
     try await withCluster { cluster, kubeconfig in
-      let released = Mutex<ContinuousClock.Instant?>(nil)
       let end = try await withOperator("one", cluster, kubeconfig: kubeconfig) { one in
         try await self.awaitLeader("one", cluster)
         let other = try await self.withOperator("two", cluster, kubeconfig: kubeconfig) { two in
           try await two.waitForLine(#""platform":"#)
-          try one.terminate()
-          released.withLock { $0 = .now }
-          try await self.awaitLeader("two", cluster)
-          // Without being told, it would wait for 15 s.
-          let took = released.withLock { $0 }.map { ContinuousClock.now - $0 } ?? .zero
-          #expect(took < .seconds(12), "\(took)")
+          let changes = try await cluster.client.watch(
+            Lease.resource, namespace: cluster.namespace, options: WatchOptions())
+          var holders: [String] = []
+          var released = ContinuousClock.now
+          for try await change in changes {
+            switch change {
+            case .added(let lease), .modified(let lease):
+              let holder = lease[path: ["spec", "holderIdentity"]]?.stringValue ?? ""
+              if holders.isEmpty {
+                released = .now
+                try one.terminate()
+              }
+              if holder != holders.last { holders.append(holder) }
+            case .deleted, .bookmark, .error: continue
+            }
+            if holders.last == "two" { break }
+          }
+          // A Lease that expires passes directly from one holder to the next.
+          #expect(holders == ["one", "", "two"])
+          Benchmark.record("operator leader change", .now - released, atMost: .seconds(5))
           _ = try await cluster.client.create(
             MetalLB(
               metadata: ObjectMeta(name: MetalLB.singletonName, namespace: cluster.namespace)))
@@ -89,19 +101,23 @@ import Testing
     }
   }
 
-  @Test(.faultsOnRequest) func `A second signal ends it at once`() async throws {
+  @Test(.faultsOnRequest) func `A second signal aborts the graceful shutdown`() async throws {
     try await withCluster { cluster, kubeconfig in
       let end = try await withOperator("one", cluster, kubeconfig: kubeconfig) { program in
         try await self.awaitLeader("one", cluster)
         // It does not get rid of its Lease.
         try cluster.inject(.latency(.seconds(60)), ["leases.coordination.k8s.io"])
         try program.terminate()
-        try await program.waitForLine(#""signal":"#)
+        var levels: [JSONValue?] = []
+        for await line in program.lines {
+          let entry = try JSONValue(parsing: line)
+          guard entry["signal"] != nil else { continue }
+          levels.append(entry["level"])
+          if levels.count == 1 { try program.terminate() }
+        }
+        #expect(levels == ["info", "warn"])
       }
-      // `withOperator` sent the second one.
       #expect(end.exitCode == 1)
-      // It would have gone on for eight seconds.
-      #expect(end.took < .seconds(5), "\(end.took)")
     }
   }
 

@@ -143,7 +143,7 @@ import Testing
   @Test(.enabled(if: isRoot, "needs root to open packet sockets"))
   func `Its log is JSON, and names what has no effect once`() async throws {
     let lines = Mutex<[JSONValue]>([])
-    let port = try FreePort.next()
+    let port = try ReservedPort.next()
     let end = try await withSpeaker(
       ["--health-probe-port=\(port)", "--pprof-bind-address=:6060", "--log-level=debug"]
     ) { program in
@@ -168,44 +168,22 @@ import Testing
 
   @Test(.enabled(if: isRoot, "needs root to open packet sockets"))
   func `Its probes answer on the loopback address alone`() async throws {
-    let port = try FreePort.next()
+    let port = try ReservedPort.next()
     let end = try await withSpeaker(["--health-probe-port=\(port)"]) { program in
       try await program.waitForLine("configuration applied")
       // The probes come beside the configuration.
-      while try FreePort.listeners(on: port).isEmpty {
+      while try Self.listeners(on: port).isEmpty {
         try await Task.sleep(for: .milliseconds(20))
       }
-      #expect(try FreePort.listeners(on: port) == ["0100007F"])
+      #expect(try Self.listeners(on: port) == ["0100007F"])
     }
     #expect(end.exitCode == 0)
   }
 }
 
-/// TCP ports of this host.
-enum FreePort {
-  struct Failure: Error { var code: Int32 }
-
-  /// One that was free a moment ago, and that the kernel gives to nobody who asks for any.
-  static func next() throws -> Int {
-    let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
-    defer { close(descriptor) }
-    var address = sockaddr_in()
-    address.sin_family = sa_family_t(AF_INET)
-    while true {
-      let port = UInt16.random(in: 20_000..<30_000)
-      address.sin_port = port.bigEndian
-      let result = withUnsafePointer(to: address) { pointer in
-        pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-          bind(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
-        }
-      }
-      if result == 0 { return Int(port) }
-      guard errno == EADDRINUSE else { throw Failure(code: errno) }
-    }
-  }
-
-  /// The addresses on which somebody listens on a port, as `/proc/net/tcp` and `tcp6` write them.
-  static func listeners(on port: Int) throws -> [String] {
+extension SpeakerCommandTests {
+  /// The addresses that listen on a TCP port, in the notation of `/proc/net/tcp` and `/proc/net/tcp6`.
+  private static func listeners(on port: Int) throws -> [String] {
     let suffix = ":" + String(format: "%04X", port)
     return try ["/proc/net/tcp", "/proc/net/tcp6"].flatMap { file in
       try String(contentsOfFile: file, encoding: .utf8).split(separator: "\n").compactMap { line in

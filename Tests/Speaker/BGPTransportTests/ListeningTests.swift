@@ -75,11 +75,13 @@ struct ListeningTests {
       try await router.run(in: link.router) {
         var settings = try RouterLink.settings(router)
         settings.acceptsConnections = true
-        for _ in 0..<3 {
+        for round in 0..<3 {
           try await link.speak([settings], routes: [try RouterLink.route(Self.prefix)]) { speaker in
             try await router.awaitRoute(Self.prefix, in: link.router)
-            // Routers dial once a second here.
-            try await Task.sleep(for: .seconds(2))
+            try await TestProcess.until("a connection collision to be resolved") {
+              try await link.routerConnectionCount() == 1
+            }
+            try await link.flush(speaker, marker: "203.0.113.\(10 + round)/32")
             #expect(speaker.peers.map(\.state) == [.established])
             #expect(speaker.peers.map(\.sessionCount) == [1])
             await speaker.end(.goodbye, within: .seconds(2))

@@ -99,6 +99,7 @@ struct Router: Sendable, CustomTestStringConvertible {
     case .openbgpd:
       return try await ask("bgpctl", "-s", path("socket"), "show", "rib", "detail", prefix)
     case .exabgp:
+      guard FileManager.default.fileExists(atPath: path("updates")) else { return "" }
       let text = try String(contentsOfFile: path("updates"), encoding: .utf8)
       let last = text.split(separator: "\n").last { $0.contains("\"\(prefix)\"") }
       return last.map { $0.contains("\"withdraw\"") ? "" : String($0) } ?? ""
@@ -126,8 +127,15 @@ struct Router: Sendable, CustomTestStringConvertible {
       "no route at \(program.rawValue) for \(prefix)", within: .seconds(40)
     ) {
       let address = prefix.split(separator: "/").first ?? ""
-      let answer = (try? await route(prefix, in: namespace)) ?? ""
-      return !answer.contains("\(address)") || answer.contains("not in table")
+      do {
+        let answer = try await route(prefix, in: namespace)
+        return !answer.contains("\(address)") || answer.contains("not in table")
+      } catch let failure as TestProcess.Failure
+        where failure.description.contains("Network not found")
+      {
+        // birdc reports a missing route as an error.
+        return true
+      }
     }
   }
 }

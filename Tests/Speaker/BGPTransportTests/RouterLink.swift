@@ -58,14 +58,13 @@ struct RouterLink: Sendable {
   /// Runs a speaker on the node until `body` is over. Its process ends without a word then, unless it ended its sessions.
   func speak<Result: Sendable>(
     _ peers: [PeerSettings], routes: [RouteAnnouncement] = [], station: MonitoringStation? = nil,
-    hasAllRoutes: Bool = true,
+    hasAllRoutes: Bool = true, log: any LogHandler = SwiftLogNoOpLogHandler(),
     _ body: @Sendable @escaping (BGPDaemon) async throws -> Result
   ) async throws -> Result {
     var configuration = BGPDaemon.Configuration()
     configuration.namespace = node.networkNamespace
     configuration.monitoringStation = station
-    var logger = Logger(label: "bgp") { _ in SwiftLogNoOpLogHandler() }
-    logger.logLevel = .critical
+    let logger = Logger(label: "bgp") { _ in log }
     let speaker = BGPDaemon(
       configuration, metrics: NOOPMetricsHandler.instance, logger: logger)
     speaker.setPeers(peers)
@@ -83,6 +82,26 @@ struct RouterLink: Sendable {
       tasks.cancelAll()
       try await tasks.waitForAll()
       return result
+    }
+  }
+
+  /// The number of BGP connections that the router has not closed.
+  func routerConnectionCount() async throws -> Int {
+    try await router.run(
+      "ss", "-Htn", "state", "established", "state", "close-wait", "( sport = 179 or dport = 179 )"
+    ).split(separator: "\n").count
+  }
+
+  /// Returns once the router has processed everything that the speaker has sent so far.
+  ///
+  /// Advertises one more route and waits until the router has installed it in its kernel.
+  func flush(_ speaker: BGPDaemon, marker: String) async throws {
+    try await speaker.awaitPeer("all routes to be sent") {
+      $0.announcedPrefixes > 0 && $0.pendingPrefixes == 0
+    }
+    speaker.setRoutes([try Self.route(marker)], of: RouteSource(namespace: "default", name: "marker"))
+    try await TestProcess.until("a kernel route for \(marker)") {
+      try await !router.ip("route", "show", marker).isEmpty
     }
   }
 

@@ -1,6 +1,7 @@
 import BGP
 import BGPTransport
 import Foundation
+import InMemoryLogging
 import NamespaceTesting
 import NetworkAddresses
 import Testing
@@ -17,14 +18,20 @@ struct SpeakerEndingTests {
     let file = FileManager.default.temporaryDirectory.appending(
       path: "monitor-\(UUID().uuidString)")
     defer { try? FileManager.default.removeItem(at: file) }
+    try Data().write(to: file)
     let command = "exec ip monitor route > \(file.path)"
-    try await TestProcess.run(["ip", "netns", "exec", namespace.name, "sh", "-c", command]) {
-      try await TestProcess.until("the monitor listens") {
+    // Events arrive in order, so all earlier changes are in the file once the marker is.
+    @Sendable func awaitMarker(_ marker: String) async throws {
+      try await TestProcess.until("the monitor to report \(marker)") {
         try await namespace.run(
-          "sh", "-c", "ip route add 192.0.2.9 dev lo && ip route del 192.0.2.9")
-        return try !Data(contentsOf: file).isEmpty
+          "sh", "-c", "ip route add \(marker) dev lo && ip route del \(marker)")
+        return try String(contentsOf: file, encoding: .utf8).contains(marker)
       }
+    }
+    try await TestProcess.run(["ip", "netns", "exec", namespace.name, "sh", "-c", command]) {
+      try await awaitMarker("192.0.2.8")
       try await body()
+      try await awaitMarker("192.0.2.9")
     }
     return try String(contentsOf: file, encoding: .utf8)
   }
@@ -48,12 +55,13 @@ struct SpeakerEndingTests {
             }
             await speaker.end(.restart, within: .seconds(2))
           }
-          // As long as a Pod takes to come back.
-          try await Task.sleep(for: .seconds(2))
+          try await TestProcess.until("the router to close the connection") {
+            try await link.routerConnectionCount() == 0
+          }
           try await link.speak([settings], routes: routes) { speaker in
             try await speaker.awaitPeer("a new session") { $0.state == .established }
-            // What the End-of-RIB leads to.
-            try await Task.sleep(for: .seconds(1))
+            // The router purges stale routes when it processes End-of-RIB.
+            try await link.flush(speaker, marker: "203.0.113.2/32")
             try await router.awaitRoute(Self.prefix, in: link.router)
           }
         }
@@ -112,13 +120,18 @@ struct SpeakerEndingTests {
         let settings = try RouterLink.settings(router)
         try await link.speak([settings], routes: [try RouterLink.route(Self.prefix)]) { first in
           try await first.awaitPeer("a session") { $0.state == .established }
+          let log = InMemoryLogHandler()
           let second = Task {
-            try await link.speak([settings], routes: [try RouterLink.route(Self.prefix)]) {
+            try await link.speak([settings], routes: [try RouterLink.route(Self.prefix)], log: log) {
               second in
               try await second.awaitPeer("its turn") { $0.state == .established }
             }
           }
-          try await Task.sleep(for: .seconds(2))
+          // Its first log entry reports that it waits for the lock.
+          try await TestProcess.until("the second speaker to start") { !log.entries.isEmpty }
+          try await link.flush(first, marker: "203.0.113.2/32")
+          #expect(log.entries.count == 1, "\(log.entries)")
+          #expect(try await link.routerConnectionCount() == 1)
           #expect(first.peers.map(\.sessionCount) == [1])
           #expect(first.peers.map(\.state) == [.established])
           await first.end(.restart, within: .seconds(1))

@@ -9,10 +9,10 @@ import Testing
 @Suite(.timeLimit(.minutes(1))) struct KernelProbeTests {
   private let block = LoopbackBlock()
 
-  /// Pending where the kernel is silent for a second.
+  /// The outcome is `pending` if the kernel does not respond.
   private func ask() throws -> KernelProbe.Outcome {
     let probe = KernelProbe(try #require(try block.member(1).socketAddress))
-    let end = ContinuousClock.now + .seconds(1)
+    let end = ContinuousClock.now + .seconds(20)
     while probe.outcome == .pending, .now < end {}
     return probe.outcome
   }

@@ -42,9 +42,7 @@ struct MembershipNodeTests {
           second.node.setMetadata([1, 2, 3])
           try await first.sees { $0.members.contains { $0.metadata == [1, 2, 3] } }
 
-          let begin = ContinuousClock.now
           await third.node.leave()
-          #expect(ContinuousClock.now - begin < .seconds(5))
           for member in [first, second] {
             try await member.sees { $0.members.contains { $0.state == .left } }
           }

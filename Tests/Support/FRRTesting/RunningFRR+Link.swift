@@ -41,8 +41,8 @@ extension RunningFRR {
     try await TestProcess.run(["bash", script.path]) { [self] in
       try await TestProcess.until("the reloader runs") {
         // The shell makes the file before it writes its number into it.
-        try String(contentsOf: folder.appending(path: "reloader.pid"), encoding: .utf8)
-          .hasSuffix("\n")
+        FileManager.default.contents(atPath: folder.appending(path: "reloader.pid").path)?.last
+          == UInt8(ascii: "\n")
       }
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask { try await takeUpConfigurations() }

@@ -1,8 +1,6 @@
 internal import FoundationEssentials
 internal import KubernetesClient
 internal import LabCluster
-internal import NIOCore
-internal import NIOPosix
 internal import Subprocess
 internal import Timekeeping
 
@@ -48,7 +46,7 @@ struct ControlPlane: Sendable {
       path: TestCluster.uniqueName("control-plane")
     ).path
     try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: false)
-    let ports = try await freePorts(4)
+    let ports = try (0..<4).map { _ in try ReservedPort.next() }
     let identities = try ClusterIdentities(
       folder: "\(folder)/pki", server: "https://localhost:\(ports[2])", addresses: [])
     let plane = ControlPlane(
@@ -100,20 +98,6 @@ struct ControlPlane: Sendable {
       rm -rf '\(folder)'
 
       """
-  }
-
-  /// Ports of loopback that nobody uses at the moment.
-  private static func freePorts(_ count: Int) async throws -> [Int] {
-    var channels: [any Channel] = []
-    for _ in 0..<count {
-      channels.append(
-        try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton).bind(
-          host: "127.0.0.1", port: 0
-        ).get())
-    }
-    let ports = channels.compactMap { $0.localAddress?.port }
-    for channel in channels { try await channel.close() }
-    return ports
   }
 
   private func waitUntilReady(log: String) async throws {

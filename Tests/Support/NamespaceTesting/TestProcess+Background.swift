@@ -38,13 +38,26 @@ extension TestProcess {
     return try outcome.closureResult.get()
   }
 
-  /// Asks again and again until the answer is as wanted: other programs do not call us.
+  /// Polls another process until a condition holds.
+  ///
+  /// A command that exits with an error counts as "not yet", because the tools of a daemon fail while it starts.
+  ///
+  /// - Throws: ``Failure`` after `limit`, with the output of the last command that failed. Any other error of `holds` is
+  ///   rethrown immediately.
   package static func until(
     _ what: String, within limit: Duration = .seconds(50), _ holds: () async throws -> Bool
   ) async throws {
     let end = ContinuousClock.now + limit
-    while (try? await holds()) != true {
-      guard ContinuousClock.now < end else { throw Failure(description: "never saw: \(what)") }
+    while true {
+      var detail = ""
+      do {
+        if try await holds() { return }
+      } catch let failure as Failure {
+        detail = "; the last attempt failed: \(failure)"
+      }
+      guard ContinuousClock.now < end else {
+        throw Failure(description: "timed out after \(limit) waiting for \(what)\(detail)")
+      }
       try await Task.sleep(for: .milliseconds(50))
     }
   }
