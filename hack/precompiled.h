@@ -1,4 +1,4 @@
-// What nearly every file of BoringSSL includes. hack/build-quick has it compiled once.
+// The headers that nearly every BoringSSL source file includes. hack/build-debug precompiles them.
 #ifdef __cplusplus
 #include <algorithm>
 #include <array>

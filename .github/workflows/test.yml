@@ -23,3 +23,4 @@ jobs:
     steps:
     - uses: actions/checkout@v5
     - run: hack/test
+    - run: hack/test e2e
