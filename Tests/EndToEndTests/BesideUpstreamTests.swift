@@ -12,7 +12,7 @@ enum Implementation: Sendable {
 
   /// The operator's manifest, in the shell's words.
   var manifest: String {
-    let file = "bundle/metallb-operator.yaml"
+    let file = Shell.defaultManifest
     guard self == .upstream, let folder = Self.upstreamFolder else { return file }
     let changes = ["controller", "speaker"].map { component in
       let image = ProgramImage.name(of: component, upstream: folder)
@@ -72,7 +72,7 @@ extension SharedLabTests {
 
     @Test func `Under our operator, its speakers take over from a dead node`() async throws {
       try await Shell.withInstallation(manifest: Implementation.upstream.manifest) { shell in
-        try await shell.reconnect(shell.cutOwnerOff(.upstream, noticedWithin: 90).node)
+        try await shell.reconnect(shell.cutOwnerOff(.upstream).node)
       }
     }
   }

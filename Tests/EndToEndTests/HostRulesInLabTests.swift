@@ -22,7 +22,7 @@ extension SharedLabTests {
 
         // Neither a port without a Service nor what listens on the node: the kubelet.
         for port in [81, 10_250] {
-          #expect(try await shell.connect(to: port) < 0.01)
+          try await shell.expectRefused(port: port)
         }
         try await shell("nsenter --net=$CLIENT curl -sf --noproxy '*' http://${ADDRESSES%%-*}/")
 
@@ -42,7 +42,7 @@ extension SharedLabTests {
           END
           until \(shell.echo(second)); do sleep 0.2; done
           """)
-        #expect(try await shell.connect(to: 81, "[\(second)]") < 0.01)
+        try await shell.expectRefused(port: 81, second)
 
         // From behind a router too, and with kube-proxy in either mode. Streams stay open through all changes of the rules.
         let routed = try await shell.announceToRouter()
@@ -63,8 +63,11 @@ extension SharedLabTests {
           "kubectl -n metallb-system get servicel2statuses -o jsonpath='{.items[0].status.node}'")
         let node = "nsenter --net=${CLIENT%client}\(owner)"
         try await shell("\(node) nft delete table inet metallb")
-        try await shell(
-          "timeout 2 sh -c 'until \(node) nft list table inet metallb >/dev/null 2>&1; do :; done'")
+        let restoration = try await ContinuousClock().measure {
+          try await shell(
+            "until \(node) nft list table inet metallb >/dev/null 2>&1; do sleep 0.05; done")
+        }
+        Benchmark.record("restoring deleted host rules", restoration, atMost: .seconds(2))
         try await shell("until kubectl get events | grep -F hostRulesRemoved; do sleep 0.2; done")
 
         // No node announces it now, and the client still knows the way.
@@ -75,7 +78,7 @@ extension SharedLabTests {
           until nsenter --net=$CLIENT curl -s --noproxy '*' --max-time 1 http://${ADDRESSES%%-*}/
             [ $? = 7 ]; do :; done
           """)
-        #expect(try await shell.connect(to: 80) < 0.01)
+        try await shell.expectRefused(port: 80)
 
         // Nothing stays when the rules are switched off.
         try await shell(
@@ -105,18 +108,25 @@ extension Shell {
     """
   }
 
-  /// The shortest of several times in which a port refuses the client, in seconds.
-  fileprivate func connect(
-    to port: Int, _ host: String = "${ADDRESSES%%-*}"
-  ) async throws -> Double {
-    let times = try await output(
+  /// Checks that connections to a port are refused, as opposed to timing out or finding no route.
+  fileprivate func expectRefused(port: Int, _ host: String = "${ADDRESSES%%-*}") async throws {
+    let shortest = try await output(
       """
-      for try in 1 2 3 4 5; do
-        nsenter --net=$CLIENT curl -gs --noproxy '*' --max-time 5 -w '%{time_total} ' \
-          "http://\(host):\(port)/" && exit 1
-        [ $? = 7 ] || exit 1
-      done
+      nsenter --net=$CLIENT python3 - \(host) <<'END'
+      import socket, sys, time
+      def attempt():
+          start = time.monotonic()
+          try:
+              socket.create_connection((sys.argv[1], \(port)), 20)
+          except ConnectionRefusedError:
+              return time.monotonic() - start
+          sys.exit("the connection was accepted")
+      print(min(attempt() for _ in range(5)), end="")
+      END
+      (exit $?)
       """)
-    return times.split(separator: " ").compactMap { Double($0) }.min() ?? .infinity
+    Benchmark.record(
+      "seconds until port \(port) refuses a connection", try #require(Double(shortest)),
+      atMost: 0.01)
   }
 }

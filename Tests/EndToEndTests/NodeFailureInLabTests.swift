@@ -5,7 +5,7 @@ import Testing
 extension SharedLabTests {
   @Suite struct NodeFailureTests {
     @Test(.timeLimit(.minutes(8)))
-    func `New connections avoid a dead node within seconds, and all its Pods return with it`()
+    func `New connections avoid a dead node, and all its Pods return with it`()
       async throws
     {
       try await Shell.withInstallation { shell in
@@ -20,9 +20,8 @@ extension SharedLabTests {
           "kubectl -n metallb-system get pods -l component=controller -o jsonpath='{.items[*].spec.nodeName}'"
         )
         #expect(Set(controllers.split(separator: " ")).count == 2, "\(controllers)")
-        let (node, last) = try await shell.cutOwnerOff(.ours, noticedWithin: 10)
-        // Generous, as the machine may be busy. Kubernetes itself needs 16 s here.
-        #expect(last < .seconds(8), "the last connection failed after \(last)")
+        let (node, last) = try await shell.cutOwnerOff(.ours)
+        Benchmark.record("last failed connection after a node died", last, atMost: .seconds(8))
 
         let history = try await shell.output("\(try Program.path()) explain web --history")
         #expect(
@@ -37,10 +36,9 @@ extension SharedLabTests {
 extension Shell {
   /// Starts a Service with three Pods, and takes the cable of the node with its address while a client opens connections.
   ///
-  /// - Parameter seconds: the time in which the Pod of that node has to become unready.
   /// - Returns: the node, and the time until the last connection that failed.
   func cutOwnerOff(
-    _ implementation: Implementation, noticedWithin seconds: Int
+    _ implementation: Implementation
   ) async throws -> (node: String, lastFailure: Duration) {
     try await quickStart()
     try await self(
@@ -56,8 +54,11 @@ extension Shell {
         """
         date +%s%N >$HOME/cut; \(Self.cable) \(node) down
         kubectl wait pods -l app=web --field-selector spec.nodeName=\(node) \
-          --for=condition=Ready=False --timeout=\(seconds)s
-        sleep 8
+          --for=condition=Ready=False --timeout=2m
+        # The address has moved, and kube-proxy has removed the Pod, once many connections in a row succeed.
+        until nsenter --net=$CLIENT curl --silent --fail --fail-early --noproxy '*' --max-time 2 \
+          --header 'Connection: close' "http://${ADDRESSES%%-*}/?[1-30]" >/dev/null; do sleep 0.1; done
+        sleep \(Benchmark.isRunning ? 8 : 0) # the rest of the measurement
         """)
     }
     let cut = try #require(Int(try await output("cat $HOME/cut").trimmed))
@@ -68,10 +69,11 @@ extension Shell {
     }
     let failures = starts(ending: "000")
     let answer = starts(ending: "200").first { $0 > failures.first ?? .zero }
-    // For `hack/bench restarts`.
-    print(
-      "a node died; \(implementation): the first connection worked after \(try #require(answer)),",
-      "the last one failed after \(failures.last ?? .zero)")
+    if Benchmark.isRunning {
+      print(
+        "result: a node died; \(implementation): the first connection succeeded after \(try #require(answer)),",
+        "the last one failed after \(failures.last ?? .zero)")
+    }
     return (node, failures.last ?? .zero)
   }
 

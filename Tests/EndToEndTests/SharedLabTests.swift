@@ -4,7 +4,7 @@ import LabJourney
 import NetworkLab
 import Testing
 
-/// Tests that share one cluster of this machine, as it takes half a minute to start. Each installs MetalLB and removes it.
+/// Tests that share one cluster on this machine, because a cluster takes half a minute to start.
 @Suite(.serialized, .needsLab, .runsLab)
 enum SharedLabTests {
   static let lastRelease = "1.0.0"

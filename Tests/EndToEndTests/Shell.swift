@@ -1,6 +1,7 @@
 import Foundation
 import KubernetesAPI
 import Subprocess
+import Synchronization
 
 /// Runs command lines as a person types them, at the top of the checkout.
 struct Shell: Sendable {
@@ -26,8 +27,8 @@ struct Shell: Sendable {
     ]
     // Measurements use Kubernetes' own timing.
     arguments +=
-      ProcessInfo.processInfo.environment["METALLB_TEST_FIGURES"] == nil
-      ? ["--router", "bird", "--node-grace-period", "16"] : ["--router", "frr"]
+      Benchmark.isRunning
+      ? ["--router", "frr"] : ["--router", "bird", "--node-grace-period", "16"]
     if let folder = Implementation.upstreamFolder { arguments += ["--upstream", folder] }
     _ = try await RunningProgram.run(executable: "metallb-lab", arguments) { lab in
       // A cluster must not stay when the tests are killed.
@@ -117,59 +118,83 @@ extension Shell {
     return try String(contentsOfFile: file, encoding: .utf8)
   }
 
-  /// Installs the operator, and by it controller and speakers.
-  ///
-  /// - Parameter manifest: the file, in the shell's words.
-  func install(manifest: String) async throws {
-    try await self("kubectl apply --server-side -f \(manifest)")
-    // The API server asks webhooks about every object from here on.
-    try await self(
-      "kubectl -n metallb-system wait --for=condition=Available deployment --all --timeout=3m")
-    try await self("kubectl apply -f samples/metallb.yaml")
-    try await self(
-      "kubectl -n metallb-system wait --for=condition=Available metallb/metallb --timeout=3m")
-  }
+  static let defaultManifest = "bundle/metallb-operator.yaml"
 
-  /// Installs MetalLB in the shared cluster for the time of `body`, and removes it with all that uses it.
+  /// The manifest that the previous test may have applied, and whether its operator still runs unchanged.
+  private static let previous = Mutex<(manifest: String, isReusable: Bool)?>(nil)
+
+  /// Runs `body` in the shared cluster with a new controller and new speakers, and without pools or Services.
   ///
-  /// - Parameter manifest: the file, in the shell's words.
+  /// Installing and removing the operator takes longer than most tests, so consecutive tests with the default manifest share it.
+  ///
+  /// - Parameter manifest: The path of the operator's manifest, as a shell word.
   static func withInstallation(
-    manifest: String = "bundle/metallb-operator.yaml", _ body: (Shell) async throws -> Void
+    manifest: String = defaultManifest, _ body: (Shell) async throws -> Void
   ) async throws {
-    try await withCleanCluster(manifest: manifest) { shell in
-      try await shell.install(manifest: manifest)
+    let canShare = manifest == defaultManifest
+    let isInstalled = canShare && previous.withLock { $0?.isReusable == true }
+    try await withCluster(manifest: manifest, keepsOperator: isInstalled) { shell in
+      if !isInstalled {
+        try await shell("kubectl apply --server-side -f \(manifest)")
+        // The API server sends every MetalLB object to the webhooks from here on.
+        try await shell(
+          "kubectl -n metallb-system wait --for=condition=Available deployment --all --timeout=3m")
+      }
+      try await shell("kubectl apply -f samples/metallb.yaml")
+      try await shell(
+        "kubectl -n metallb-system wait --for=condition=Available metallb/metallb --timeout=3m")
       try await body(shell)
     }
+    previous.withLock { $0?.isReusable = canShare }
   }
 
-  /// Leaves the installation to `body`, and removes it with all that uses it.
-  static func withCleanCluster(
-    manifest: String = "bundle/metallb-operator.yaml", _ body: (Shell) async throws -> Void
+  /// Runs `body` in the shared cluster without MetalLB, for tests that install it themselves.
+  static func withCleanCluster(_ body: (Shell) async throws -> Void) async throws {
+    try await withCluster(manifest: defaultManifest, keepsOperator: false, body)
+  }
+
+  private static func withCluster(
+    manifest: String, keepsOperator: Bool, _ body: (Shell) async throws -> Void
   ) async throws {
-    guard var shell = shared else { throw Failure(description: "no lab runs") }
-    // Files of one test are not another one's.
+    guard var shell = shared else { throw Failure(description: "no lab is running") }
+    // Each test has its own home directory.
     let home = "\(shell.variables["HOME"] ?? "")/\(UUID().uuidString)"
     try FileManager.default.createDirectory(atPath: home, withIntermediateDirectories: true)
     shell.variables["HOME"] = home
+    let leftover = previous.withLock { state in
+      defer { state = (manifest, false) }
+      return state?.manifest
+    }
     do {
+      if let leftover { try await shell.cleanUp(removing: keepsOperator ? nil : leftover) }
       try await body(shell)
     } catch {
       let state = try? await shell.output(
         "kubectl get nodes,pods,services -A -o wide; kubectl get events -A")
-      try? await shell.uninstall(manifest: manifest)
       throw Failure(description: "\(error)\n\(state ?? "")")
     }
-    try await shell.uninstall(manifest: manifest)
   }
 
-  private func uninstall(manifest: String) async throws {
+  /// Removes the objects of the previous test, and the operator if its manifest is given.
+  private func cleanUp(removing manifest: String?) async throws {
+    let removal =
+      manifest.map { "kubectl delete --ignore-not-found --timeout=3m -f \($0)" } ?? """
+        # The webhooks reject the deletion of an object that another one refers to.
+        kubectl -n metallb-system delete --all \
+          l2advertisements,bgpadvertisements,bgppeers,bfdprofiles,ipaddresspools,communities
+        kubectl -n metallb-system delete --ignore-not-found secret floating-ip
+        until [ -z "$(kubectl -n metallb-system get -o name pods -l 'component in (speaker, controller)')" ] &&
+          [ -z "$(kubectl -n metallb-system get -o name daemonsets,servicel2statuses,servicebgpstatuses)" ]
+        do sleep 0.2; done
+        """
     try await self(
       """
+      set -e
       kubectl label nodes --all node.kubernetes.io/exclude-from-external-load-balancers-
       kubectl delete services,deployments --all --wait=false
       ! kubectl get crd metallbs.metallb.io >/dev/null 2>&1 || kubectl -n metallb-system delete metallb --all --timeout=2m
-      kubectl delete --ignore-not-found --timeout=3m -f \(manifest)
-      kubectl wait --for=delete pods --all --timeout=2m
+      \(removal)
+      until [ -z "$(kubectl get pods -o name)" ]; do sleep 0.2; done
       """)
   }
 
@@ -183,7 +208,8 @@ extension Shell {
       "sed '/image: /a\\        resources: {requests: {cpu: 200m}}' samples/service.yaml | kubectl apply -f -"
     )
     try await self("kubectl wait --for=condition=Available deployment/web --timeout=3m")
-    try await self("until kubectl get service web | grep -F \"${ADDRESSES%%-*}\"; do :; done")
+    try await self(
+      "until kubectl get service web | grep -F \"${ADDRESSES%%-*}\"; do sleep 0.1; done")
     try await self(
       """
       until nsenter --net="$CLIENT" curl --silent --fail --noproxy '*' --max-time 1 \

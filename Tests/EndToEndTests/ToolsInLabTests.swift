@@ -38,11 +38,16 @@ extension SharedLabTests {
         // The speaker of the owner ends: another node takes over, as the advertisement says, and both remember.
         try await shell(
           """
-          for advertisement in $(kubectl -n metallb-system get l2advertisements -o name); do
-            kubectl -n metallb-system patch $advertisement --type=merge \
-              -p '{"spec":{"extensions":{"onRestart":"Move"}}}'
-          done
-          sleep 1
+          set -e
+          patch() {
+            kubectl -n metallb-system patch $(kubectl -n metallb-system get l2advertisements -o name) --type=merge -p "$1"
+          }
+          statuses() { kubectl -n metallb-system get servicel2statuses -o name; }
+          # Withdrawing the address in the same update shows when the speaker has seen the setting.
+          patch '{"spec":{"extensions":{"onRestart":"Move"},"nodeSelectors":[{"matchLabels":{"no":"node"}}]}}'
+          until [ -z "$(statuses)" ]; do sleep 0.1; done
+          patch '{"spec":{"nodeSelectors":null}}'
+          until [ -n "$(statuses)" ]; do sleep 0.1; done
           kubectl -n metallb-system delete pod --field-selector spec.nodeName=\(owner)
           """)
         try await shell("kubectl -n metallb-system rollout status daemonset/speaker --timeout=2m")

@@ -99,7 +99,8 @@ struct RouterLink: Sendable {
     try await speaker.awaitPeer("all routes to be sent") {
       $0.announcedPrefixes > 0 && $0.pendingPrefixes == 0
     }
-    speaker.setRoutes([try Self.route(marker)], of: RouteSource(namespace: "default", name: "marker"))
+    speaker.setRoutes(
+      [try Self.route(marker)], of: RouteSource(namespace: "default", name: "marker"))
     try await TestProcess.until("a kernel route for \(marker)") {
       try await !router.ip("route", "show", marker).isEmpty
     }

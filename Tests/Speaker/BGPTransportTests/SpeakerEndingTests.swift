@@ -122,7 +122,8 @@ struct SpeakerEndingTests {
           try await first.awaitPeer("a session") { $0.state == .established }
           let log = InMemoryLogHandler()
           let second = Task {
-            try await link.speak([settings], routes: [try RouterLink.route(Self.prefix)], log: log) {
+            try await link.speak([settings], routes: [try RouterLink.route(Self.prefix)], log: log)
+            {
               second in
               try await second.awaitPeer("its turn") { $0.state == .established }
             }

@@ -4,7 +4,7 @@ import Testing
 
 /// Speakers that restart on a cluster of three nodes, with default settings.
 extension SharedLabTests {
-  @Suite struct RestartTests {
+  @Suite(.enabled(if: Benchmark.isRunning)) struct RestartBenchmarks {
     /// `hack/bench restarts` sets them.
     private static let rounds =
       ProcessInfo.processInfo.environment["METALLB_TEST_ROUNDS"].flatMap { Int($0) } ?? 1
@@ -45,7 +45,7 @@ extension SharedLabTests {
       for (way, counts) in [("layer 2", layer2), ("BGP", routed)] {
         // For `hack/bench restarts`.
         print(
-          "speakers restarted, and each was killed; \(implementation), \(way): \(counts.jsonText)"
+          "result: speakers restarted, and each was killed; \(implementation), \(way): \(counts.jsonText)"
         )
         #expect(counts["streams"] == 200)
         guard implementation == .ours else { continue }

@@ -4,7 +4,7 @@ import Testing
 
 /// Pods take all the processor time that they can get, beside speakers with default settings.
 extension SharedLabTests {
-  @Suite struct BusyNodesTests {
+  @Suite(.enabled(if: Benchmark.isRunning)) struct BusyNodesBenchmarks {
     /// `hack/bench busy` sets the minutes.
     private static let duration =
       ProcessInfo.processInfo.environment["METALLB_TEST_BUSY_MINUTES"].flatMap { Int($0) }
@@ -54,7 +54,7 @@ extension SharedLabTests {
         }
         // For `hack/bench busy`.
         print(
-          "busy nodes for \(Self.duration): \(changes.count) deaths or moves,",
+          "result: busy nodes for \(Self.duration): \(changes.count) deaths or moves,",
           "\(broken) streams broken, \(failed) of \(fetches) new connections failed")
         #expect(changes == [])
         #expect(broken == 0)
