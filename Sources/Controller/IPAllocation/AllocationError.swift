@@ -103,7 +103,7 @@ extension AllocationError: CustomStringConvertible {
         "no available IPs: all \(families.listed) addresses in the eligible pools are in use"
       )
     case .nothingToExtend:
-      (.noPoolFits, "cannot add a second IP family unless the Service has exactly one address")
+      (.noPoolFits, "the Service has no assignment that can be extended")
     }
   }
 
