@@ -558,6 +558,14 @@ let wings: [[Target]] = [
 
 let targets = part(of: wings.flatMap { $0 })
 
+// SwiftPM's test discovery reads the index of the test targets. `hack/build-debug` saves time by indexing nothing else.
+if let store = Context.environment["METALLB_TEST_INDEX"] {
+  let flags = [
+    "-index-store-path", store, "-index-ignore-system-modules", "-index-ignore-clang-modules",
+  ]
+  for target in targets where target.isTest { target.swiftSettings?.append(.unsafeFlags(flags)) }
+}
+
 let package = Package(
   name: "metallb",
   // Every target is a product, for Benchmarks/.
