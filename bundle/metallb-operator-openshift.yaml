@@ -31,59 +31,92 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: AddressPool is a set of addresses with the protocol that announces them.
+        description: >-
+          AddressPool defines a range of addresses for LoadBalancer Services together with the protocol that announces
+          them. The operator writes all AddressPools to the ConfigMap named config. For new installations, use
+          IPAddressPool with an L2Advertisement or a BGPAdvertisement, which offer more options.
         required: [spec]
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Addresses of the pool and how they are announced.
             required: [protocol, addresses]
             properties:
               protocol:
                 type: string
+                description: >-
+                  Protocol that announces the addresses: layer2 (ARP and NDP) or bgp.
                 enum: [layer2, bgp]
               addresses:
                 type: array
-                description: Addresses, CIDRs, or ranges with a hyphen.
+                description: >-
+                  IPv4 and IPv6 addresses of the pool. Each entry is a CIDR block, such as 192.0.2.0/24, or an inclusive
+                  range, such as 192.0.2.10-192.0.2.50. Entries must not overlap with each other or with another pool.
                 items:
                   type: string
               autoAssign:
                 type: boolean
+                description: >-
+                  Whether MetalLB assigns addresses from this pool automatically. If false, a Service gets an address
+                  from this pool only if it requests the pool or one of its addresses. Defaults to true.
                 default: true
-                description: Whether Services get addresses from this pool without asking for it.
               bgpAdvertisements:
                 type: array
+                description: >-
+                  BGP attributes of the routes, for a pool whose protocol is bgp. Each entry produces one route for each
+                  assigned address. If omitted, each address is advertised as a host route without communities.
                 items:
                   type: object
                   properties:
                     aggregationLength:
                       type: integer
+                      description: >-
+                        Prefix length of the advertised IPv4 routes, from 1 to 32. Defaults to 32, which advertises one
+                        route per address. With 24, for example, 192.0.2.10 is advertised as 192.0.2.0/24. The resulting
+                        prefix must not be larger than the pool's CIDR block.
                       format: int32
                       minimum: 1
                       default: 32
                     aggregationLengthV6:
                       type: integer
+                      description: >-
+                        Prefix length of the advertised IPv6 routes, up to 128. Defaults to 128, which advertises one
+                        route per address. The resulting prefix must not be larger than the pool's CIDR block.
                       format: int32
                       default: 128
                     localPref:
                       type: integer
+                      description: >-
+                        BGP LOCAL_PREF attribute of the routes. Routers prefer the route with the highest value. Applies
+                        to iBGP sessions only and has no effect on eBGP sessions. A value of 0 is the same as omitting
+                        the field.
                       format: int64
                       minimum: 0
                       maximum: 4294967295
                     communities:
                       type: array
+                      description: >-
+                        Standard BGP communities to attach to the routes. Each entry is two numbers from 0 to 65535
+                        separated by a colon, such as 64512:7.
                       items:
                         type: string
           status:
             type: object
+            description: Whether the operator accepted the pool.
             properties:
               conditions:
                 type: array
+                description: >-
+                  Conditions of the pool. Accepted is True if the pool is part of the configuration. If it is False, the
+                  message explains why.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -92,25 +125,34 @@ spec:
                   properties:
                     type:
                       type: string
+                      description: Name of the condition.
                       maxLength: 316
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
                       type: string
+                      description: >-
+                        Whether the condition applies: True, False, or Unknown.
                       enum: ["True", "False", Unknown]
                     observedGeneration:
                       type: integer
+                      description: >-
+                        The metadata.generation that the condition is based on. If it is lower than the current
+                        generation, the condition is out of date.
                       format: int64
                       minimum: 0
                     lastTransitionTime:
                       type: string
+                      description: Time when the status of the condition last changed.
                       format: date-time
                     reason:
                       type: string
+                      description: Machine-readable reason for the current status, in CamelCase.
                       minLength: 1
                       maxLength: 1024
                       pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                     message:
                       type: string
+                      description: Human-readable details about the current status. Can be empty.
                       maxLength: 32768
   - name: v1alpha1
     served: true
@@ -120,62 +162,95 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: AddressPool is a set of addresses with the protocol that announces them.
+        description: >-
+          AddressPool defines a range of addresses for LoadBalancer Services together with the protocol that announces
+          them. The operator writes all AddressPools to the ConfigMap named config. For new installations, use
+          IPAddressPool with an L2Advertisement or a BGPAdvertisement, which offer more options.
         required: [spec]
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Addresses of the pool and how they are announced.
             required: [protocol, addresses]
             properties:
               name:
                 type: string
-                description: Ignored; the pool is named by its metadata.
+                description: Ignored. The name of the pool is metadata.name.
               protocol:
                 type: string
+                description: >-
+                  Protocol that announces the addresses: layer2 (ARP and NDP) or bgp.
                 enum: [layer2, bgp]
               addresses:
                 type: array
-                description: Addresses, CIDRs, or ranges with a hyphen.
+                description: >-
+                  IPv4 and IPv6 addresses of the pool. Each entry is a CIDR block, such as 192.0.2.0/24, or an inclusive
+                  range, such as 192.0.2.10-192.0.2.50. Entries must not overlap with each other or with another pool.
                 items:
                   type: string
               autoAssign:
                 type: boolean
+                description: >-
+                  Whether MetalLB assigns addresses from this pool automatically. If false, a Service gets an address
+                  from this pool only if it requests the pool or one of its addresses. Defaults to true.
                 default: true
-                description: Whether Services get addresses from this pool without asking for it.
               bgpAdvertisements:
                 type: array
+                description: >-
+                  BGP attributes of the routes, for a pool whose protocol is bgp. Each entry produces one route for each
+                  assigned address. If omitted, each address is advertised as a host route without communities.
                 items:
                   type: object
                   properties:
                     aggregationLength:
                       type: integer
+                      description: >-
+                        Prefix length of the advertised IPv4 routes, from 1 to 32. Defaults to 32, which advertises one
+                        route per address. With 24, for example, 192.0.2.10 is advertised as 192.0.2.0/24. The resulting
+                        prefix must not be larger than the pool's CIDR block.
                       format: int32
                       minimum: 1
                       default: 32
                     aggregationLengthV6:
                       type: integer
+                      description: >-
+                        Prefix length of the advertised IPv6 routes, up to 128. Defaults to 128, which advertises one
+                        route per address. The resulting prefix must not be larger than the pool's CIDR block.
                       format: int32
                       default: 128
                     localPref:
                       type: integer
+                      description: >-
+                        BGP LOCAL_PREF attribute of the routes. Routers prefer the route with the highest value. Applies
+                        to iBGP sessions only and has no effect on eBGP sessions. A value of 0 is the same as omitting
+                        the field.
                       format: int64
                       minimum: 0
                       maximum: 4294967295
                     communities:
                       type: array
+                      description: >-
+                        Standard BGP communities to attach to the routes. Each entry is two numbers from 0 to 65535
+                        separated by a colon, such as 64512:7.
                       items:
                         type: string
           status:
             type: object
+            description: Whether the operator accepted the pool.
             properties:
               conditions:
                 type: array
+                description: >-
+                  Conditions of the pool. Accepted is True if the pool is part of the configuration. If it is False, the
+                  message explains why.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -184,25 +259,34 @@ spec:
                   properties:
                     type:
                       type: string
+                      description: Name of the condition.
                       maxLength: 316
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
                       type: string
+                      description: >-
+                        Whether the condition applies: True, False, or Unknown.
                       enum: ["True", "False", Unknown]
                     observedGeneration:
                       type: integer
+                      description: >-
+                        The metadata.generation that the condition is based on. If it is lower than the current
+                        generation, the condition is out of date.
                       format: int64
                       minimum: 0
                     lastTransitionTime:
                       type: string
+                      description: Time when the status of the condition last changed.
                       format: date-time
                     reason:
                       type: string
+                      description: Machine-readable reason for the current status, in CamelCase.
                       minLength: 1
                       maxLength: 1024
                       pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                     message:
                       type: string
+                      description: Human-readable details about the current status. Can be empty.
                       maxLength: 32768
 ---
 apiVersion: apiextensions.k8s.io/v1
@@ -239,56 +323,78 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: BFDProfile holds the settings of BFD sessions.
+        description: >-
+          BFDProfile defines the timers and options for Bidirectional Forwarding Detection (BFD, RFC 5880), which
+          detects a failed BGP peer much faster than the BGP hold timer. To use a profile, set spec.bfdProfile of a
+          BGPPeer to its name.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Timers and options of the BFD sessions that use this profile.
             default: {}
             properties:
               receiveInterval:
                 type: integer
+                description: >-
+                  Minimum interval at which the node can receive BFD control packets, in milliseconds, from 10 to 60000.
+                  Defaults to 300.
                 format: int32
                 minimum: 10
                 maximum: 60000
-                description: The smallest interval in milliseconds at which control packets are taken.
               transmitInterval:
                 type: integer
+                description: >-
+                  Minimum interval at which the node sends BFD control packets, in milliseconds, from 10 to 60000.
+                  Defaults to 300.
                 format: int32
                 minimum: 10
                 maximum: 60000
-                description: The smallest interval in milliseconds at which control packets are sent.
               detectMultiplier:
                 type: integer
+                description: >-
+                  Number of consecutive control packets that the peer can miss before it declares the session down, from
+                  2 to 255. Defaults to 3. The peer's detection time is this number multiplied by the negotiated
+                  transmit interval.
                 format: int32
                 minimum: 2
                 maximum: 255
-                description: How many missed packets mean that the peer is down.
               echoInterval:
                 type: integer
+                description: >-
+                  Minimum interval between BFD echo packets, in milliseconds, from 10 to 60000. Defaults to 50. Echo
+                  packets are sent only if echoMode is true.
                 format: int32
                 minimum: 10
                 maximum: 60000
-                description: The interval in milliseconds of echo packets.
               echoMode:
                 type: boolean
-                description: Whether echo packets are used; not on sessions over several hops.
+                description: >-
+                  Whether the node sends BFD echo packets, which the peer loops back. Echo mode is not available on
+                  multihop sessions, and the FRR backends support it for IPv4 only. Defaults to false.
               passiveMode:
                 type: boolean
-                description: Whether to wait for the peer to begin.
+                description: >-
+                  Whether the node waits for the peer to send the first BFD control packet. At least one side of a
+                  session must be active. Defaults to false.
               minimumTtl:
                 type: integer
+                description: >-
+                  Lowest TTL that is accepted in incoming BFD control packets, from 1 to 254. Applies to multihop
+                  sessions only. If omitted, the native backend accepts any TTL, and FRR requires 254.
                 format: int32
                 minimum: 1
                 maximum: 254
-                description: The smallest TTL of packets that are taken, on sessions over several hops.
           status:
             type: object
+            description: Reserved for future use. MetalLB does not write a status for this kind.
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -325,16 +431,23 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: BGPAdvertisement announces the addresses of pools to BGP peers.
+        description: >-
+          BGPAdvertisement advertises the assigned addresses of IPAddressPools to BGP peers and sets the attributes of
+          the routes.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: >-
+              Which addresses are advertised, from which nodes, to which peers, and with which attributes. An empty spec
+              advertises all pools from all nodes to all peers.
             default: {}
             x-kubernetes-validations:
             - rule: >-
@@ -345,45 +458,61 @@ spec:
             properties:
               aggregationLength:
                 type: integer
+                description: >-
+                  Prefix length of the advertised IPv4 routes, from 1 to 32. Defaults to 32, which advertises one route
+                  per address. With 24, for example, 192.0.2.10 is advertised as 192.0.2.0/24. The resulting prefix must
+                  not be larger than the pool's CIDR block.
                 format: int32
                 minimum: 1
                 default: 32
-                description: The prefix length to which IPv4 addresses are rolled up.
               aggregationLengthV6:
                 type: integer
+                description: >-
+                  Prefix length of the advertised IPv6 routes, up to 128. Defaults to 128, which advertises one route
+                  per address. The resulting prefix must not be larger than the pool's CIDR block.
                 format: int32
                 default: 128
-                description: The prefix length to which IPv6 addresses are rolled up.
               localPref:
                 type: integer
+                description: >-
+                  BGP LOCAL_PREF attribute of the routes. Routers prefer the route with the highest value. Applies to
+                  iBGP sessions only and has no effect on eBGP sessions. A value of 0 is the same as omitting the field.
                 format: int64
                 minimum: 0
                 maximum: 4294967295
-                description: The LOCAL_PREF of the routes; for iBGP sessions only.
               communities:
                 type: array
-                description: Communities such as 64512:7 or large:64512:1:2, or names of a Community object.
+                description: >-
+                  BGP communities to attach to the routes. Each entry is a standard community, such as 64512:7, a large
+                  community, such as large:64512:1:2, or a name that is defined in a Community resource.
                 items:
                   type: string
               ipAddressPools:
                 type: array
-                description: Pools by name; without names and selectors, all pools.
+                description: >-
+                  Names of the IPAddressPools to advertise. If both this field and ipAddressPoolSelectors are empty, all
+                  pools are advertised.
                 items:
                   type: string
               ipAddressPoolSelectors:
                 type: array
-                description: Pools by label, beside those that are named.
+                description: >-
+                  Label selectors for the IPAddressPools to advertise, in addition to the pools in ipAddressPools. A
+                  pool must match at least one selector. If both fields are empty, all pools are advertised.
                 items:
                   type: object
-                  description: A label selector.
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
+                      description: >-
+                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
+                        match.
                       additionalProperties:
                         type: string
                     matchExpressions:
                       type: array
+                      description: Requirements on the labels of an object. All requirements must be met.
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
@@ -391,28 +520,38 @@ spec:
                         properties:
                           key:
                             type: string
+                            description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: In, NotIn, Exists or DoesNotExist.
+                            description: >-
+                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
+                            description: >-
+                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
+                              DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
               nodeSelectors:
                 type: array
-                description: Nodes that announce; all when empty.
+                description: >-
+                  Label selectors for the nodes that advertise the routes. A node must match at least one selector. If
+                  empty, all nodes that run a speaker are eligible.
                 items:
                   type: object
-                  description: A label selector.
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
+                      description: >-
+                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
+                        match.
                       additionalProperties:
                         type: string
                     matchExpressions:
                       type: array
+                      description: Requirements on the labels of an object. All requirements must be met.
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
@@ -420,33 +559,44 @@ spec:
                         properties:
                           key:
                             type: string
+                            description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: In, NotIn, Exists or DoesNotExist.
+                            description: >-
+                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
+                            description: >-
+                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
+                              DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
               peers:
                 type: array
-                description: BGPPeers by name; all when empty.
+                description: Names of the BGPPeers that receive the routes. If empty, all peers receive them.
                 items:
                   type: string
               serviceSelectors:
                 type: array
-                description: Services of the pools that are announced; all when empty.
+                description: >-
+                  Label selectors for the Services to advertise. A Service must match at least one selector. If empty,
+                  all Services with an address from the selected pools are advertised. Cannot be combined with route
+                  aggregation (aggregationLength or aggregationLengthV6).
                 items:
                   type: object
-                  description: A label selector.
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
+                      description: >-
+                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
+                        match.
                       additionalProperties:
                         type: string
                     matchExpressions:
                       type: array
+                      description: Requirements on the labels of an object. All requirements must be met.
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
@@ -454,53 +604,77 @@ spec:
                         properties:
                           key:
                             type: string
+                            description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: In, NotIn, Exists or DoesNotExist.
+                            description: >-
+                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
+                            description: >-
+                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
+                              DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
               extensions:
                 type: object
+                description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
                 nullable: true
-                description: What upstream does not have; without it everything behaves as upstream.
                 properties:
                   asPathPrepend:
                     type: integer
+                    description: >-
+                      Number of extra times to prepend the local ASN to the AS path, from 1 to 10. Routers prefer
+                      shorter paths, so use this to mark a backup site. Applies to eBGP sessions only. Not supported by
+                      the frr-k8s backends.
                     format: int32
                     minimum: 1
                     maximum: 10
-                    description: How many times more the local AS number stands in the AS path, so that routers prefer other routes; for eBGP sessions only.
                   med:
                     type: integer
+                    description: >-
+                      BGP MULTI_EXIT_DISC (MED) attribute of the routes. Among routes from the same AS, routers prefer
+                      the lowest value. If omitted, MetalLB does not set a MED. Not supported by the frr-k8s backends.
                     format: int64
                     minimum: 0
                     maximum: 4294967295
-                    description: The MULTI_EXIT_DISC of the routes; of those from one AS a router prefers the lowest.
                   linkBandwidth:
                     type: string
+                    description: >-
+                      Set to Endpoints to attach a link bandwidth extended community that is proportional to the number
+                      of ready endpoints on the node, so that routers can use weighted ECMP. Applies only to Services
+                      with externalTrafficPolicy set to Local. Cannot be combined with route aggregation. Not supported
+                      by the frr-k8s backends.
                     enum: [Endpoints]
-                    description: Endpoints lets routers weigh the nodes by their ready endpoints, for Services with the externalTrafficPolicy Local; excludes aggregation lengths.
                   maxNextHops:
                     type: integer
+                    description: >-
+                      Maximum number of nodes that advertise each Service. Use this if the router limits the number of
+                      ECMP paths. If omitted, all eligible nodes advertise the Service. Cannot be combined with route
+                      aggregation.
                     format: int32
                     minimum: 1
-                    description: How many nodes announce a Service at most; all that may by default. Excludes aggregation lengths.
                   drainOn:
                     type: array
-                    description: What makes a node leave its Services to other nodes that may announce them. Cordoned is kubectl cordon, OutOfService the taint of that name; the others are conditions of the Node since Kubernetes 1.37.
+                    description: >-
+                      Node states that move traffic away from a node, provided that another eligible node can advertise
+                      the Service. Cordoned means that the node is unschedulable. OutOfService means that it has the
+                      node.kubernetes.io/out-of-service taint. The other values are Node conditions that require
+                      Kubernetes 1.37 or later. If omitted, none of these states has an effect.
                     items:
                       type: string
                       enum: [Cordoned, OutOfService, MaintenancePlanned, DrainInProgress, Drained, MaintenanceInProgress, GracefulNodeShutdownInProgress]
                   extendedCommunities:
                     type: array
-                    description: Route targets such as rt:64512:7, and sites of origin such as soo:192.0.2.1:7.
+                    description: >-
+                      BGP extended communities to attach to the routes. Each entry is a route target, such as
+                      rt:64512:7, or a site of origin, such as soo:192.0.2.1:7. Not supported by the frr-k8s backends.
                     items:
                       type: string
           status:
             type: object
+            description: Reserved for future use. MetalLB does not write a status for this kind.
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -545,86 +719,121 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: BGPPeer is a router to hold BGP sessions with.
+        description: >-
+          BGPPeer defines a router that the speakers establish BGP sessions with. Each selected node has its own
+          session. A BGPAdvertisement determines which routes the router receives.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Address of the router and settings of the BGP sessions.
             required: [myASN]
             properties:
               myASN:
                 type: integer
+                description: >-
+                  Autonomous system number (ASN) of the nodes, from 1 to 4294967295. The session is iBGP if the router
+                  has the same ASN, and eBGP otherwise.
                 format: int64
                 minimum: 0
                 maximum: 4294967295
-                description: The local AS number.
               peerASN:
                 type: integer
+                description: >-
+                  Autonomous system number (ASN) of the router, from 1 to 4294967295. Set either peerASN or dynamicASN.
                 format: int64
                 minimum: 0
                 maximum: 4294967295
-                description: The AS number of the peer; excludes dynamicASN.
               dynamicASN:
                 type: string
+                description: >-
+                  Accepts the ASN that the router sends instead of requiring a specific number. With internal, the
+                  router must have the same ASN as the node. With external, it must have a different ASN. Set either
+                  peerASN or dynamicASN.
                 enum: [internal, external]
-                description: Takes the peer's AS number from its OPEN; internal wants our own, external any other.
               localASN:
                 type: integer
+                description: >-
+                  ASN to present to this router instead of myASN. Use this with the FRR backends, which allow only one
+                  myASN per node and VRF. The FRR backends support it for eBGP sessions only.
                 format: int64
                 minimum: 1
                 maximum: 4294967295
-                description: The AS number shown to this peer instead of myASN.
               peerAddress:
                 type: string
-                description: The address to dial; excludes interface.
+                description: >-
+                  IPv4 or IPv6 address of the router. Host names are not supported. Set either peerAddress or interface.
               interface:
                 type: string
-                description: The interface of an unnumbered session; excludes peerAddress.
+                description: >-
+                  Name of the node's network interface for an unnumbered BGP session, such as eth1. The speaker
+                  discovers the router's IPv6 link-local address on this interface. Set either peerAddress or interface.
               sourceAddress:
                 type: string
-                description: The local address of the session.
+                description: >-
+                  Local IP address to connect from. The address must exist on the node, so this field is usually
+                  combined with nodeSelectors. If omitted, the kernel selects the source address.
               peerPort:
                 type: integer
+                description: TCP port of the router, up to 16384. Defaults to 179.
                 minimum: 1
                 maximum: 16384
                 default: 179
-                description: The port to dial.
               holdTime:
                 type: string
-                description: The hold time to ask for, as a duration such as 90s.
+                description: >-
+                  BGP hold time to propose, as a duration such as 90s. The session is closed if no message arrives
+                  within the lower of the two proposed hold times. Must be 0s, which disables the timer, or from 3s to
+                  65535s. Defaults to three times keepaliveTime. If both are omitted, the native backend uses 90s, and
+                  the FRR backends use FRR's default.
               keepaliveTime:
                 type: string
-                description: The keepalive interval to ask for, as a duration.
+                description: >-
+                  Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults
+                  to one third of the hold time, which is also the longest interval that the native backend uses.
               connectTime:
                 type: string
-                description: How long to wait between attempts to connect, as a duration.
+                description: >-
+                  Time to wait between connection attempts, as a duration in whole seconds from 1s to 65535s. If
+                  omitted, the native backend retries within 1 second, or within 5 seconds after a configuration error,
+                  and the FRR backends use FRR's default.
                 x-kubernetes-validations:
                 - rule: duration(self).getSeconds() >= 1 && duration(self).getSeconds() <= 65535
-                  message: connect time should be between 1 seconds to 65535
+                  message: connectTime must be between 1s and 65535s
                 - rule: duration(self).getMilliseconds() % 1000 == 0
-                  message: connect time should contain a whole number of seconds
+                  message: connectTime must be a whole number of seconds
               routerID:
                 type: string
-                description: The BGP identifier to use.
+                description: >-
+                  BGP router ID of the node, written as an IPv4 address. If omitted, the native backend uses the node's
+                  first IPv4 address, or a hash of the node name if the node has no IPv4 address. With the FRR backends,
+                  all peers of a node must use the same router ID.
               nodeSelectors:
                 type: array
-                description: Nodes that peer; all when empty.
+                description: >-
+                  Label selectors for the nodes that connect to this router. A node must match at least one selector. If
+                  empty, all nodes that run a speaker connect.
                 items:
                   type: object
-                  description: A label selector.
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
+                      description: >-
+                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
+                        match.
                       additionalProperties:
                         type: string
                     matchExpressions:
                       type: array
+                      description: Requirements on the labels of an object. All requirements must be met.
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
@@ -632,66 +841,97 @@ spec:
                         properties:
                           key:
                             type: string
+                            description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: In, NotIn, Exists or DoesNotExist.
+                            description: >-
+                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
+                            description: >-
+                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
+                              DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
               password:
                 type: string
-                description: The TCP MD5 password; excludes passwordSecret.
+                description: >-
+                  Password for TCP MD5 authentication (RFC 2385), up to 80 bytes without spaces. Anyone who can read
+                  this resource can read the password, so prefer passwordSecret. Cannot be combined with passwordSecret.
               passwordSecret:
                 type: object
+                description: >-
+                  Secret that contains the password for TCP MD5 authentication in the key named password. The Secret
+                  must have the type kubernetes.io/basic-auth and be in MetalLB's namespace. Cannot be combined with
+                  password.
                 nullable: true
-                description: A Secret of type kubernetes.io/basic-auth, in MetalLB's namespace, with the key password.
                 x-kubernetes-map-type: atomic
                 properties:
                   name:
                     type: string
+                    description: Name of the Secret.
                   namespace:
                     type: string
+                    description: Ignored. MetalLB always reads the Secret from its own namespace.
               bfdProfile:
                 type: string
-                description: The BFDProfile that watches the session.
+                description: >-
+                  Name of the BFDProfile to use for fast failure detection. The router must also have BFD enabled. If
+                  omitted, the session does not use BFD.
               enableGracefulRestart:
                 type: boolean
-                description: Asks the peer to keep our routes while we restart. The native backend does so for 15 seconds unless this is false.
+                description: >-
+                  Whether to use BGP graceful restart (RFC 4724), which lets the router keep a node's routes while its
+                  speaker restarts. Defaults to true with the native backend, which requests a restart time of 15
+                  seconds, and to false with the FRR backends. The value cannot be changed after it is set.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
-                  message: EnableGracefulRestart cannot be changed after creation
+                  message: enableGracefulRestart cannot be changed after it is set; delete and re-create the BGPPeer
               ebgpMultiHop:
                 type: boolean
-                description: Whether an eBGP peer is more than one hop away.
+                description: >-
+                  Set to true if the router is an eBGP peer that is more than one hop away. BFD then also uses a
+                  multihop session. Not allowed if peerASN equals myASN. Defaults to false.
               vrf:
                 type: string
-                description: The VRF of the session.
+                description: >-
+                  Name of the Linux VRF device on the node to establish the session in. If omitted, the session uses the
+                  default VRF.
               disableMP:
                 type: boolean
+                description: >-
+                  Deprecated and ignored. Use dualStackAddressFamily to select the address families of a session.
                 default: false
-                description: Deprecated, without effect.
               dualStackAddressFamily:
                 type: boolean
+                description: >-
+                  Whether to advertise both IPv4 and IPv6 routes over the session. Defaults to false, which advertises
+                  only routes of the same address family as peerAddress. Unnumbered sessions always carry both families.
                 default: false
-                description: Whether both address families travel over the session.
               extensions:
                 type: object
+                description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
                 nullable: true
-                description: What upstream does not have; without it everything behaves as upstream.
                 properties:
                   ttlSecurityHops:
                     type: integer
+                    description: >-
+                      Enables TTL security (GTSM, RFC 5082) and sets the maximum number of hops to the router, from 1 to
+                      254. Packets from farther away are dropped. The router must also have TTL security enabled. Must
+                      be at least 2 if ebgpMultiHop is true. Not supported by the frr-k8s backends.
                     format: int32
                     minimum: 1
                     maximum: 254
-                    description: How many hops away the peer is at most; packets from farther away are dropped (GTSM, RFC 5082). The peer needs the same setting.
                   acceptConnections:
                     type: boolean
-                    description: Whether the peer may connect, too. Speakers listen on TCP port 179 while a peer wants that, and only dial otherwise. The FRR backends only dial.
+                    description: >-
+                      Whether the speakers also accept connections that the router initiates. A speaker listens on TCP
+                      port 179 only while one of its peers has this setting. Defaults to false. Supported by the native
+                      backend only.
           status:
             type: object
+            description: Reserved for future use. MetalLB does not write a status for this kind.
   - name: v1beta1
     served: true
     storage: false
@@ -715,88 +955,123 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: BGPPeer is a router to hold BGP sessions with.
+        description: >-
+          BGPPeer defines a router that the speakers establish BGP sessions with. Each selected node has its own
+          session. A BGPAdvertisement determines which routes the router receives.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Address of the router and settings of the BGP sessions.
             required: [myASN, peerASN, peerAddress]
             properties:
               myASN:
                 type: integer
+                description: >-
+                  Autonomous system number (ASN) of the nodes, from 1 to 4294967295. The session is iBGP if the router
+                  has the same ASN, and eBGP otherwise.
                 format: int64
                 minimum: 0
                 maximum: 4294967295
-                description: The local AS number.
               peerASN:
                 type: integer
+                description: Autonomous system number (ASN) of the router, from 1 to 4294967295.
                 format: int64
                 minimum: 0
                 maximum: 4294967295
-                description: The AS number of the peer.
               peerAddress:
                 type: string
-                description: The address to dial.
+                description: IPv4 or IPv6 address of the router. Host names are not supported.
               sourceAddress:
                 type: string
-                description: The local address of the session.
+                description: >-
+                  Local IP address to connect from. The address must exist on the node, so this field is usually
+                  combined with nodeSelectors. If omitted, the kernel selects the source address.
               peerPort:
                 type: integer
+                description: TCP port of the router, up to 16384. Defaults to 179.
                 minimum: 0
                 maximum: 16384
-                description: The port to dial.
               holdTime:
                 type: string
-                description: The hold time to ask for, as a duration such as 90s.
+                description: >-
+                  BGP hold time to propose, as a duration such as 90s. The session is closed if no message arrives
+                  within the lower of the two proposed hold times. Must be 0s, which disables the timer, or from 3s to
+                  65535s. Defaults to three times keepaliveTime. If both are omitted, the native backend uses 90s, and
+                  the FRR backends use FRR's default.
               keepaliveTime:
                 type: string
-                description: The keepalive interval to ask for, as a duration.
+                description: >-
+                  Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults
+                  to one third of the hold time, which is also the longest interval that the native backend uses.
               routerID:
                 type: string
-                description: The BGP identifier to use.
+                description: >-
+                  BGP router ID of the node, written as an IPv4 address. If omitted, the native backend uses the node's
+                  first IPv4 address, or a hash of the node name if the node has no IPv4 address. With the FRR backends,
+                  all peers of a node must use the same router ID.
               nodeSelectors:
                 type: array
-                description: Nodes that peer; all when empty.
+                description: >-
+                  Label selectors for the nodes that connect to this router. A node must match at least one selector. If
+                  empty, all nodes that run a speaker connect.
                 items:
                   type: object
-                  description: A label selector; the values of Exists and DoesNotExist are ignored.
                   properties:
                     matchLabels:
                       type: object
+                      description: >-
+                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
+                        match.
                       additionalProperties:
                         type: string
                     matchExpressions:
                       type: array
+                      description: Requirements on the labels of an object. All requirements must be met.
                       items:
                         type: object
                         required: [key, operator, values]
                         properties:
                           key:
                             type: string
+                            description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: In, NotIn, Exists or DoesNotExist.
+                            description: >-
+                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
+                            description: >-
+                              Label values to compare with. This API version requires at least one value, but ignores
+                              the values for Exists and DoesNotExist.
                             minItems: 1
                             items:
                               type: string
               password:
                 type: string
-                description: The TCP MD5 password.
+                description: >-
+                  Password for TCP MD5 authentication (RFC 2385), up to 80 bytes without spaces. To keep the password in
+                  a Secret, use passwordSecret in v1beta2.
               bfdProfile:
                 type: string
-                description: The BFDProfile that watches the session.
+                description: >-
+                  Name of the BFDProfile to use for fast failure detection. The router must also have BFD enabled. If
+                  omitted, the session does not use BFD.
               ebgpMultiHop:
                 type: boolean
-                description: Whether an eBGP peer is more than one hop away.
+                description: >-
+                  Set to true if the router is an eBGP peer that is more than one hop away. BFD then also uses a
+                  multihop session. Not allowed if peerASN equals myASN. Defaults to false.
           status:
             type: object
+            description: Reserved for future use. MetalLB does not write a status for this kind.
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -838,60 +1113,84 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: BGPSessionState tells how one BGP session of one node fares.
+        description: >-
+          BGPSessionState reports the state of one BGP session between a node and a router. It is created automatically.
+          Do not edit it.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Reserved for future use. This kind only reports a status.
           status:
             type: object
+            description: Current state of the session.
             x-kubernetes-preserve-unknown-fields: true
             properties:
               bgpStatus:
                 type: string
+                description: >-
+                  State of the BGP session, such as Active, OpenSent, or Established (RFC 4271). Routes are advertised
+                  only in the Established state.
               bfdStatus:
                 type: string
+                description: >-
+                  State of the BFD session: up or down (Up or Down if frr-k8s reports it). The value is N/A if the
+                  session does not use BFD.
               node:
                 type: string
+                description: Name of the node that the session belongs to. This field is immutable.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: Value is immutable
               peer:
                 type: string
+                description: >-
+                  IP address of the router, or the interface name for an unnumbered session. This field is immutable.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: Value is immutable
               vrf:
                 type: string
+                description: VRF of the session. Empty for the default VRF. This field is immutable.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: Value is immutable
               extensions:
                 type: object
-                description: What upstream does not have.
+                description: Status information that upstream MetalLB does not report.
                 properties:
                   since:
                     type: string
+                    description: >-
+                      Time when the session entered its current state. If connection attempts keep failing, this is the
+                      time of the first failure.
                     format: date-time
-                    description: Since when the session is in its present state.
                   lastError:
                     type: string
-                    description: Why the session ended last.
+                    description: >-
+                      Reason why the session last failed, or why it cannot advertise the routes of an address family.
                   bfdError:
                     type: string
-                    description: Why BFD does not work on the node, whatever the router does.
+                    description: >-
+                      Problem on the node that prevents BFD from working, such as a port that is already in use.
                   refusedSince:
                     type: string
+                    description: >-
+                      Time since which all attempts to establish the session have failed. Omitted if the session is not
+                      failing.
                     format: date-time
-                    description: Since when the peer refuses connections; absent while it does not.
                   pendingSettings:
                     type: array
-                    description: Settings that have changed and take effect with the next session, such as password.
+                    description: >-
+                      Names of the changed settings that take effect when the session is next established, such as
+                      password.
                     items:
                       type: string
 ---
@@ -916,31 +1215,40 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: Community gives names to BGP communities.
+        description: >-
+          Community defines names for BGP community values. A BGPAdvertisement can use these names in spec.communities.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Community names that this resource defines.
             default: {}
             properties:
               communities:
                 type: array
+                description: Names and the community values that they stand for.
                 items:
                   type: object
                   properties:
                     name:
                       type: string
-                      description: The name by which a BGPAdvertisement refers to the community.
+                      description: >-
+                        Name to use in a BGPAdvertisement, such as no-advertise. Must be unique across all Community
+                        resources.
                     value:
                       type: string
-                      description: A community such as 64512:7 or large:64512:1:2.
+                      description: >-
+                        A standard community, such as 65535:65282, or a large community, such as large:64512:1:2.
           status:
             type: object
+            description: Reserved for future use. MetalLB does not write a status for this kind.
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -973,25 +1281,35 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: ConfigurationState tells whether one component accepts the configuration.
+        description: >-
+          ConfigurationState reports whether the controller or one speaker considers the configuration valid. MetalLB
+          creates one for the controller and one for each speaker. Do not edit it.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           status:
             type: object
+            description: Result of the component's most recent validation of the configuration.
             properties:
               result:
                 type: string
+                description: >-
+                  Valid if the component applied the whole configuration, Invalid if it rejected at least one resource,
+                  or Unknown if it has not validated the configuration yet. The rest of the configuration stays in
+                  effect when a resource is rejected.
                 enum: [Valid, Invalid, Unknown]
               errorSummary:
                 type: string
-                description: The messages of all failing conditions, one a line.
+                description: Configuration errors, one per line. Omitted if the configuration is valid.
               conditions:
                 type: array
+                description: Conditions that list the errors and warnings that the component found in the configuration.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -1000,49 +1318,63 @@ spec:
                   properties:
                     type:
                       type: string
+                      description: Name of the condition.
                       maxLength: 316
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
                       type: string
+                      description: >-
+                        Whether the condition applies: True, False, or Unknown.
                       enum: ["True", "False", Unknown]
                     observedGeneration:
                       type: integer
+                      description: >-
+                        The metadata.generation that the condition is based on. If it is lower than the current
+                        generation, the condition is out of date.
                       format: int64
                       minimum: 0
                     lastTransitionTime:
                       type: string
+                      description: Time when the status of the condition last changed.
                       format: date-time
                     reason:
                       type: string
+                      description: Machine-readable reason for the current status, in CamelCase.
                       minLength: 1
                       maxLength: 1024
                       pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                     message:
                       type: string
+                      description: Human-readable details about the current status. Can be empty.
                       maxLength: 32768
               extensions:
                 type: object
-                description: Beyond upstream's fields.
+                description: Status information that upstream MetalLB does not report.
                 properties:
                   quarantined:
                     type: array
-                    description: Addresses that no Service gets for now, as another host on the link uses them.
+                    description: >-
+                      Addresses that the controller temporarily does not assign, because another host on the network
+                      uses them. Reported by the controller only.
                     items:
                       type: object
                       required: [address, hardwareAddress, until]
                       properties:
                         address:
                           type: string
+                          description: Quarantined IP address.
                         hardwareAddress:
                           type: string
-                          description: The other host's.
+                          description: MAC address of the host that uses the IP address.
                         until:
                           type: string
+                          description: Time when the quarantine ends and the address can be assigned again.
                           format: date-time
-                          description: When it may be given out again.
                   deadNodes:
                     type: array
-                    description: On the object of a speaker, the nodes that it takes for dead. Only with nodeFailure fast.
+                    description: >-
+                      Names of the nodes that this speaker considers failed. Reported by speakers only, and only if
+                      spec.extensions.nodeFailure of the MetalLB resource is Fast.
                     items:
                       type: string
 ---
@@ -1067,24 +1399,32 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: FRRConfiguration is a part of what the frr-k8s daemons configure on nodes.
+        description: >-
+          FRRConfiguration defines part of the FRR configuration of the selected nodes. The frr-k8s daemon on each node
+          merges all FRRConfigurations that select the node. With the frr-k8s backends, each speaker maintains one for
+          its node, and you can add your own.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: FRR settings and the nodes that they apply to.
             x-kubernetes-preserve-unknown-fields: true
             properties:
               bgp:
                 type: object
+                description: BGP routers and BFD profiles to configure.
                 x-kubernetes-preserve-unknown-fields: true
                 properties:
                   routers:
                     type: array
+                    description: BGP router instances to run on the node, one per VRF.
                     items:
                       type: object
                       required: [asn]
@@ -1092,204 +1432,339 @@ spec:
                       properties:
                         asn:
                           type: integer
+                          description: Local autonomous system number (ASN) of the router instance.
                           format: int64
                           minimum: 0
                           maximum: 4294967295
                         id:
                           type: string
+                          description: BGP router ID, written as an IPv4 address.
                         vrf:
                           type: string
+                          description: >-
+                            Name of the Linux VRF that the router instance runs in. If omitted, the default VRF is used.
                         prefixes:
                           type: array
+                          description: >-
+                            Prefixes that the router instance originates, in CIDR notation. A neighbor receives a prefix
+                            only if its toAdvertise field allows the prefix.
                           items:
                             type: string
                         imports:
                           type: array
+                          description: VRFs whose routes are imported into this router instance.
                           items:
                             type: object
                             properties:
                               vrf:
                                 type: string
+                                description: Name of the VRF to import routes from.
                         neighbors:
                           type: array
+                          description: BGP neighbors to establish sessions with.
                           items:
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                             properties:
                               asn:
                                 type: integer
+                                description: >-
+                                  Autonomous system number (ASN) of the neighbor. Set either asn or dynamicASN.
                                 format: int64
                                 minimum: 0
                                 maximum: 4294967295
                               dynamicASN:
                                 type: string
+                                description: >-
+                                  Accepts the ASN that the neighbor sends instead of requiring a specific number. With
+                                  internal, the neighbor must have the local ASN. With external, it must have a
+                                  different ASN. Set either asn or dynamicASN.
                                 enum: [internal, external]
                               localASN:
                                 type: integer
+                                description: >-
+                                  ASN to present to this neighbor instead of the ASN of the router instance. Applies to
+                                  eBGP sessions only.
                                 format: int64
                                 minimum: 0
                                 maximum: 4294967295
                               address:
                                 type: string
+                                description: IP address of the neighbor. Set either address or interface.
                               interface:
                                 type: string
+                                description: >-
+                                  Name of the node's network interface for an unnumbered BGP session. Set either address
+                                  or interface.
                               sourceaddress:
                                 type: string
+                                description: >-
+                                  Local IP address to connect from. If omitted, the kernel selects the source address.
                               port:
                                 type: integer
+                                description: TCP port of the neighbor, up to 16384. Defaults to 179.
                                 minimum: 0
                                 maximum: 16384
                               password:
                                 type: string
+                                description: >-
+                                  Password for TCP MD5 authentication (RFC 2385). Cannot be combined with
+                                  passwordSecret.
                               passwordSecret:
                                 type: object
+                                description: >-
+                                  Secret that contains the password for TCP MD5 authentication in the key named
+                                  password. The Secret must have the type kubernetes.io/basic-auth and be in the
+                                  namespace of frr-k8s. Cannot be combined with password.
                                 x-kubernetes-map-type: atomic
                                 properties:
                                   name:
                                     type: string
+                                    description: Name of the Secret.
                                   namespace:
                                     type: string
+                                    description: >-
+                                      Namespace of the Secret, which must be the namespace that frr-k8s runs in.
                               holdTime:
                                 type: string
+                                description: >-
+                                  BGP hold time to propose, as a duration such as 90s. If omitted, FRR's default
+                                  applies.
                               keepaliveTime:
                                 type: string
+                                description: >-
+                                  Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must be shorter
+                                  than holdTime. If omitted, FRR's default applies.
                               connectTime:
                                 type: string
+                                description: >-
+                                  Time to wait between connection attempts, as a duration in whole seconds, such as 10s.
+                                  If omitted, FRR's default applies.
                               ebgpMultiHop:
                                 type: boolean
+                                description: >-
+                                  Set to true if the neighbor is an eBGP peer that is more than one hop away. Defaults
+                                  to false.
                               bfdProfile:
                                 type: string
+                                description: >-
+                                  Name of the entry in spec.bgp.bfdProfiles to use for this session. If omitted, the
+                                  session does not use BFD.
                               enableGracefulRestart:
                                 type: boolean
+                                description: >-
+                                  Whether to use BGP graceful restart (RFC 4724), which lets the neighbor keep the
+                                  node's routes while FRR restarts. Defaults to false.
                               dualStackAddressFamily:
                                 type: boolean
+                                description: >-
+                                  Whether to exchange both IPv4 and IPv6 routes over the session. Defaults to false,
+                                  which exchanges only routes of the same address family as the neighbor's address.
                               disableMP:
                                 type: boolean
+                                description: >-
+                                  Deprecated. Use dualStackAddressFamily to select the address families of a session.
                               toAdvertise:
                                 type: object
+                                description: >-
+                                  Prefixes to advertise to the neighbor, and their attributes. If omitted, nothing is
+                                  advertised.
                                 x-kubernetes-preserve-unknown-fields: true
                                 properties:
                                   allowed:
                                     type: object
+                                    description: >-
+                                      Selects which of the router instance's prefixes are advertised to the neighbor.
                                     x-kubernetes-preserve-unknown-fields: true
                                     properties:
                                       prefixes:
                                         type: array
+                                        description: >-
+                                          Prefixes to advertise if mode is filtered, in CIDR notation. Each must also be
+                                          listed in the prefixes of the router instance.
                                         items:
                                           type: string
                                       mode:
                                         type: string
+                                        description: >-
+                                          Set to all to advertise all prefixes of the router instance, or to filtered to
+                                          advertise only the listed prefixes. Defaults to filtered.
                                         enum: [all, filtered]
                                   withLocalPref:
                                     type: array
+                                    description: Local preference values to set on advertised prefixes.
                                     items:
                                       type: object
                                       properties:
                                         localPref:
                                           type: integer
+                                          description: BGP LOCAL_PREF attribute to set. Applies to iBGP sessions only.
                                           format: int64
                                           minimum: 0
                                           maximum: 4294967295
                                         prefixes:
                                           type: array
+                                          description: >-
+                                            Prefixes that get this local preference, in CIDR notation. Each must be
+                                            allowed for the neighbor.
                                           minItems: 1
                                           items:
                                             type: string
                                   withCommunity:
                                     type: array
+                                    description: BGP communities to attach to advertised prefixes.
                                     items:
                                       type: object
                                       properties:
                                         community:
                                           type: string
+                                          description: >-
+                                            A standard community, such as 64512:7, or a large community, such as
+                                            large:64512:1:2.
                                         prefixes:
                                           type: array
+                                          description: >-
+                                            Prefixes that get this community, in CIDR notation. Each must be allowed for
+                                            the neighbor.
                                           minItems: 1
                                           items:
                                             type: string
                               toReceive:
                                 type: object
+                                description: Routes to accept from the neighbor. If omitted, no routes are accepted.
                                 x-kubernetes-preserve-unknown-fields: true
                                 properties:
                                   allowed:
                                     type: object
+                                    description: Selects which of the neighbor's routes are accepted.
                                     x-kubernetes-preserve-unknown-fields: true
                                     properties:
                                       prefixes:
                                         type: array
+                                        description: >-
+                                          Prefix filters that a route must match if mode is filtered. A route must match
+                                          at least one filter.
                                         items:
                                           type: object
                                           properties:
                                             prefix:
                                               type: string
+                                              description: >-
+                                                Prefix to match, in CIDR notation. Without le and ge, only this exact
+                                                prefix matches.
                                             le:
                                               type: integer
+                                              description: >-
+                                                Matches routes within the prefix whose prefix length is less than or
+                                                equal to this value, from 1 to 128.
                                               format: int32
                                               minimum: 1
                                               maximum: 128
                                             ge:
                                               type: integer
+                                              description: >-
+                                                Matches routes within the prefix whose prefix length is greater than or
+                                                equal to this value, from 1 to 128.
                                               format: int32
                                               minimum: 1
                                               maximum: 128
                                       mode:
                                         type: string
+                                        description: >-
+                                          Set to all to accept all routes, or to filtered to accept only routes that
+                                          match the listed prefixes. Defaults to filtered.
                                         enum: [all, filtered]
                   bfdProfiles:
                     type: array
+                    description: BFD profiles that neighbors can refer to by name.
                     items:
                       type: object
                       required: [name]
                       properties:
                         name:
                           type: string
+                          description: Name of the profile, for use in the bfdProfile field of a neighbor.
                         receiveInterval:
                           type: integer
+                          description: >-
+                            Minimum interval at which the node can receive BFD control packets, in milliseconds, from 10
+                            to 60000. Defaults to 300.
                           format: int32
                           minimum: 10
                           maximum: 60000
                         transmitInterval:
                           type: integer
+                          description: >-
+                            Minimum interval at which the node sends BFD control packets, in milliseconds, from 10 to
+                            60000. Defaults to 300.
                           format: int32
                           minimum: 10
                           maximum: 60000
                         detectMultiplier:
                           type: integer
+                          description: >-
+                            Number of consecutive control packets that the peer can miss before it declares the session
+                            down, from 2 to 255. Defaults to 3. The peer's detection time is this number multiplied by
+                            the negotiated transmit interval.
                           format: int32
                           minimum: 2
                           maximum: 255
                         echoInterval:
                           type: integer
+                          description: >-
+                            Minimum interval between BFD echo packets, in milliseconds, from 10 to 60000. Defaults to
+                            50. Echo packets are sent only if echoMode is true.
                           format: int32
                           minimum: 10
                           maximum: 60000
                         echoMode:
                           type: boolean
+                          description: >-
+                            Whether the node sends BFD echo packets, which the neighbor loops back. Echo mode is not
+                            available on multihop sessions. Defaults to false.
                         passiveMode:
                           type: boolean
+                          description: >-
+                            Whether the node waits for the peer to send the first BFD control packet. At least one side
+                            of a session must be active. Defaults to false.
                         minimumTtl:
                           type: integer
+                          description: >-
+                            Lowest TTL that is accepted in incoming BFD control packets, from 1 to 254. Applies to
+                            multihop sessions only. Defaults to 254.
                           format: int32
                           minimum: 1
                           maximum: 254
               raw:
                 type: object
+                description: >-
+                  Text in FRR's own configuration syntax to append to the generated configuration. An error in this text
+                  can prevent FRR from loading the configuration.
                 properties:
                   priority:
                     type: integer
+                    description: >-
+                      Order in which the text is appended if several FRRConfigurations select a node. Text with a higher
+                      priority is appended later.
                   rawConfig:
                     type: string
+                    description: Text to append, in the syntax of frr.conf.
               nodeSelector:
                 type: object
-                description: A label selector.
+                description: >-
+                  Label selector for the nodes that this configuration applies to. If empty, it applies to all nodes.
                 x-kubernetes-map-type: atomic
                 properties:
                   matchLabels:
                     type: object
+                    description: >-
+                      Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
+                      match.
                     additionalProperties:
                       type: string
                   matchExpressions:
                     type: array
+                    description: Requirements on the labels of an object. All requirements must be met.
                     x-kubernetes-list-type: atomic
                     items:
                       type: object
@@ -1297,16 +1772,23 @@ spec:
                       properties:
                         key:
                           type: string
+                          description: Label key that the requirement applies to.
                         operator:
                           type: string
-                          description: In, NotIn, Exists or DoesNotExist.
+                          description: >-
+                            How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
                         values:
                           type: array
+                          description: >-
+                            Label values to compare with. Required for In and NotIn, and must be empty for Exists and
+                            DoesNotExist.
                           x-kubernetes-list-type: atomic
                           items:
                             type: string
           status:
             type: object
+            description: >-
+              Reserved for future use. See the FRRNodeState of a node for the result of applying the configuration.
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -1329,22 +1811,29 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: FRRK8sConfiguration holds settings of the frr-k8s daemons.
+        description: >-
+          FRRK8sConfiguration holds settings for the frr-k8s daemons. It is used only with the frr-k8s backends.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Settings for the frr-k8s daemons.
             x-kubernetes-preserve-unknown-fields: true
             properties:
               logLevel:
                 type: string
+                description: >-
+                  Log level of the frr-k8s daemons: all, debug, info, warn, error, or none.
           status:
             type: object
+            description: Reserved for future use. MetalLB does not write a status for this kind.
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -1367,26 +1856,39 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: FRRNodeState tells what FRR runs on one node.
+        description: >-
+          FRRNodeState reports the state of FRR on the node with the same name. The frr-k8s daemon creates it. Do not
+          edit it.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Reserved for future use. This kind only reports a status.
           status:
             type: object
+            description: Running configuration of FRR and the result of the last attempt to change it.
             x-kubernetes-preserve-unknown-fields: true
             properties:
               runningConfig:
                 type: string
+                description: Configuration that FRR is currently running, in the syntax of frr.conf.
               lastConversionResult:
                 type: string
+                description: >-
+                  Result of the last attempt to merge the node's FRRConfigurations into an FRR configuration. The value
+                  is success or an error message.
               lastReloadResult:
                 type: string
+                description: >-
+                  Result of the last attempt to load the configuration into FRR. The value is success or an error
+                  message.
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -1419,58 +1921,83 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: IPAddressPool is a set of addresses for Services of type LoadBalancer.
+        description: >-
+          IPAddressPool defines the IP addresses that MetalLB can assign to LoadBalancer Services. The addresses become
+          reachable only if an L2Advertisement or a BGPAdvertisement selects the pool.
         required: [spec]
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Addresses of the pool and the Services that can use them.
             required: [addresses]
             properties:
               addresses:
                 type: array
-                description: CIDRs, or ranges with a hyphen.
+                description: >-
+                  IPv4 and IPv6 addresses of the pool. Each entry is a CIDR block, such as 192.0.2.0/24, or an inclusive
+                  range, such as 192.0.2.10-192.0.2.50. Entries must not overlap with each other or with another pool.
                 items:
                   type: string
               autoAssign:
                 type: boolean
+                description: >-
+                  Whether MetalLB assigns addresses from this pool automatically. If false, a Service gets an address
+                  from this pool only if it requests the pool or one of its addresses. Defaults to true.
                 default: true
-                description: Whether Services get addresses from this pool without asking for it.
               avoidBuggyIPs:
                 type: boolean
+                description: >-
+                  Whether to skip IPv4 addresses that end in .0 or .255, which some network devices drop. Defaults to
+                  false.
                 default: false
-                description: Never use IPv4 addresses that end in .0 or .255.
               serviceAllocation:
                 type: object
+                description: >-
+                  Restricts the pool to certain namespaces or Services and sets its priority among matching pools. A
+                  Service must satisfy both the namespace and the Service restrictions. MetalLB tries matching pools
+                  that have this field before pools that do not. If omitted, any Service can use the pool.
                 nullable: true
-                description: Which Services may use this pool, and how much they prefer it.
                 properties:
                   priority:
                     type: integer
-                    description: Lower positive numbers come first; 0 comes last.
+                    description: >-
+                      Priority of the pool if several pools with serviceAllocation match a Service. Lower numbers are
+                      tried first, and 1 is the highest priority. Pools with priority 0, the default, are tried last.
+                      Pools with equal priority are tried in name order.
                   namespaces:
                     type: array
+                    description: >-
+                      Names of the namespaces whose Services can use the pool. If both this field and namespaceSelectors
+                      are empty, all namespaces can use it.
                     items:
                       type: string
                   namespaceSelectors:
                     type: array
-                    description: Selectors on the labels of namespaces; any may match.
+                    description: >-
+                      Label selectors for the namespaces whose Services can use the pool, in addition to those listed in
+                      namespaces. A namespace must match at least one selector.
                     items:
                       type: object
-                      description: A label selector.
                       x-kubernetes-map-type: atomic
                       properties:
                         matchLabels:
                           type: object
+                          description: >-
+                            Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
+                            match.
                           additionalProperties:
                             type: string
                         matchExpressions:
                           type: array
+                          description: Requirements on the labels of an object. All requirements must be met.
                           x-kubernetes-list-type: atomic
                           items:
                             type: object
@@ -1478,28 +2005,38 @@ spec:
                             properties:
                               key:
                                 type: string
+                                description: Label key that the requirement applies to.
                               operator:
                                 type: string
-                                description: In, NotIn, Exists or DoesNotExist.
+                                description: >-
+                                  How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
                               values:
                                 type: array
+                                description: >-
+                                  Label values to compare with. Required for In and NotIn, and must be empty for Exists
+                                  and DoesNotExist.
                                 x-kubernetes-list-type: atomic
                                 items:
                                   type: string
                   serviceSelectors:
                     type: array
-                    description: Selectors on the labels of Services; any may match.
+                    description: >-
+                      Label selectors for the Services that can use the pool. A Service must match at least one
+                      selector. If empty, the labels of the Service are not checked.
                     items:
                       type: object
-                      description: A label selector.
                       x-kubernetes-map-type: atomic
                       properties:
                         matchLabels:
                           type: object
+                          description: >-
+                            Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
+                            match.
                           additionalProperties:
                             type: string
                         matchExpressions:
                           type: array
+                          description: Requirements on the labels of an object. All requirements must be met.
                           x-kubernetes-list-type: atomic
                           items:
                             type: object
@@ -1507,29 +2044,41 @@ spec:
                             properties:
                               key:
                                 type: string
+                                description: Label key that the requirement applies to.
                               operator:
                                 type: string
-                                description: In, NotIn, Exists or DoesNotExist.
+                                description: >-
+                                  How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
                               values:
                                 type: array
+                                description: >-
+                                  Label values to compare with. Required for In and NotIn, and must be empty for Exists
+                                  and DoesNotExist.
                                 x-kubernetes-list-type: atomic
                                 items:
                                   type: string
           status:
             type: object
+            description: Number of assigned and available addresses, as reported by the controller.
             required: [assignedIPv4, assignedIPv6, availableIPv4, availableIPv6]
             properties:
               assignedIPv4:
                 type: integer
+                description: Number of IPv4 addresses that are assigned to Services. A shared address counts once.
                 format: int64
               assignedIPv6:
                 type: integer
+                description: Number of IPv6 addresses that are assigned to Services. A shared address counts once.
                 format: int64
               availableIPv4:
                 type: integer
+                description: Number of IPv4 addresses that are not assigned.
                 format: int64
               availableIPv6:
                 type: integer
+                description: >-
+                  Number of IPv6 addresses that are not assigned. For very large pools, the value is capped at the
+                  largest signed 64-bit integer.
                 format: int64
 ---
 apiVersion: apiextensions.k8s.io/v1
@@ -1567,37 +2116,51 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: L2Advertisement announces the addresses of pools with ARP and NDP.
+        description: >-
+          L2Advertisement announces the assigned addresses of IPAddressPools on the local network, using ARP for IPv4
+          and NDP for IPv6. One node at a time receives the traffic for each address.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: >-
+              Which addresses are announced, from which nodes, and on which interfaces. An empty spec announces all
+              pools and makes all nodes and interfaces eligible.
             default: {}
             properties:
               ipAddressPools:
                 type: array
-                description: Pools by name; without names and selectors, all pools.
+                description: >-
+                  Names of the IPAddressPools to advertise. If both this field and ipAddressPoolSelectors are empty, all
+                  pools are advertised.
                 items:
                   type: string
               ipAddressPoolSelectors:
                 type: array
-                description: Pools by label, beside those that are named.
+                description: >-
+                  Label selectors for the IPAddressPools to advertise, in addition to the pools in ipAddressPools. A
+                  pool must match at least one selector. If both fields are empty, all pools are advertised.
                 items:
                   type: object
-                  description: A label selector.
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
+                      description: >-
+                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
+                        match.
                       additionalProperties:
                         type: string
                     matchExpressions:
                       type: array
+                      description: Requirements on the labels of an object. All requirements must be met.
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
@@ -1605,28 +2168,38 @@ spec:
                         properties:
                           key:
                             type: string
+                            description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: In, NotIn, Exists or DoesNotExist.
+                            description: >-
+                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
+                            description: >-
+                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
+                              DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
               nodeSelectors:
                 type: array
-                description: Nodes that may announce; all when empty.
+                description: >-
+                  Label selectors for the nodes that can announce the addresses. A node must match at least one
+                  selector. If empty, all nodes that run a speaker are eligible.
                 items:
                   type: object
-                  description: A label selector.
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
+                      description: >-
+                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
+                        match.
                       additionalProperties:
                         type: string
                     matchExpressions:
                       type: array
+                      description: Requirements on the labels of an object. All requirements must be met.
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
@@ -1634,33 +2207,45 @@ spec:
                         properties:
                           key:
                             type: string
+                            description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: In, NotIn, Exists or DoesNotExist.
+                            description: >-
+                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
+                            description: >-
+                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
+                              DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
               interfaces:
                 type: array
-                description: Host interfaces to announce on; all when empty.
+                description: >-
+                  Names of the network interfaces to announce on, such as eth1. If empty, all interfaces are used,
+                  except those that the speaker excludes, such as container interfaces.
                 items:
                   type: string
               serviceSelectors:
                 type: array
-                description: Services of the pools that are announced; all when empty.
+                description: >-
+                  Label selectors for the Services to announce. A Service must match at least one selector. If empty,
+                  all Services with an address from the selected pools are announced.
                 items:
                   type: object
-                  description: A label selector.
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
+                      description: >-
+                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
+                        match.
                       additionalProperties:
                         type: string
                     matchExpressions:
                       type: array
+                      description: Requirements on the labels of an object. All requirements must be met.
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
@@ -1668,37 +2253,51 @@ spec:
                         properties:
                           key:
                             type: string
+                            description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: In, NotIn, Exists or DoesNotExist.
+                            description: >-
+                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
+                            description: >-
+                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
+                              DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
               preferredNodeSelectors:
                 type: array
-                description: Nodes that rather announce; the weights of all that match add up.
+                description: >-
+                  Preferences for the node that announces an address. The weights of all entries that match a node are
+                  added up, and eligible nodes with the highest total are chosen first. Other eligible nodes remain
+                  available for failover.
                 items:
                   type: object
                   required: [weight, preference]
                   properties:
                     weight:
                       type: integer
+                      description: Weight that is added to the total of each matching node, from 1 to 100.
                       format: int32
                       minimum: 1
                       maximum: 100
                     preference:
                       type: object
-                      description: A label selector; an empty one matches every node.
+                      description: >-
+                        Label selector for the nodes that receive the weight. An empty selector matches all nodes.
                       x-kubernetes-map-type: atomic
                       properties:
                         matchLabels:
                           type: object
+                          description: >-
+                            Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
+                            match.
                           additionalProperties:
                             type: string
                         matchExpressions:
                           type: array
+                          description: Requirements on the labels of an object. All requirements must be met.
                           x-kubernetes-list-type: atomic
                           items:
                             type: object
@@ -1706,93 +2305,134 @@ spec:
                             properties:
                               key:
                                 type: string
+                                description: Label key that the requirement applies to.
                               operator:
                                 type: string
-                                description: In, NotIn, Exists or DoesNotExist.
+                                description: >-
+                                  How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
                               values:
                                 type: array
+                                description: >-
+                                  Label values to compare with. Required for In and NotIn, and must be empty for Exists
+                                  and DoesNotExist.
                                 x-kubernetes-list-type: atomic
                                 items:
                                   type: string
               extensions:
                 type: object
+                description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
                 nullable: true
-                description: Beyond upstream's fields.
                 properties:
                   duplicateAddressDetection:
                     type: string
-                    description: Whether an address that is given out for the first time is announced only when nobody else on the link has it; Enabled by default.
+                    description: >-
+                      Whether to check that no other host on the network uses a newly assigned address before announcing
+                      it: Enabled (the default) or Disabled. The check takes about 0.3 seconds and does not delay
+                      failover.
                     enum: [Enabled, Disabled]
                   gratuitousRefreshSeconds:
                     type: integer
+                    description: >-
+                      Interval at which to repeat gratuitous ARP and unsolicited NDP messages for each address, in
+                      seconds, from 10 to 86400. If omitted, spec.speakerGratuitousARPInterval of the MetalLB resource
+                      applies, and by default the messages are not repeated periodically.
                     format: int32
-                    description: How often the network is told again who has an address; never by default.
                     minimum: 10
                     maximum: 86400
                   drainOn:
                     type: array
-                    description: What makes a node leave its addresses to other nodes that may announce them. Cordoned is kubectl cordon, OutOfService the taint of that name; the others are conditions of the Node since Kubernetes 1.37.
+                    description: >-
+                      Node states that move addresses to another node, provided that another eligible node exists.
+                      Cordoned means that the node is unschedulable. OutOfService means that it has the
+                      node.kubernetes.io/out-of-service taint. The other values are Node conditions that require
+                      Kubernetes 1.37 or later. If omitted, none of these states has an effect.
                     items:
                       type: string
                       enum: [Cordoned, OutOfService, MaintenancePlanned, DrainInProgress, Drained, MaintenanceInProgress, GracefulNodeShutdownInProgress]
                   ownership:
                     type: string
-                    description: Which node has an address. upstream, the default, leaves it to a hash of names, so that a node that comes back takes its addresses back. With balanced, a new address goes to the node with the fewest, and an address stays where it is until its node fails, is drained, or metallb rebalance moves it.
-                    enum: [upstream, balanced]
+                    description: >-
+                      How addresses are distributed among nodes. With Upstream, the default, a hash determines the node,
+                      so a node that recovers takes its addresses back. With Balanced, a new address goes to the node
+                      that has the fewest addresses, and stays there until the node fails or is drained, or until you
+                      run "metallb rebalance". Balanced takes effect only when all speakers support it. The lowercase
+                      spellings are deprecated but still accepted.
+                    enum: [Upstream, Balanced, upstream, balanced]
                   onRestart:
                     type: string
-                    description: Whether an address stays with its node while the speaker there restarts. With Keep, the default, open connections live on, and another node answers ARP and NDP in its place. Move gives the address to another node, as upstream does; it is for networks whose switches inspect ARP.
+                    description: >-
+                      What happens to a node's addresses while its speaker restarts. With Keep, the default, the
+                      addresses stay on the node and another node responds to ARP and NDP requests on its behalf, so
+                      connections stay open. With Move, the addresses fail over to another node. Use Move if your
+                      switches use dynamic ARP inspection.
                     enum: [Keep, Move]
                   addressResolution:
                     type: string
-                    description: Whether nodes answer ARP and NDP for the addresses; Enabled by default. Disabled is for networks that emulate ARP, where floatingIPHook moves the addresses.
+                    description: >-
+                      Whether nodes respond to ARP and NDP requests for the addresses: Enabled (the default) or
+                      Disabled. Use Disabled together with floatingIPHook in cloud networks that do not learn addresses
+                      from ARP.
                     enum: [Enabled, Disabled]
                   floatingIPHook:
                     type: object
+                    description: >-
+                      HTTPS endpoint that MetalLB calls whenever an address moves to a different node. Use this in cloud
+                      networks where only the provider's API can move an address.
                     nullable: true
-                    description: An endpoint that is called whenever an address gets another node, for clouds in which only an API can move it. samples/floating-ip describes the request.
                     required: [url]
                     properties:
                       url:
                         type: string
-                        description: Where the call goes; HTTPS only.
+                        description: >-
+                          URL to call, such as https://floating-ip.example.org/move. Must use HTTPS and must not contain
+                          a user name or password.
                         pattern: ^https://[^/]
                         maxLength: 2048
                       secretName:
                         type: string
-                        description: A Secret in MetalLB's namespace. Each entry is sent as a header, such as Authorization; ca.crt holds the authorities to trust instead of the usual ones.
+                        description: >-
+                          Name of a Secret in MetalLB's namespace. Each key of the Secret is sent as an HTTP header,
+                          such as Authorization. The exception is ca.crt, which contains the CA certificates to trust
+                          instead of the default ones.
           status:
             type: object
+            description: Results of the calls to spec.extensions.floatingIPHook. Empty if no hook is configured.
             properties:
               extensions:
                 type: object
-                description: Beyond upstream's fields.
+                description: Status information that upstream MetalLB does not report.
                 properties:
                   floatingIPs:
                     type: array
-                    description: What came of the calls of floatingIPHook, by address.
+                    description: State of the most recent floatingIPHook call for each address.
                     items:
                       type: object
                       required: [address, node, number, state]
                       properties:
                         address:
                           type: string
+                          description: IP address that the call moves.
                         node:
                           type: string
-                          description: The node that the address is to go to.
+                          description: Name of the node that the address is being moved to.
                         previousNode:
                           type: string
-                          description: The node that had the address, as far as the endpoint accepted.
+                          description: Name of the previous node that the endpoint accepted for this address.
                         number:
                           type: integer
+                          description: >-
+                            Sequence number that increases each time the address moves to a different node. The endpoint
+                            can use it to discard outdated requests.
                           format: int64
-                          description: Rises with every new node.
                         state:
                           type: string
+                          description: >-
+                            Calling while MetalLB is still trying to call the endpoint, or Accepted after the endpoint
+                            has accepted the move.
                           enum: [Calling, Accepted]
                         message:
                           type: string
-                          description: Why the last call was not accepted.
+                          description: Reason why the most recent call failed.
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -1828,129 +2468,209 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: MetalLB installs MetalLB in the namespace of the operator; its name must be metallb.
+        description: >-
+          MetalLB instructs the operator to deploy the controller and the speakers. The resource must be named metallb
+          and be in the operator's namespace. Deleting it removes these components, but keeps the pools, peers, and
+          advertisements.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Settings for the controller and the speakers. All fields are optional.
             default: {}
             properties:
               image:
                 type: string
-                description: Deprecated and without effect.
+                description: Deprecated and ignored. The operator's environment variables determine the images.
               nodeSelector:
                 type: object
+                description: >-
+                  Labels that a node must have to run a speaker. Only nodes that run a speaker can announce addresses.
+                  If omitted, speakers run on all Linux nodes whose taints they tolerate.
                 nullable: true
-                description: Nodes that run speakers.
                 additionalProperties:
                   type: string
               speakerTolerations:
                 type: array
-                description: Tolerations of the speakers, beside those for control-plane nodes.
+                description: >-
+                  Additional tolerations for the speaker Pods. Speakers always tolerate the NoSchedule taints of control
+                  plane nodes.
                 items:
                   type: object
                   properties:
                     key:
                       type: string
+                      description: Taint key to tolerate. An empty key with the Exists operator matches all taints.
                     operator:
                       type: string
+                      description: >-
+                        How the taint's value is compared: Equal (the default) or Exists, which matches any value.
                     value:
                       type: string
+                      description: Taint value to tolerate. Must be empty if the operator is Exists.
                     effect:
                       type: string
+                      description: >-
+                        Taint effect to tolerate: NoSchedule, PreferNoSchedule, or NoExecute. If empty, all effects are
+                        tolerated.
                     tolerationSeconds:
                       type: integer
+                      description: >-
+                        Number of seconds that the Pod keeps running after the taint is added. Requires the NoExecute
+                        effect. If omitted, the taint is tolerated indefinitely.
                       format: int64
               logLevel:
                 type: string
-                description: Log level of controller and speakers; info when empty.
+                description: >-
+                  Log level of the controller and the speakers: all, debug, info, warn, error, or none. Defaults to
+                  info.
                 enum: [all, debug, info, warn, error, none]
               controllerNodeSelector:
                 type: object
+                description: >-
+                  Labels that a node must have to run the controller. If omitted, the controller can run on any Linux
+                  node.
                 nullable: true
-                description: Nodes that may run the controller.
                 additionalProperties:
                   type: string
               controllerTolerations:
                 type: array
-                description: Tolerations of the controller.
+                description: Tolerations for the controller Pods.
                 items:
                   type: object
                   properties:
                     key:
                       type: string
+                      description: Taint key to tolerate. An empty key with the Exists operator matches all taints.
                     operator:
                       type: string
+                      description: >-
+                        How the taint's value is compared: Equal (the default) or Exists, which matches any value.
                     value:
                       type: string
+                      description: Taint value to tolerate. Must be empty if the operator is Exists.
                     effect:
                       type: string
+                      description: >-
+                        Taint effect to tolerate: NoSchedule, PreferNoSchedule, or NoExecute. If empty, all effects are
+                        tolerated.
                     tolerationSeconds:
                       type: integer
+                      description: >-
+                        Number of seconds that the Pod keeps running after the taint is added. Requires the NoExecute
+                        effect. If omitted, the taint is tolerated indefinitely.
                       format: int64
               controllerConfig:
                 type: object
+                description: Scheduling, resource, and annotation settings for the controller Pods.
                 nullable: true
-                description: Settings of the controller Pods.
                 properties:
                   priorityClassName:
                     type: string
+                    description: >-
+                      Name of the PriorityClass for the controller Pods. Defaults to system-cluster-critical if the
+                      namespace allows that class. Set an empty string to use no class.
                   runtimeClassName:
                     type: string
+                    description: >-
+                      Name of the RuntimeClass for the controller Pods. If omitted, the default container runtime is
+                      used.
                   affinity:
                     type: object
+                    description: Affinity rules for the controller Pods, in the same format as spec.affinity of a Pod.
                     nullable: true
-                    description: Replaces the affinity of the Pods; a core/v1 Affinity.
                     properties:
                       nodeAffinity:
                         type: object
+                        description: Rules that select nodes by their labels or fields.
                         nullable: true
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             type: array
+                            description: >-
+                              Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node
+                              satisfies them.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
                               required: [preference, weight]
                               properties:
-                                weight: {type: integer, format: int32}
+                                weight:
+                                  type: integer
+                                  description: Weight of this rule relative to the other preferred rules, from 1 to 100.
+                                  format: int32
                                 preference:
                                   type: object
+                                  description: Requirements that a node must meet to receive the weight.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
+                                      description: >-
+                                        Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                          key:
+                                            type: string
+                                            description: Label key that the requirement applies to.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the label is compared with values: In, NotIn, Exists, DoesNotExist,
+                                              Gt, or Lt.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Label values to compare with. Required for In and NotIn, empty for Exists
+                                              and DoesNotExist, and a single integer for Gt and Lt.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
                                     matchFields:
                                       type: array
+                                      description: Requirements on the fields of a node. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                          key:
+                                            type: string
+                                            description: >-
+                                              Node field that the requirement applies to. Only metadata.name is
+                                              supported.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the field is compared with values: In or NotIn.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Value to compare the field with. The list must have exactly one entry.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
                           requiredDuringSchedulingIgnoredDuringExecution:
                             type: object
+                            description: >-
+                              Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not
+                              evicted if the rules stop being satisfied.
                             nullable: true
                             x-kubernetes-map-type: atomic
                             required: [nodeSelectorTerms]
                             properties:
                               nodeSelectorTerms:
                                 type: array
+                                description: >-
+                                  Sets of node requirements. A node must meet all requirements of at least one set.
                                 x-kubernetes-list-type: atomic
                                 items:
                                   type: object
@@ -1958,219 +2678,528 @@ spec:
                                   properties:
                                     matchExpressions:
                                       type: array
+                                      description: >-
+                                        Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                          key:
+                                            type: string
+                                            description: Label key that the requirement applies to.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the label is compared with values: In, NotIn, Exists, DoesNotExist,
+                                              Gt, or Lt.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Label values to compare with. Required for In and NotIn, empty for Exists
+                                              and DoesNotExist, and a single integer for Gt and Lt.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
                                     matchFields:
                                       type: array
+                                      description: Requirements on the fields of a node. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                          key:
+                                            type: string
+                                            description: >-
+                                              Node field that the requirement applies to. Only metadata.name is
+                                              supported.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the field is compared with values: In or NotIn.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Value to compare the field with. The list must have exactly one entry.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
                       podAffinity:
                         type: object
+                        description: Rules that place the Pods in the same topology domain as certain other Pods.
                         nullable: true
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             type: array
+                            description: >-
+                              Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node
+                              satisfies them.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
                               required: [podAffinityTerm, weight]
                               properties:
-                                weight: {type: integer, format: int32}
+                                weight:
+                                  type: integer
+                                  description: Weight of this rule relative to the other preferred rules, from 1 to 100.
+                                  format: int32
                                 podAffinityTerm:
                                   type: object
+                                  description: The other Pods and the topology domain that this rule refers to.
                                   required: [topologyKey]
                                   properties:
-                                    topologyKey: {type: string}
+                                    topologyKey:
+                                      type: string
+                                      description: >-
+                                        Node label that defines the topology domain, such as kubernetes.io/hostname.
+                                        Nodes with the same value are in the same domain.
                                     labelSelector:
                                       type: object
+                                      description: >-
+                                        Label selector for the other Pods. If omitted, the rule matches no Pods.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
+                                          description: >-
+                                            Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
                                             required: [key, operator]
                                             properties:
-                                              key: {type: string}
-                                              operator: {type: string}
-                                              values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                        matchLabels: {type: object, additionalProperties: {type: string}}
+                                              key:
+                                                type: string
+                                                description: Label key that the requirement applies to.
+                                              operator:
+                                                type: string
+                                                description: >-
+                                                  How the label is compared with values: In, NotIn, Exists, or
+                                                  DoesNotExist.
+                                              values:
+                                                type: array
+                                                description: >-
+                                                  Label values to compare with. Required for In and NotIn, and must be
+                                                  empty for Exists and DoesNotExist.
+                                                x-kubernetes-list-type: atomic
+                                                items: {type: string}
+                                        matchLabels:
+                                          type: object
+                                          description: >-
+                                            Labels that an object must have, as key-value pairs. All pairs and all
+                                            matchExpressions must match.
+                                          additionalProperties: {type: string}
                                     namespaceSelector:
                                       type: object
+                                      description: >-
+                                        Label selector for the namespaces of the other Pods, in addition to those listed
+                                        in namespaces. An empty selector matches all namespaces.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
+                                          description: >-
+                                            Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
                                             required: [key, operator]
                                             properties:
-                                              key: {type: string}
-                                              operator: {type: string}
-                                              values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                        matchLabels: {type: object, additionalProperties: {type: string}}
-                                    namespaces: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    matchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    mismatchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                              key:
+                                                type: string
+                                                description: Label key that the requirement applies to.
+                                              operator:
+                                                type: string
+                                                description: >-
+                                                  How the label is compared with values: In, NotIn, Exists, or
+                                                  DoesNotExist.
+                                              values:
+                                                type: array
+                                                description: >-
+                                                  Label values to compare with. Required for In and NotIn, and must be
+                                                  empty for Exists and DoesNotExist.
+                                                x-kubernetes-list-type: atomic
+                                                items: {type: string}
+                                        matchLabels:
+                                          type: object
+                                          description: >-
+                                            Labels that an object must have, as key-value pairs. All pairs and all
+                                            matchExpressions must match.
+                                          additionalProperties: {type: string}
+                                    namespaces:
+                                      type: array
+                                      description: >-
+                                        Namespaces of the other Pods. If both this field and namespaceSelector are
+                                        omitted, the Pod's own namespace is used.
+                                      x-kubernetes-list-type: atomic
+                                      items: {type: string}
+                                    matchLabelKeys:
+                                      type: array
+                                      description: >-
+                                        Label keys for which the other Pods must have the same value as the Pod being
+                                        scheduled.
+                                      x-kubernetes-list-type: atomic
+                                      items: {type: string}
+                                    mismatchLabelKeys:
+                                      type: array
+                                      description: >-
+                                        Label keys for which the other Pods must not have the same value as the Pod
+                                        being scheduled.
+                                      x-kubernetes-list-type: atomic
+                                      items: {type: string}
                           requiredDuringSchedulingIgnoredDuringExecution:
                             type: array
+                            description: >-
+                              Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not
+                              evicted if the rules stop being satisfied.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
                               required: [topologyKey]
                               properties:
-                                topologyKey: {type: string}
+                                topologyKey:
+                                  type: string
+                                  description: >-
+                                    Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes
+                                    with the same value are in the same domain.
                                 labelSelector:
                                   type: object
+                                  description: Label selector for the other Pods. If omitted, the rule matches no Pods.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
+                                      description: >-
+                                        Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    matchLabels: {type: object, additionalProperties: {type: string}}
+                                          key:
+                                            type: string
+                                            description: Label key that the requirement applies to.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Label values to compare with. Required for In and NotIn, and must be empty
+                                              for Exists and DoesNotExist.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
+                                    matchLabels:
+                                      type: object
+                                      description: >-
+                                        Labels that an object must have, as key-value pairs. All pairs and all
+                                        matchExpressions must match.
+                                      additionalProperties: {type: string}
                                 namespaceSelector:
                                   type: object
+                                  description: >-
+                                    Label selector for the namespaces of the other Pods, in addition to those listed in
+                                    namespaces. An empty selector matches all namespaces.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
+                                      description: >-
+                                        Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    matchLabels: {type: object, additionalProperties: {type: string}}
-                                namespaces: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                matchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                mismatchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                          key:
+                                            type: string
+                                            description: Label key that the requirement applies to.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Label values to compare with. Required for In and NotIn, and must be empty
+                                              for Exists and DoesNotExist.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
+                                    matchLabels:
+                                      type: object
+                                      description: >-
+                                        Labels that an object must have, as key-value pairs. All pairs and all
+                                        matchExpressions must match.
+                                      additionalProperties: {type: string}
+                                namespaces:
+                                  type: array
+                                  description: >-
+                                    Namespaces of the other Pods. If both this field and namespaceSelector are omitted,
+                                    the Pod's own namespace is used.
+                                  x-kubernetes-list-type: atomic
+                                  items: {type: string}
+                                matchLabelKeys:
+                                  type: array
+                                  description: >-
+                                    Label keys for which the other Pods must have the same value as the Pod being
+                                    scheduled.
+                                  x-kubernetes-list-type: atomic
+                                  items: {type: string}
+                                mismatchLabelKeys:
+                                  type: array
+                                  description: >-
+                                    Label keys for which the other Pods must not have the same value as the Pod being
+                                    scheduled.
+                                  x-kubernetes-list-type: atomic
+                                  items: {type: string}
                       podAntiAffinity:
                         type: object
+                        description: Rules that keep the Pods out of the topology domains of certain other Pods.
                         nullable: true
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             type: array
+                            description: >-
+                              Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node
+                              satisfies them.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
                               required: [podAffinityTerm, weight]
                               properties:
-                                weight: {type: integer, format: int32}
+                                weight:
+                                  type: integer
+                                  description: Weight of this rule relative to the other preferred rules, from 1 to 100.
+                                  format: int32
                                 podAffinityTerm:
                                   type: object
+                                  description: The other Pods and the topology domain that this rule refers to.
                                   required: [topologyKey]
                                   properties:
-                                    topologyKey: {type: string}
+                                    topologyKey:
+                                      type: string
+                                      description: >-
+                                        Node label that defines the topology domain, such as kubernetes.io/hostname.
+                                        Nodes with the same value are in the same domain.
                                     labelSelector:
                                       type: object
+                                      description: >-
+                                        Label selector for the other Pods. If omitted, the rule matches no Pods.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
+                                          description: >-
+                                            Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
                                             required: [key, operator]
                                             properties:
-                                              key: {type: string}
-                                              operator: {type: string}
-                                              values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                        matchLabels: {type: object, additionalProperties: {type: string}}
+                                              key:
+                                                type: string
+                                                description: Label key that the requirement applies to.
+                                              operator:
+                                                type: string
+                                                description: >-
+                                                  How the label is compared with values: In, NotIn, Exists, or
+                                                  DoesNotExist.
+                                              values:
+                                                type: array
+                                                description: >-
+                                                  Label values to compare with. Required for In and NotIn, and must be
+                                                  empty for Exists and DoesNotExist.
+                                                x-kubernetes-list-type: atomic
+                                                items: {type: string}
+                                        matchLabels:
+                                          type: object
+                                          description: >-
+                                            Labels that an object must have, as key-value pairs. All pairs and all
+                                            matchExpressions must match.
+                                          additionalProperties: {type: string}
                                     namespaceSelector:
                                       type: object
+                                      description: >-
+                                        Label selector for the namespaces of the other Pods, in addition to those listed
+                                        in namespaces. An empty selector matches all namespaces.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
+                                          description: >-
+                                            Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
                                             required: [key, operator]
                                             properties:
-                                              key: {type: string}
-                                              operator: {type: string}
-                                              values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                        matchLabels: {type: object, additionalProperties: {type: string}}
-                                    namespaces: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    matchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    mismatchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                              key:
+                                                type: string
+                                                description: Label key that the requirement applies to.
+                                              operator:
+                                                type: string
+                                                description: >-
+                                                  How the label is compared with values: In, NotIn, Exists, or
+                                                  DoesNotExist.
+                                              values:
+                                                type: array
+                                                description: >-
+                                                  Label values to compare with. Required for In and NotIn, and must be
+                                                  empty for Exists and DoesNotExist.
+                                                x-kubernetes-list-type: atomic
+                                                items: {type: string}
+                                        matchLabels:
+                                          type: object
+                                          description: >-
+                                            Labels that an object must have, as key-value pairs. All pairs and all
+                                            matchExpressions must match.
+                                          additionalProperties: {type: string}
+                                    namespaces:
+                                      type: array
+                                      description: >-
+                                        Namespaces of the other Pods. If both this field and namespaceSelector are
+                                        omitted, the Pod's own namespace is used.
+                                      x-kubernetes-list-type: atomic
+                                      items: {type: string}
+                                    matchLabelKeys:
+                                      type: array
+                                      description: >-
+                                        Label keys for which the other Pods must have the same value as the Pod being
+                                        scheduled.
+                                      x-kubernetes-list-type: atomic
+                                      items: {type: string}
+                                    mismatchLabelKeys:
+                                      type: array
+                                      description: >-
+                                        Label keys for which the other Pods must not have the same value as the Pod
+                                        being scheduled.
+                                      x-kubernetes-list-type: atomic
+                                      items: {type: string}
                           requiredDuringSchedulingIgnoredDuringExecution:
                             type: array
+                            description: >-
+                              Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not
+                              evicted if the rules stop being satisfied.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
                               required: [topologyKey]
                               properties:
-                                topologyKey: {type: string}
+                                topologyKey:
+                                  type: string
+                                  description: >-
+                                    Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes
+                                    with the same value are in the same domain.
                                 labelSelector:
                                   type: object
+                                  description: Label selector for the other Pods. If omitted, the rule matches no Pods.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
+                                      description: >-
+                                        Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    matchLabels: {type: object, additionalProperties: {type: string}}
+                                          key:
+                                            type: string
+                                            description: Label key that the requirement applies to.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Label values to compare with. Required for In and NotIn, and must be empty
+                                              for Exists and DoesNotExist.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
+                                    matchLabels:
+                                      type: object
+                                      description: >-
+                                        Labels that an object must have, as key-value pairs. All pairs and all
+                                        matchExpressions must match.
+                                      additionalProperties: {type: string}
                                 namespaceSelector:
                                   type: object
+                                  description: >-
+                                    Label selector for the namespaces of the other Pods, in addition to those listed in
+                                    namespaces. An empty selector matches all namespaces.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
+                                      description: >-
+                                        Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    matchLabels: {type: object, additionalProperties: {type: string}}
-                                namespaces: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                matchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                mismatchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                          key:
+                                            type: string
+                                            description: Label key that the requirement applies to.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Label values to compare with. Required for In and NotIn, and must be empty
+                                              for Exists and DoesNotExist.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
+                                    matchLabels:
+                                      type: object
+                                      description: >-
+                                        Labels that an object must have, as key-value pairs. All pairs and all
+                                        matchExpressions must match.
+                                      additionalProperties: {type: string}
+                                namespaces:
+                                  type: array
+                                  description: >-
+                                    Namespaces of the other Pods. If both this field and namespaceSelector are omitted,
+                                    the Pod's own namespace is used.
+                                  x-kubernetes-list-type: atomic
+                                  items: {type: string}
+                                matchLabelKeys:
+                                  type: array
+                                  description: >-
+                                    Label keys for which the other Pods must have the same value as the Pod being
+                                    scheduled.
+                                  x-kubernetes-list-type: atomic
+                                  items: {type: string}
+                                mismatchLabelKeys:
+                                  type: array
+                                  description: >-
+                                    Label keys for which the other Pods must not have the same value as the Pod being
+                                    scheduled.
+                                  x-kubernetes-list-type: atomic
+                                  items: {type: string}
                   annotations:
                     type: object
+                    description: Annotations to add to the controller Pods.
                     nullable: true
-                    description: Added to the Pod template.
                     additionalProperties:
                       type: string
                   resources:
                     type: object
+                    description: >-
+                      CPU and memory requests and limits for the controller container, in the same format as in a Pod.
+                      If omitted, the container has no limits, and requests 100m of CPU if the Pod has a system-critical
+                      priority class.
                     nullable: true
-                    description: Resources of the main container; a core/v1 ResourceRequirements.
                     properties:
                       claims:
                         type: array
+                        description: >-
+                          Resource claims that the container uses, for dynamic resource allocation. Each entry must
+                          refer to a resource claim of the Pod.
                         nullable: true
                         x-kubernetes-list-type: map
                         x-kubernetes-list-map-keys: [name]
@@ -2180,10 +3209,14 @@ spec:
                           properties:
                             name:
                               type: string
+                              description: Name of an entry in spec.resourceClaims of the Pod.
                             request:
                               type: string
+                              description: Name of a request within the claim. If empty, the whole claim is used.
                       limits:
                         type: object
+                        description: >-
+                          Maximum amount of each resource that the container can use, such as 200Mi for memory.
                         nullable: true
                         additionalProperties:
                           anyOf:
@@ -2193,6 +3226,7 @@ spec:
                           x-kubernetes-int-or-string: true
                       requests:
                         type: object
+                        description: Amount of each resource to reserve for the container, such as 100m for cpu.
                         nullable: true
                         additionalProperties:
                           anyOf:
@@ -2202,62 +3236,107 @@ spec:
                           x-kubernetes-int-or-string: true
               speakerConfig:
                 type: object
+                description: Scheduling, resource, and annotation settings for the speaker Pods.
                 nullable: true
-                description: Settings of the speaker Pods.
                 properties:
                   priorityClassName:
                     type: string
+                    description: >-
+                      Name of the PriorityClass for the speaker Pods. Defaults to system-node-critical if the namespace
+                      allows that class. Set an empty string to use no class.
                   runtimeClassName:
                     type: string
+                    description: >-
+                      Name of the RuntimeClass for the speaker Pods. If omitted, the default container runtime is used.
                   affinity:
                     type: object
+                    description: Affinity rules for the speaker Pods, in the same format as spec.affinity of a Pod.
                     nullable: true
-                    description: Replaces the affinity of the Pods; a core/v1 Affinity.
                     properties:
                       nodeAffinity:
                         type: object
+                        description: Rules that select nodes by their labels or fields.
                         nullable: true
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             type: array
+                            description: >-
+                              Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node
+                              satisfies them.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
                               required: [preference, weight]
                               properties:
-                                weight: {type: integer, format: int32}
+                                weight:
+                                  type: integer
+                                  description: Weight of this rule relative to the other preferred rules, from 1 to 100.
+                                  format: int32
                                 preference:
                                   type: object
+                                  description: Requirements that a node must meet to receive the weight.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
+                                      description: >-
+                                        Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                          key:
+                                            type: string
+                                            description: Label key that the requirement applies to.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the label is compared with values: In, NotIn, Exists, DoesNotExist,
+                                              Gt, or Lt.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Label values to compare with. Required for In and NotIn, empty for Exists
+                                              and DoesNotExist, and a single integer for Gt and Lt.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
                                     matchFields:
                                       type: array
+                                      description: Requirements on the fields of a node. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                          key:
+                                            type: string
+                                            description: >-
+                                              Node field that the requirement applies to. Only metadata.name is
+                                              supported.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the field is compared with values: In or NotIn.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Value to compare the field with. The list must have exactly one entry.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
                           requiredDuringSchedulingIgnoredDuringExecution:
                             type: object
+                            description: >-
+                              Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not
+                              evicted if the rules stop being satisfied.
                             nullable: true
                             x-kubernetes-map-type: atomic
                             required: [nodeSelectorTerms]
                             properties:
                               nodeSelectorTerms:
                                 type: array
+                                description: >-
+                                  Sets of node requirements. A node must meet all requirements of at least one set.
                                 x-kubernetes-list-type: atomic
                                 items:
                                   type: object
@@ -2265,219 +3344,528 @@ spec:
                                   properties:
                                     matchExpressions:
                                       type: array
+                                      description: >-
+                                        Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                          key:
+                                            type: string
+                                            description: Label key that the requirement applies to.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the label is compared with values: In, NotIn, Exists, DoesNotExist,
+                                              Gt, or Lt.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Label values to compare with. Required for In and NotIn, empty for Exists
+                                              and DoesNotExist, and a single integer for Gt and Lt.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
                                     matchFields:
                                       type: array
+                                      description: Requirements on the fields of a node. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                          key:
+                                            type: string
+                                            description: >-
+                                              Node field that the requirement applies to. Only metadata.name is
+                                              supported.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the field is compared with values: In or NotIn.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Value to compare the field with. The list must have exactly one entry.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
                       podAffinity:
                         type: object
+                        description: Rules that place the Pods in the same topology domain as certain other Pods.
                         nullable: true
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             type: array
+                            description: >-
+                              Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node
+                              satisfies them.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
                               required: [podAffinityTerm, weight]
                               properties:
-                                weight: {type: integer, format: int32}
+                                weight:
+                                  type: integer
+                                  description: Weight of this rule relative to the other preferred rules, from 1 to 100.
+                                  format: int32
                                 podAffinityTerm:
                                   type: object
+                                  description: The other Pods and the topology domain that this rule refers to.
                                   required: [topologyKey]
                                   properties:
-                                    topologyKey: {type: string}
+                                    topologyKey:
+                                      type: string
+                                      description: >-
+                                        Node label that defines the topology domain, such as kubernetes.io/hostname.
+                                        Nodes with the same value are in the same domain.
                                     labelSelector:
                                       type: object
+                                      description: >-
+                                        Label selector for the other Pods. If omitted, the rule matches no Pods.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
+                                          description: >-
+                                            Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
                                             required: [key, operator]
                                             properties:
-                                              key: {type: string}
-                                              operator: {type: string}
-                                              values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                        matchLabels: {type: object, additionalProperties: {type: string}}
+                                              key:
+                                                type: string
+                                                description: Label key that the requirement applies to.
+                                              operator:
+                                                type: string
+                                                description: >-
+                                                  How the label is compared with values: In, NotIn, Exists, or
+                                                  DoesNotExist.
+                                              values:
+                                                type: array
+                                                description: >-
+                                                  Label values to compare with. Required for In and NotIn, and must be
+                                                  empty for Exists and DoesNotExist.
+                                                x-kubernetes-list-type: atomic
+                                                items: {type: string}
+                                        matchLabels:
+                                          type: object
+                                          description: >-
+                                            Labels that an object must have, as key-value pairs. All pairs and all
+                                            matchExpressions must match.
+                                          additionalProperties: {type: string}
                                     namespaceSelector:
                                       type: object
+                                      description: >-
+                                        Label selector for the namespaces of the other Pods, in addition to those listed
+                                        in namespaces. An empty selector matches all namespaces.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
+                                          description: >-
+                                            Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
                                             required: [key, operator]
                                             properties:
-                                              key: {type: string}
-                                              operator: {type: string}
-                                              values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                        matchLabels: {type: object, additionalProperties: {type: string}}
-                                    namespaces: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    matchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    mismatchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                              key:
+                                                type: string
+                                                description: Label key that the requirement applies to.
+                                              operator:
+                                                type: string
+                                                description: >-
+                                                  How the label is compared with values: In, NotIn, Exists, or
+                                                  DoesNotExist.
+                                              values:
+                                                type: array
+                                                description: >-
+                                                  Label values to compare with. Required for In and NotIn, and must be
+                                                  empty for Exists and DoesNotExist.
+                                                x-kubernetes-list-type: atomic
+                                                items: {type: string}
+                                        matchLabels:
+                                          type: object
+                                          description: >-
+                                            Labels that an object must have, as key-value pairs. All pairs and all
+                                            matchExpressions must match.
+                                          additionalProperties: {type: string}
+                                    namespaces:
+                                      type: array
+                                      description: >-
+                                        Namespaces of the other Pods. If both this field and namespaceSelector are
+                                        omitted, the Pod's own namespace is used.
+                                      x-kubernetes-list-type: atomic
+                                      items: {type: string}
+                                    matchLabelKeys:
+                                      type: array
+                                      description: >-
+                                        Label keys for which the other Pods must have the same value as the Pod being
+                                        scheduled.
+                                      x-kubernetes-list-type: atomic
+                                      items: {type: string}
+                                    mismatchLabelKeys:
+                                      type: array
+                                      description: >-
+                                        Label keys for which the other Pods must not have the same value as the Pod
+                                        being scheduled.
+                                      x-kubernetes-list-type: atomic
+                                      items: {type: string}
                           requiredDuringSchedulingIgnoredDuringExecution:
                             type: array
+                            description: >-
+                              Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not
+                              evicted if the rules stop being satisfied.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
                               required: [topologyKey]
                               properties:
-                                topologyKey: {type: string}
+                                topologyKey:
+                                  type: string
+                                  description: >-
+                                    Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes
+                                    with the same value are in the same domain.
                                 labelSelector:
                                   type: object
+                                  description: Label selector for the other Pods. If omitted, the rule matches no Pods.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
+                                      description: >-
+                                        Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    matchLabels: {type: object, additionalProperties: {type: string}}
+                                          key:
+                                            type: string
+                                            description: Label key that the requirement applies to.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Label values to compare with. Required for In and NotIn, and must be empty
+                                              for Exists and DoesNotExist.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
+                                    matchLabels:
+                                      type: object
+                                      description: >-
+                                        Labels that an object must have, as key-value pairs. All pairs and all
+                                        matchExpressions must match.
+                                      additionalProperties: {type: string}
                                 namespaceSelector:
                                   type: object
+                                  description: >-
+                                    Label selector for the namespaces of the other Pods, in addition to those listed in
+                                    namespaces. An empty selector matches all namespaces.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
+                                      description: >-
+                                        Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    matchLabels: {type: object, additionalProperties: {type: string}}
-                                namespaces: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                matchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                mismatchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                          key:
+                                            type: string
+                                            description: Label key that the requirement applies to.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Label values to compare with. Required for In and NotIn, and must be empty
+                                              for Exists and DoesNotExist.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
+                                    matchLabels:
+                                      type: object
+                                      description: >-
+                                        Labels that an object must have, as key-value pairs. All pairs and all
+                                        matchExpressions must match.
+                                      additionalProperties: {type: string}
+                                namespaces:
+                                  type: array
+                                  description: >-
+                                    Namespaces of the other Pods. If both this field and namespaceSelector are omitted,
+                                    the Pod's own namespace is used.
+                                  x-kubernetes-list-type: atomic
+                                  items: {type: string}
+                                matchLabelKeys:
+                                  type: array
+                                  description: >-
+                                    Label keys for which the other Pods must have the same value as the Pod being
+                                    scheduled.
+                                  x-kubernetes-list-type: atomic
+                                  items: {type: string}
+                                mismatchLabelKeys:
+                                  type: array
+                                  description: >-
+                                    Label keys for which the other Pods must not have the same value as the Pod being
+                                    scheduled.
+                                  x-kubernetes-list-type: atomic
+                                  items: {type: string}
                       podAntiAffinity:
                         type: object
+                        description: Rules that keep the Pods out of the topology domains of certain other Pods.
                         nullable: true
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             type: array
+                            description: >-
+                              Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node
+                              satisfies them.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
                               required: [podAffinityTerm, weight]
                               properties:
-                                weight: {type: integer, format: int32}
+                                weight:
+                                  type: integer
+                                  description: Weight of this rule relative to the other preferred rules, from 1 to 100.
+                                  format: int32
                                 podAffinityTerm:
                                   type: object
+                                  description: The other Pods and the topology domain that this rule refers to.
                                   required: [topologyKey]
                                   properties:
-                                    topologyKey: {type: string}
+                                    topologyKey:
+                                      type: string
+                                      description: >-
+                                        Node label that defines the topology domain, such as kubernetes.io/hostname.
+                                        Nodes with the same value are in the same domain.
                                     labelSelector:
                                       type: object
+                                      description: >-
+                                        Label selector for the other Pods. If omitted, the rule matches no Pods.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
+                                          description: >-
+                                            Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
                                             required: [key, operator]
                                             properties:
-                                              key: {type: string}
-                                              operator: {type: string}
-                                              values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                        matchLabels: {type: object, additionalProperties: {type: string}}
+                                              key:
+                                                type: string
+                                                description: Label key that the requirement applies to.
+                                              operator:
+                                                type: string
+                                                description: >-
+                                                  How the label is compared with values: In, NotIn, Exists, or
+                                                  DoesNotExist.
+                                              values:
+                                                type: array
+                                                description: >-
+                                                  Label values to compare with. Required for In and NotIn, and must be
+                                                  empty for Exists and DoesNotExist.
+                                                x-kubernetes-list-type: atomic
+                                                items: {type: string}
+                                        matchLabels:
+                                          type: object
+                                          description: >-
+                                            Labels that an object must have, as key-value pairs. All pairs and all
+                                            matchExpressions must match.
+                                          additionalProperties: {type: string}
                                     namespaceSelector:
                                       type: object
+                                      description: >-
+                                        Label selector for the namespaces of the other Pods, in addition to those listed
+                                        in namespaces. An empty selector matches all namespaces.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
+                                          description: >-
+                                            Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
                                             required: [key, operator]
                                             properties:
-                                              key: {type: string}
-                                              operator: {type: string}
-                                              values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                        matchLabels: {type: object, additionalProperties: {type: string}}
-                                    namespaces: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    matchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    mismatchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                              key:
+                                                type: string
+                                                description: Label key that the requirement applies to.
+                                              operator:
+                                                type: string
+                                                description: >-
+                                                  How the label is compared with values: In, NotIn, Exists, or
+                                                  DoesNotExist.
+                                              values:
+                                                type: array
+                                                description: >-
+                                                  Label values to compare with. Required for In and NotIn, and must be
+                                                  empty for Exists and DoesNotExist.
+                                                x-kubernetes-list-type: atomic
+                                                items: {type: string}
+                                        matchLabels:
+                                          type: object
+                                          description: >-
+                                            Labels that an object must have, as key-value pairs. All pairs and all
+                                            matchExpressions must match.
+                                          additionalProperties: {type: string}
+                                    namespaces:
+                                      type: array
+                                      description: >-
+                                        Namespaces of the other Pods. If both this field and namespaceSelector are
+                                        omitted, the Pod's own namespace is used.
+                                      x-kubernetes-list-type: atomic
+                                      items: {type: string}
+                                    matchLabelKeys:
+                                      type: array
+                                      description: >-
+                                        Label keys for which the other Pods must have the same value as the Pod being
+                                        scheduled.
+                                      x-kubernetes-list-type: atomic
+                                      items: {type: string}
+                                    mismatchLabelKeys:
+                                      type: array
+                                      description: >-
+                                        Label keys for which the other Pods must not have the same value as the Pod
+                                        being scheduled.
+                                      x-kubernetes-list-type: atomic
+                                      items: {type: string}
                           requiredDuringSchedulingIgnoredDuringExecution:
                             type: array
+                            description: >-
+                              Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not
+                              evicted if the rules stop being satisfied.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
                               required: [topologyKey]
                               properties:
-                                topologyKey: {type: string}
+                                topologyKey:
+                                  type: string
+                                  description: >-
+                                    Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes
+                                    with the same value are in the same domain.
                                 labelSelector:
                                   type: object
+                                  description: Label selector for the other Pods. If omitted, the rule matches no Pods.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
+                                      description: >-
+                                        Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    matchLabels: {type: object, additionalProperties: {type: string}}
+                                          key:
+                                            type: string
+                                            description: Label key that the requirement applies to.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Label values to compare with. Required for In and NotIn, and must be empty
+                                              for Exists and DoesNotExist.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
+                                    matchLabels:
+                                      type: object
+                                      description: >-
+                                        Labels that an object must have, as key-value pairs. All pairs and all
+                                        matchExpressions must match.
+                                      additionalProperties: {type: string}
                                 namespaceSelector:
                                   type: object
+                                  description: >-
+                                    Label selector for the namespaces of the other Pods, in addition to those listed in
+                                    namespaces. An empty selector matches all namespaces.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
+                                      description: >-
+                                        Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    matchLabels: {type: object, additionalProperties: {type: string}}
-                                namespaces: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                matchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                mismatchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                          key:
+                                            type: string
+                                            description: Label key that the requirement applies to.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Label values to compare with. Required for In and NotIn, and must be empty
+                                              for Exists and DoesNotExist.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
+                                    matchLabels:
+                                      type: object
+                                      description: >-
+                                        Labels that an object must have, as key-value pairs. All pairs and all
+                                        matchExpressions must match.
+                                      additionalProperties: {type: string}
+                                namespaces:
+                                  type: array
+                                  description: >-
+                                    Namespaces of the other Pods. If both this field and namespaceSelector are omitted,
+                                    the Pod's own namespace is used.
+                                  x-kubernetes-list-type: atomic
+                                  items: {type: string}
+                                matchLabelKeys:
+                                  type: array
+                                  description: >-
+                                    Label keys for which the other Pods must have the same value as the Pod being
+                                    scheduled.
+                                  x-kubernetes-list-type: atomic
+                                  items: {type: string}
+                                mismatchLabelKeys:
+                                  type: array
+                                  description: >-
+                                    Label keys for which the other Pods must not have the same value as the Pod being
+                                    scheduled.
+                                  x-kubernetes-list-type: atomic
+                                  items: {type: string}
                   annotations:
                     type: object
+                    description: Annotations to add to the speaker Pods.
                     nullable: true
-                    description: Added to the Pod template.
                     additionalProperties:
                       type: string
                   resources:
                     type: object
+                    description: >-
+                      CPU and memory requests and limits for the speaker container, in the same format as in a Pod. If
+                      omitted, the container has no limits, and requests 100m of CPU if the Pod has a system-critical
+                      priority class.
                     nullable: true
-                    description: Resources of the main container; a core/v1 ResourceRequirements.
                     properties:
                       claims:
                         type: array
+                        description: >-
+                          Resource claims that the container uses, for dynamic resource allocation. Each entry must
+                          refer to a resource claim of the Pod.
                         nullable: true
                         x-kubernetes-list-type: map
                         x-kubernetes-list-map-keys: [name]
@@ -2487,10 +3875,14 @@ spec:
                           properties:
                             name:
                               type: string
+                              description: Name of an entry in spec.resourceClaims of the Pod.
                             request:
                               type: string
+                              description: Name of a request within the claim. If empty, the whole claim is used.
                       limits:
                         type: object
+                        description: >-
+                          Maximum amount of each resource that the container can use, such as 200Mi for memory.
                         nullable: true
                         additionalProperties:
                           anyOf:
@@ -2500,6 +3892,7 @@ spec:
                           x-kubernetes-int-or-string: true
                       requests:
                         type: object
+                        description: Amount of each resource to reserve for the container, such as 100m for cpu.
                         nullable: true
                         additionalProperties:
                           anyOf:
@@ -2509,68 +3902,112 @@ spec:
                           x-kubernetes-int-or-string: true
               loadBalancerClass:
                 type: string
-                description: Handle only Services of this class; without one, only Services that have none.
+                description: >-
+                  Load balancer class that MetalLB handles, such as example.com/metallb. If set, MetalLB handles only
+                  Services with this value in spec.loadBalancerClass. If omitted, it handles only Services that have no
+                  class.
                 pattern: ^([a-z0-9A-Z]([\w.\-]*[a-z0-9A-Z])?/)?[a-z0-9A-Z]([\w.\-]*[a-z0-9A-Z])?$
               bgpBackend:
                 type: string
-                description: native, frr, frr-k8s or frr-k8s-external. Where it is unset, speakers keep the backend that they have, and new ones are native.
+                description: >-
+                  BGP implementation to use: native (built into the speaker), frr (FRR in the speaker Pod), frr-k8s
+                  (deployed by the operator), or frr-k8s-external (deployed separately). If omitted, existing speakers
+                  keep their backend. New installations use native, or frr-k8s-external if the operator runs with
+                  DEPLOY_FRRK8S_FROM_CNO set to true.
               speakerGratuitousARPInterval:
                 type: string
-                description: How often speakers repeat the gratuitous ARP of each address, such as 60s, for L2Advertisements that say nothing of their own; never when unset or 0.
+                description: >-
+                  Interval at which speakers repeat gratuitous ARP and unsolicited NDP messages for each address, as a
+                  duration such as 60s. An L2Advertisement can override it with
+                  spec.extensions.gratuitousRefreshSeconds. If omitted or 0, the messages are not repeated periodically.
               frrk8sConfig:
                 type: object
+                description: Settings for the frr-k8s and frr-k8s-external backends.
                 nullable: true
                 properties:
                   alwaysBlock:
                     type: array
-                    description: CIDRs that frr-k8s never accepts.
+                    description: >-
+                      CIDR blocks for which frr-k8s never accepts routes from a peer, such as the Pod and Service
+                      networks. Applies only if bgpBackend is frr-k8s.
                     items:
                       type: string
                   namespace:
                     type: string
-                    description: Where an external frr-k8s runs.
+                    description: >-
+                      Namespace that frr-k8s runs in if bgpBackend is frr-k8s-external. Required for that backend,
+                      unless the operator has the FRRK8S_EXTERNAL_NAMESPACE environment variable.
                   secretPassthrough:
                     type: boolean
-                    description: Hand references to password Secrets to an external frr-k8s.
+                    description: >-
+                      Whether to pass the passwordSecret reference of a BGPPeer to frr-k8s instead of the password
+                      itself. The Secret must then exist in the namespace of frr-k8s. Applies only if bgpBackend is
+                      frr-k8s-external. Defaults to false.
               extensions:
                 type: object
+                description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
                 nullable: true
-                description: What upstream does not have; without it everything behaves as upstream.
                 properties:
                   gossipProfile:
                     type: string
-                    description: How fast the speakers notice the death of a node. Without it, within a second once all speakers are of this version or newer, and about 6 seconds beside others. upstream, about 6 seconds always; fast, within a second also beside speakers of upstream, for four times the traffic.
-                    enum: [upstream, fast]
+                    description: >-
+                      How quickly speakers detect a failed node. If omitted, detection takes about 1 second when all
+                      speakers support fast detection, and about 6 seconds otherwise. With Upstream, it always takes
+                      about 6 seconds. With Fast, it takes about 1 second even alongside upstream MetalLB speakers, at
+                      the cost of about four times as much gossip traffic. The lowercase spellings are deprecated but
+                      still accepted.
+                    enum: [Upstream, Fast, upstream, fast]
                   bmpCollector:
                     type: object
+                    description: >-
+                      BGP Monitoring Protocol (BMP, RFC 7854) collector that the speakers report their sessions and
+                      advertised routes to. Supported by the native backend only.
                     nullable: true
-                    description: A collector of the BGP Monitoring Protocol (RFC 7854) that is told about the BGP sessions of the speakers. For the native backend.
                     required: [address, port]
                     properties:
                       address:
                         type: string
-                        description: An IP address.
+                        description: IPv4 or IPv6 address of the collector. Host names are not supported.
                       port:
                         type: integer
+                        description: TCP port of the collector, from 1 to 65535.
                         minimum: 1
                         maximum: 65535
                   bfdScheduling:
                     type: string
-                    description: How the speakers' BFD gets processor time. normal, the default, like every process; realtime, before all ordinary processes of the node, for short detection times on busy nodes. The speakers then have the capability SYS_NICE. For the native backend.
-                    enum: [normal, realtime]
+                    description: >-
+                      CPU scheduling policy of the speaker's BFD thread: Normal (the default) or Realtime. Realtime runs
+                      BFD ahead of ordinary processes, which prevents false failures with short BFD intervals on busy
+                      nodes, and adds the SYS_NICE capability to the speakers. Supported by the native backend only. The
+                      lowercase spellings are deprecated but still accepted.
+                    enum: [Normal, Realtime, normal, realtime]
                   nodeFailure:
                     type: string
-                    description: When Services stop using the Pods of a node that died. Unset, when Kubernetes notices, 40 to 50 seconds later; fast, once more than half of all speakers take the node for dead, about a second later. The controller then sets the condition Ready of these Pods to False, so operators of databases may fail over as soon. Needs Kubernetes 1.30.
-                    enum: [fast]
+                    description: >-
+                      Set to Fast to remove the Pods of a failed node from Services within about 2 seconds, instead of
+                      the 40 to 50 seconds that Kubernetes takes. When a majority of the speakers report the node as
+                      failed, the controller sets the Ready condition of these Pods to False. Database operators that
+                      watch Pod readiness can then also fail over sooner. Requires Kubernetes 1.30 or later and at least
+                      three nodes. The lowercase spelling is deprecated but still accepted.
+                    enum: [Fast, fast]
                   hostRules:
                     type: string
-                    description: Whether announced addresses behave like a host. Enabled, they answer ping while a Service behind them works, and refuse connections to ports that no Service has. Each speaker keeps an nftables table for that, inet metallb, and has the capability NET_ADMIN. For kube-proxy in nftables or iptables mode. Disabled, the default, they do neither, as upstream.
+                    description: >-
+                      Whether announced addresses behave like host addresses: Enabled or Disabled (the default). If
+                      enabled, an address responds to ping while one of its Services is working, and rejects connections
+                      to ports that no Service uses. Each speaker then maintains the nftables table "inet metallb" and
+                      has the NET_ADMIN capability. Requires kube-proxy in nftables or iptables mode.
                     enum: [Enabled, Disabled]
           status:
             type: object
+            description: State of the installation, as reported by the operator.
             properties:
               conditions:
                 type: array
+                description: >-
+                  Conditions of the installation: Available (all components are ready), Progressing (a rollout is in
+                  progress), Degraded (a problem needs attention), Upgradeable (the components are ready and not
+                  degraded), and PlatformSupported (the cluster meets MetalLB's requirements).
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -2579,25 +4016,34 @@ spec:
                   properties:
                     type:
                       type: string
+                      description: Name of the condition.
                       maxLength: 316
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
                       type: string
+                      description: >-
+                        Whether the condition applies: True, False, or Unknown.
                       enum: ["True", "False", Unknown]
                     observedGeneration:
                       type: integer
+                      description: >-
+                        The metadata.generation that the condition is based on. If it is lower than the current
+                        generation, the condition is out of date.
                       format: int64
                       minimum: 0
                     lastTransitionTime:
                       type: string
+                      description: Time when the status of the condition last changed.
                       format: date-time
                     reason:
                       type: string
+                      description: Machine-readable reason for the current status, in CamelCase.
                       minLength: 1
                       maxLength: 1024
                       pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                     message:
                       type: string
+                      description: Human-readable details about the current status. Can be empty.
                       maxLength: 32768
 ---
 apiVersion: apiextensions.k8s.io/v1
@@ -2631,37 +4077,46 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: ServiceBGPStatus tells to which peers one node announces a Service.
+        description: >-
+          ServiceBGPStatus reports the BGP peers that one node advertises a Service to. Speakers create it in MetalLB's
+          namespace. Do not edit it.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Reserved for future use. This kind only reports a status.
           status:
             type: object
+            description: The Service, the node that advertises it, and the peers that it is advertised to.
             properties:
               node:
                 type: string
+                description: Name of the node that advertises the Service. This field is immutable.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: Value is immutable
               serviceName:
                 type: string
+                description: Name of the Service. This field is immutable.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: Value is immutable
               serviceNamespace:
                 type: string
+                description: Namespace of the Service. This field is immutable.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: Value is immutable
               peers:
                 type: array
-                description: Names of the BGPPeers, sorted.
+                description: Names of the BGPPeers that the node advertises the Service to, in alphabetical order.
                 items:
                   type: string
 ---
@@ -2696,99 +4151,128 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: ServiceL2Status tells which node announces a Service with ARP and NDP.
+        description: >-
+          ServiceL2Status reports the node that announces a Service in layer 2 mode. Speakers create it in MetalLB's
+          namespace. Do not edit it.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Reserved for future use. This kind only reports a status.
           status:
             type: object
+            description: The Service, the node that announces it, and details of the announcement.
             properties:
               node:
                 type: string
-                description: The node that announces the Service.
+                description: Name of the node that announces the Service. This field is immutable.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: Value is immutable
               serviceName:
                 type: string
+                description: Name of the Service. This field is immutable.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: Value is immutable
               serviceNamespace:
                 type: string
+                description: Namespace of the Service. This field is immutable.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: Value is immutable
               interfaces:
                 type: array
-                description: The interfaces in use; absent when all are.
+                description: >-
+                  Network interfaces that the Service is announced on. Omitted if the announcement is not limited to
+                  specific interfaces.
                 items:
                   type: object
                   properties:
                     name:
                       type: string
+                      description: Name of the network interface.
               extensions:
                 type: object
-                description: Beyond upstream's fields.
+                description: Status information that upstream MetalLB does not report.
                 properties:
                   conflicts:
                     type: array
-                    description: Addresses that another host on the link has, too.
+                    description: Addresses of the Service that another host on the network also uses.
                     items:
                       type: object
                       required: [address, hardwareAddress, announced]
                       properties:
                         address:
                           type: string
+                          description: IP address that is in conflict.
                         hardwareAddress:
                           type: string
-                          description: The other host's.
+                          description: MAC address of the conflicting host.
                         interface:
                           type: string
-                          description: Where the other host was heard.
+                          description: Network interface on which the conflicting host was detected.
                         announced:
                           type: boolean
-                          description: Whether this node announces the address all the same; otherwise it never was announced.
+                          description: >-
+                            True if the node continues to announce the address despite the conflict. False if the
+                            conflict was detected before the address was first announced.
                   previous:
                     type: object
-                    description: Who announced the Service before this node, unless nobody did.
+                    description: >-
+                      Most recent move of the Service to this node. Omitted if no other node announced the Service
+                      before.
                     required: [node, at, cause]
                     properties:
                       node:
                         type: string
+                        description: Name of the node that previously announced the Service.
                       at:
                         type: string
+                        description: Time when this node took over.
                         format: date-time
-                        description: When this node took over.
                       cause:
                         type: string
-                        description: death, handover, drain, configuration, rebalance or start.
+                        description: >-
+                          Reason for the move: Death (the previous node failed), Handover (its speaker shut down), Drain
+                          (it was drained), Configuration (the configuration, labels, interfaces, or endpoints changed),
+                          Rebalance (a user rebalanced the addresses), or Start (this node's speaker started and took
+                          the address back). Older speakers write these values in lowercase.
                       gapMilliseconds:
                         type: integer
+                        description: >-
+                          Upper bound on the time during which no node announced the Service, in milliseconds, measured
+                          from the last contact with the previous node.
                         format: int64
-                        description: How long nobody may have announced it, from the last sign of life of the other node on.
                   addresses:
                     type: array
-                    description: The addresses that the node has, where owners are remembered; absent, all of the Service.
+                    description: >-
+                      Addresses of the Service that this node owns. Reported only with Balanced ownership and for
+                      Services that have several addresses per IP family. If omitted, the node owns all addresses of the
+                      Service.
                     items:
                       type: object
                       required: [address, term]
                       properties:
                         address:
                           type: string
+                          description: IP address that this node owns.
                         term:
                           type: integer
+                          description: >-
+                            Counter that increases each time the address gets a new owner. If two nodes claim the same
+                            address, the node with the higher term owns it.
                           format: int64
-                          description: Rises with every owner of the address. Of two nodes that both say to have it, the one with the higher number does.
                   announced:
                     type: boolean
-                    description: False when the node keeps the addresses and announces none of them now.
+                    description: False if the node still owns the addresses but is not currently announcing any of them.
 ---
 apiVersion: v1
 kind: ServiceAccount

@@ -1,7 +1,7 @@
 apiVersion: v2
 name: metallb
 type: application
-description: A load balancer for Kubernetes clusters without a cloud.
+description: A load balancer for bare-metal Kubernetes clusters.
 version: 1.1.0
 appVersion: 1.1.0
 kubeVersion: '>=1.26.0-0'

@@ -1,28 +1,28 @@
-# Runs operator, controller and speakers.
+# Container image for the operator, the controller and the speakers.
 image:
-  # The image without its tag.
+  # Image repository, without a tag or digest.
   repository: "localhost/metallb"
-  # This version's when it is empty; a digest begins with sha256:.
+  # Image tag, or a digest that starts with `sha256:`. If empty, the tag is `v` followed by the chart's appVersion.
   tag: ""
 
-# Secrets with which nodes pull the image.
+# Secrets for pulling the image from a private registry, as a list of `name` entries.
 imagePullSecrets: []
 
-# Operators and webhook servers. Of operators one acts.
+# Number of replicas of the operator and of the webhook server. The operator uses leader election, so only one replica is active.
 replicas: 1
 
-# The spec of the MetalLB object, see `kubectl explain metallb.spec`.
+# Spec of the MetalLB resource. Run `kubectl explain metallb.spec` for its fields.
 spec: {}
 
-# Further variables of the operator, such as METRICS_PORT.
+# Additional environment variables for the operator, such as `METRICS_PORT`.
 environment: {}
 
-# What Pods of the namespace may talk to.
+# NetworkPolicies for the Pods in the release namespace.
 networkpolicies:
-  # Whether there are policies.
+  # Create NetworkPolicies for the MetalLB Pods.
   enabled: true
-  # Whether all is denied that no policy allows.
+  # Deny all traffic in the namespace that no other NetworkPolicy allows.
   defaultDeny: true
 
-# Values of upstream's chart (controller, speaker, prometheus, tls, frrk8s …) are understood as far as they have a
-# meaning here. README.md lists them, and after the installation Helm names those of yours that have no effect.
+# This chart also accepts the values of the upstream MetalLB chart (controller, speaker, prometheus, tls, frrk8s and others).
+# README.md lists which of them are supported. The installation notes list any values that you set that have no effect.

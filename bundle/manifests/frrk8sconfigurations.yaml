@@ -19,19 +19,26 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: FRRK8sConfiguration holds settings of the frr-k8s daemons.
+        description: >-
+          FRRK8sConfiguration holds settings for the frr-k8s daemons. It is used only with the frr-k8s backends.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Settings for the frr-k8s daemons.
             x-kubernetes-preserve-unknown-fields: true
             properties:
               logLevel:
                 type: string
+                description: >-
+                  Log level of the frr-k8s daemons: all, debug, info, warn, error, or none.
           status:
             type: object
+            description: Reserved for future use. MetalLB does not write a status for this kind.

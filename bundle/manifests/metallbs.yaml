@@ -32,129 +32,209 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: MetalLB installs MetalLB in the namespace of the operator; its name must be metallb.
+        description: >-
+          MetalLB instructs the operator to deploy the controller and the speakers. The resource must be named metallb
+          and be in the operator's namespace. Deleting it removes these components, but keeps the pools, peers, and
+          advertisements.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Settings for the controller and the speakers. All fields are optional.
             default: {}
             properties:
               image:
                 type: string
-                description: Deprecated and without effect.
+                description: Deprecated and ignored. The operator's environment variables determine the images.
               nodeSelector:
                 type: object
+                description: >-
+                  Labels that a node must have to run a speaker. Only nodes that run a speaker can announce addresses.
+                  If omitted, speakers run on all Linux nodes whose taints they tolerate.
                 nullable: true
-                description: Nodes that run speakers.
                 additionalProperties:
                   type: string
               speakerTolerations:
                 type: array
-                description: Tolerations of the speakers, beside those for control-plane nodes.
+                description: >-
+                  Additional tolerations for the speaker Pods. Speakers always tolerate the NoSchedule taints of control
+                  plane nodes.
                 items:
                   type: object
                   properties:
                     key:
                       type: string
+                      description: Taint key to tolerate. An empty key with the Exists operator matches all taints.
                     operator:
                       type: string
+                      description: >-
+                        How the taint's value is compared: Equal (the default) or Exists, which matches any value.
                     value:
                       type: string
+                      description: Taint value to tolerate. Must be empty if the operator is Exists.
                     effect:
                       type: string
+                      description: >-
+                        Taint effect to tolerate: NoSchedule, PreferNoSchedule, or NoExecute. If empty, all effects are
+                        tolerated.
                     tolerationSeconds:
                       type: integer
+                      description: >-
+                        Number of seconds that the Pod keeps running after the taint is added. Requires the NoExecute
+                        effect. If omitted, the taint is tolerated indefinitely.
                       format: int64
               logLevel:
                 type: string
-                description: Log level of controller and speakers; info when empty.
+                description: >-
+                  Log level of the controller and the speakers: all, debug, info, warn, error, or none. Defaults to
+                  info.
                 enum: [all, debug, info, warn, error, none]
               controllerNodeSelector:
                 type: object
+                description: >-
+                  Labels that a node must have to run the controller. If omitted, the controller can run on any Linux
+                  node.
                 nullable: true
-                description: Nodes that may run the controller.
                 additionalProperties:
                   type: string
               controllerTolerations:
                 type: array
-                description: Tolerations of the controller.
+                description: Tolerations for the controller Pods.
                 items:
                   type: object
                   properties:
                     key:
                       type: string
+                      description: Taint key to tolerate. An empty key with the Exists operator matches all taints.
                     operator:
                       type: string
+                      description: >-
+                        How the taint's value is compared: Equal (the default) or Exists, which matches any value.
                     value:
                       type: string
+                      description: Taint value to tolerate. Must be empty if the operator is Exists.
                     effect:
                       type: string
+                      description: >-
+                        Taint effect to tolerate: NoSchedule, PreferNoSchedule, or NoExecute. If empty, all effects are
+                        tolerated.
                     tolerationSeconds:
                       type: integer
+                      description: >-
+                        Number of seconds that the Pod keeps running after the taint is added. Requires the NoExecute
+                        effect. If omitted, the taint is tolerated indefinitely.
                       format: int64
               controllerConfig:
                 type: object
+                description: Scheduling, resource, and annotation settings for the controller Pods.
                 nullable: true
-                description: Settings of the controller Pods.
                 properties:
                   priorityClassName:
                     type: string
+                    description: >-
+                      Name of the PriorityClass for the controller Pods. Defaults to system-cluster-critical if the
+                      namespace allows that class. Set an empty string to use no class.
                   runtimeClassName:
                     type: string
+                    description: >-
+                      Name of the RuntimeClass for the controller Pods. If omitted, the default container runtime is
+                      used.
                   affinity:
                     type: object
+                    description: Affinity rules for the controller Pods, in the same format as spec.affinity of a Pod.
                     nullable: true
-                    description: Replaces the affinity of the Pods; a core/v1 Affinity.
                     properties:
                       nodeAffinity:
                         type: object
+                        description: Rules that select nodes by their labels or fields.
                         nullable: true
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             type: array
+                            description: >-
+                              Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node
+                              satisfies them.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
                               required: [preference, weight]
                               properties:
-                                weight: {type: integer, format: int32}
+                                weight:
+                                  type: integer
+                                  description: Weight of this rule relative to the other preferred rules, from 1 to 100.
+                                  format: int32
                                 preference:
                                   type: object
+                                  description: Requirements that a node must meet to receive the weight.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
+                                      description: >-
+                                        Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                          key:
+                                            type: string
+                                            description: Label key that the requirement applies to.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the label is compared with values: In, NotIn, Exists, DoesNotExist,
+                                              Gt, or Lt.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Label values to compare with. Required for In and NotIn, empty for Exists
+                                              and DoesNotExist, and a single integer for Gt and Lt.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
                                     matchFields:
                                       type: array
+                                      description: Requirements on the fields of a node. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                          key:
+                                            type: string
+                                            description: >-
+                                              Node field that the requirement applies to. Only metadata.name is
+                                              supported.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the field is compared with values: In or NotIn.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Value to compare the field with. The list must have exactly one entry.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
                           requiredDuringSchedulingIgnoredDuringExecution:
                             type: object
+                            description: >-
+                              Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not
+                              evicted if the rules stop being satisfied.
                             nullable: true
                             x-kubernetes-map-type: atomic
                             required: [nodeSelectorTerms]
                             properties:
                               nodeSelectorTerms:
                                 type: array
+                                description: >-
+                                  Sets of node requirements. A node must meet all requirements of at least one set.
                                 x-kubernetes-list-type: atomic
                                 items:
                                   type: object
@@ -162,219 +242,528 @@ spec:
                                   properties:
                                     matchExpressions:
                                       type: array
+                                      description: >-
+                                        Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                          key:
+                                            type: string
+                                            description: Label key that the requirement applies to.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the label is compared with values: In, NotIn, Exists, DoesNotExist,
+                                              Gt, or Lt.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Label values to compare with. Required for In and NotIn, empty for Exists
+                                              and DoesNotExist, and a single integer for Gt and Lt.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
                                     matchFields:
                                       type: array
+                                      description: Requirements on the fields of a node. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                          key:
+                                            type: string
+                                            description: >-
+                                              Node field that the requirement applies to. Only metadata.name is
+                                              supported.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the field is compared with values: In or NotIn.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Value to compare the field with. The list must have exactly one entry.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
                       podAffinity:
                         type: object
+                        description: Rules that place the Pods in the same topology domain as certain other Pods.
                         nullable: true
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             type: array
+                            description: >-
+                              Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node
+                              satisfies them.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
                               required: [podAffinityTerm, weight]
                               properties:
-                                weight: {type: integer, format: int32}
+                                weight:
+                                  type: integer
+                                  description: Weight of this rule relative to the other preferred rules, from 1 to 100.
+                                  format: int32
                                 podAffinityTerm:
                                   type: object
+                                  description: The other Pods and the topology domain that this rule refers to.
                                   required: [topologyKey]
                                   properties:
-                                    topologyKey: {type: string}
+                                    topologyKey:
+                                      type: string
+                                      description: >-
+                                        Node label that defines the topology domain, such as kubernetes.io/hostname.
+                                        Nodes with the same value are in the same domain.
                                     labelSelector:
                                       type: object
+                                      description: >-
+                                        Label selector for the other Pods. If omitted, the rule matches no Pods.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
+                                          description: >-
+                                            Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
                                             required: [key, operator]
                                             properties:
-                                              key: {type: string}
-                                              operator: {type: string}
-                                              values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                        matchLabels: {type: object, additionalProperties: {type: string}}
+                                              key:
+                                                type: string
+                                                description: Label key that the requirement applies to.
+                                              operator:
+                                                type: string
+                                                description: >-
+                                                  How the label is compared with values: In, NotIn, Exists, or
+                                                  DoesNotExist.
+                                              values:
+                                                type: array
+                                                description: >-
+                                                  Label values to compare with. Required for In and NotIn, and must be
+                                                  empty for Exists and DoesNotExist.
+                                                x-kubernetes-list-type: atomic
+                                                items: {type: string}
+                                        matchLabels:
+                                          type: object
+                                          description: >-
+                                            Labels that an object must have, as key-value pairs. All pairs and all
+                                            matchExpressions must match.
+                                          additionalProperties: {type: string}
                                     namespaceSelector:
                                       type: object
+                                      description: >-
+                                        Label selector for the namespaces of the other Pods, in addition to those listed
+                                        in namespaces. An empty selector matches all namespaces.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
+                                          description: >-
+                                            Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
                                             required: [key, operator]
                                             properties:
-                                              key: {type: string}
-                                              operator: {type: string}
-                                              values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                        matchLabels: {type: object, additionalProperties: {type: string}}
-                                    namespaces: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    matchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    mismatchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                              key:
+                                                type: string
+                                                description: Label key that the requirement applies to.
+                                              operator:
+                                                type: string
+                                                description: >-
+                                                  How the label is compared with values: In, NotIn, Exists, or
+                                                  DoesNotExist.
+                                              values:
+                                                type: array
+                                                description: >-
+                                                  Label values to compare with. Required for In and NotIn, and must be
+                                                  empty for Exists and DoesNotExist.
+                                                x-kubernetes-list-type: atomic
+                                                items: {type: string}
+                                        matchLabels:
+                                          type: object
+                                          description: >-
+                                            Labels that an object must have, as key-value pairs. All pairs and all
+                                            matchExpressions must match.
+                                          additionalProperties: {type: string}
+                                    namespaces:
+                                      type: array
+                                      description: >-
+                                        Namespaces of the other Pods. If both this field and namespaceSelector are
+                                        omitted, the Pod's own namespace is used.
+                                      x-kubernetes-list-type: atomic
+                                      items: {type: string}
+                                    matchLabelKeys:
+                                      type: array
+                                      description: >-
+                                        Label keys for which the other Pods must have the same value as the Pod being
+                                        scheduled.
+                                      x-kubernetes-list-type: atomic
+                                      items: {type: string}
+                                    mismatchLabelKeys:
+                                      type: array
+                                      description: >-
+                                        Label keys for which the other Pods must not have the same value as the Pod
+                                        being scheduled.
+                                      x-kubernetes-list-type: atomic
+                                      items: {type: string}
                           requiredDuringSchedulingIgnoredDuringExecution:
                             type: array
+                            description: >-
+                              Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not
+                              evicted if the rules stop being satisfied.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
                               required: [topologyKey]
                               properties:
-                                topologyKey: {type: string}
+                                topologyKey:
+                                  type: string
+                                  description: >-
+                                    Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes
+                                    with the same value are in the same domain.
                                 labelSelector:
                                   type: object
+                                  description: Label selector for the other Pods. If omitted, the rule matches no Pods.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
+                                      description: >-
+                                        Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    matchLabels: {type: object, additionalProperties: {type: string}}
+                                          key:
+                                            type: string
+                                            description: Label key that the requirement applies to.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Label values to compare with. Required for In and NotIn, and must be empty
+                                              for Exists and DoesNotExist.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
+                                    matchLabels:
+                                      type: object
+                                      description: >-
+                                        Labels that an object must have, as key-value pairs. All pairs and all
+                                        matchExpressions must match.
+                                      additionalProperties: {type: string}
                                 namespaceSelector:
                                   type: object
+                                  description: >-
+                                    Label selector for the namespaces of the other Pods, in addition to those listed in
+                                    namespaces. An empty selector matches all namespaces.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
+                                      description: >-
+                                        Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    matchLabels: {type: object, additionalProperties: {type: string}}
-                                namespaces: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                matchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                mismatchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                          key:
+                                            type: string
+                                            description: Label key that the requirement applies to.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Label values to compare with. Required for In and NotIn, and must be empty
+                                              for Exists and DoesNotExist.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
+                                    matchLabels:
+                                      type: object
+                                      description: >-
+                                        Labels that an object must have, as key-value pairs. All pairs and all
+                                        matchExpressions must match.
+                                      additionalProperties: {type: string}
+                                namespaces:
+                                  type: array
+                                  description: >-
+                                    Namespaces of the other Pods. If both this field and namespaceSelector are omitted,
+                                    the Pod's own namespace is used.
+                                  x-kubernetes-list-type: atomic
+                                  items: {type: string}
+                                matchLabelKeys:
+                                  type: array
+                                  description: >-
+                                    Label keys for which the other Pods must have the same value as the Pod being
+                                    scheduled.
+                                  x-kubernetes-list-type: atomic
+                                  items: {type: string}
+                                mismatchLabelKeys:
+                                  type: array
+                                  description: >-
+                                    Label keys for which the other Pods must not have the same value as the Pod being
+                                    scheduled.
+                                  x-kubernetes-list-type: atomic
+                                  items: {type: string}
                       podAntiAffinity:
                         type: object
+                        description: Rules that keep the Pods out of the topology domains of certain other Pods.
                         nullable: true
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             type: array
+                            description: >-
+                              Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node
+                              satisfies them.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
                               required: [podAffinityTerm, weight]
                               properties:
-                                weight: {type: integer, format: int32}
+                                weight:
+                                  type: integer
+                                  description: Weight of this rule relative to the other preferred rules, from 1 to 100.
+                                  format: int32
                                 podAffinityTerm:
                                   type: object
+                                  description: The other Pods and the topology domain that this rule refers to.
                                   required: [topologyKey]
                                   properties:
-                                    topologyKey: {type: string}
+                                    topologyKey:
+                                      type: string
+                                      description: >-
+                                        Node label that defines the topology domain, such as kubernetes.io/hostname.
+                                        Nodes with the same value are in the same domain.
                                     labelSelector:
                                       type: object
+                                      description: >-
+                                        Label selector for the other Pods. If omitted, the rule matches no Pods.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
+                                          description: >-
+                                            Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
                                             required: [key, operator]
                                             properties:
-                                              key: {type: string}
-                                              operator: {type: string}
-                                              values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                        matchLabels: {type: object, additionalProperties: {type: string}}
+                                              key:
+                                                type: string
+                                                description: Label key that the requirement applies to.
+                                              operator:
+                                                type: string
+                                                description: >-
+                                                  How the label is compared with values: In, NotIn, Exists, or
+                                                  DoesNotExist.
+                                              values:
+                                                type: array
+                                                description: >-
+                                                  Label values to compare with. Required for In and NotIn, and must be
+                                                  empty for Exists and DoesNotExist.
+                                                x-kubernetes-list-type: atomic
+                                                items: {type: string}
+                                        matchLabels:
+                                          type: object
+                                          description: >-
+                                            Labels that an object must have, as key-value pairs. All pairs and all
+                                            matchExpressions must match.
+                                          additionalProperties: {type: string}
                                     namespaceSelector:
                                       type: object
+                                      description: >-
+                                        Label selector for the namespaces of the other Pods, in addition to those listed
+                                        in namespaces. An empty selector matches all namespaces.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
+                                          description: >-
+                                            Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
                                             required: [key, operator]
                                             properties:
-                                              key: {type: string}
-                                              operator: {type: string}
-                                              values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                        matchLabels: {type: object, additionalProperties: {type: string}}
-                                    namespaces: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    matchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    mismatchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                              key:
+                                                type: string
+                                                description: Label key that the requirement applies to.
+                                              operator:
+                                                type: string
+                                                description: >-
+                                                  How the label is compared with values: In, NotIn, Exists, or
+                                                  DoesNotExist.
+                                              values:
+                                                type: array
+                                                description: >-
+                                                  Label values to compare with. Required for In and NotIn, and must be
+                                                  empty for Exists and DoesNotExist.
+                                                x-kubernetes-list-type: atomic
+                                                items: {type: string}
+                                        matchLabels:
+                                          type: object
+                                          description: >-
+                                            Labels that an object must have, as key-value pairs. All pairs and all
+                                            matchExpressions must match.
+                                          additionalProperties: {type: string}
+                                    namespaces:
+                                      type: array
+                                      description: >-
+                                        Namespaces of the other Pods. If both this field and namespaceSelector are
+                                        omitted, the Pod's own namespace is used.
+                                      x-kubernetes-list-type: atomic
+                                      items: {type: string}
+                                    matchLabelKeys:
+                                      type: array
+                                      description: >-
+                                        Label keys for which the other Pods must have the same value as the Pod being
+                                        scheduled.
+                                      x-kubernetes-list-type: atomic
+                                      items: {type: string}
+                                    mismatchLabelKeys:
+                                      type: array
+                                      description: >-
+                                        Label keys for which the other Pods must not have the same value as the Pod
+                                        being scheduled.
+                                      x-kubernetes-list-type: atomic
+                                      items: {type: string}
                           requiredDuringSchedulingIgnoredDuringExecution:
                             type: array
+                            description: >-
+                              Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not
+                              evicted if the rules stop being satisfied.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
                               required: [topologyKey]
                               properties:
-                                topologyKey: {type: string}
+                                topologyKey:
+                                  type: string
+                                  description: >-
+                                    Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes
+                                    with the same value are in the same domain.
                                 labelSelector:
                                   type: object
+                                  description: Label selector for the other Pods. If omitted, the rule matches no Pods.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
+                                      description: >-
+                                        Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    matchLabels: {type: object, additionalProperties: {type: string}}
+                                          key:
+                                            type: string
+                                            description: Label key that the requirement applies to.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Label values to compare with. Required for In and NotIn, and must be empty
+                                              for Exists and DoesNotExist.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
+                                    matchLabels:
+                                      type: object
+                                      description: >-
+                                        Labels that an object must have, as key-value pairs. All pairs and all
+                                        matchExpressions must match.
+                                      additionalProperties: {type: string}
                                 namespaceSelector:
                                   type: object
+                                  description: >-
+                                    Label selector for the namespaces of the other Pods, in addition to those listed in
+                                    namespaces. An empty selector matches all namespaces.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
+                                      description: >-
+                                        Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    matchLabels: {type: object, additionalProperties: {type: string}}
-                                namespaces: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                matchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                mismatchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                          key:
+                                            type: string
+                                            description: Label key that the requirement applies to.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Label values to compare with. Required for In and NotIn, and must be empty
+                                              for Exists and DoesNotExist.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
+                                    matchLabels:
+                                      type: object
+                                      description: >-
+                                        Labels that an object must have, as key-value pairs. All pairs and all
+                                        matchExpressions must match.
+                                      additionalProperties: {type: string}
+                                namespaces:
+                                  type: array
+                                  description: >-
+                                    Namespaces of the other Pods. If both this field and namespaceSelector are omitted,
+                                    the Pod's own namespace is used.
+                                  x-kubernetes-list-type: atomic
+                                  items: {type: string}
+                                matchLabelKeys:
+                                  type: array
+                                  description: >-
+                                    Label keys for which the other Pods must have the same value as the Pod being
+                                    scheduled.
+                                  x-kubernetes-list-type: atomic
+                                  items: {type: string}
+                                mismatchLabelKeys:
+                                  type: array
+                                  description: >-
+                                    Label keys for which the other Pods must not have the same value as the Pod being
+                                    scheduled.
+                                  x-kubernetes-list-type: atomic
+                                  items: {type: string}
                   annotations:
                     type: object
+                    description: Annotations to add to the controller Pods.
                     nullable: true
-                    description: Added to the Pod template.
                     additionalProperties:
                       type: string
                   resources:
                     type: object
+                    description: >-
+                      CPU and memory requests and limits for the controller container, in the same format as in a Pod.
+                      If omitted, the container has no limits, and requests 100m of CPU if the Pod has a system-critical
+                      priority class.
                     nullable: true
-                    description: Resources of the main container; a core/v1 ResourceRequirements.
                     properties:
                       claims:
                         type: array
+                        description: >-
+                          Resource claims that the container uses, for dynamic resource allocation. Each entry must
+                          refer to a resource claim of the Pod.
                         nullable: true
                         x-kubernetes-list-type: map
                         x-kubernetes-list-map-keys: [name]
@@ -384,10 +773,14 @@ spec:
                           properties:
                             name:
                               type: string
+                              description: Name of an entry in spec.resourceClaims of the Pod.
                             request:
                               type: string
+                              description: Name of a request within the claim. If empty, the whole claim is used.
                       limits:
                         type: object
+                        description: >-
+                          Maximum amount of each resource that the container can use, such as 200Mi for memory.
                         nullable: true
                         additionalProperties:
                           anyOf:
@@ -397,6 +790,7 @@ spec:
                           x-kubernetes-int-or-string: true
                       requests:
                         type: object
+                        description: Amount of each resource to reserve for the container, such as 100m for cpu.
                         nullable: true
                         additionalProperties:
                           anyOf:
@@ -406,62 +800,107 @@ spec:
                           x-kubernetes-int-or-string: true
               speakerConfig:
                 type: object
+                description: Scheduling, resource, and annotation settings for the speaker Pods.
                 nullable: true
-                description: Settings of the speaker Pods.
                 properties:
                   priorityClassName:
                     type: string
+                    description: >-
+                      Name of the PriorityClass for the speaker Pods. Defaults to system-node-critical if the namespace
+                      allows that class. Set an empty string to use no class.
                   runtimeClassName:
                     type: string
+                    description: >-
+                      Name of the RuntimeClass for the speaker Pods. If omitted, the default container runtime is used.
                   affinity:
                     type: object
+                    description: Affinity rules for the speaker Pods, in the same format as spec.affinity of a Pod.
                     nullable: true
-                    description: Replaces the affinity of the Pods; a core/v1 Affinity.
                     properties:
                       nodeAffinity:
                         type: object
+                        description: Rules that select nodes by their labels or fields.
                         nullable: true
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             type: array
+                            description: >-
+                              Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node
+                              satisfies them.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
                               required: [preference, weight]
                               properties:
-                                weight: {type: integer, format: int32}
+                                weight:
+                                  type: integer
+                                  description: Weight of this rule relative to the other preferred rules, from 1 to 100.
+                                  format: int32
                                 preference:
                                   type: object
+                                  description: Requirements that a node must meet to receive the weight.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
+                                      description: >-
+                                        Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                          key:
+                                            type: string
+                                            description: Label key that the requirement applies to.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the label is compared with values: In, NotIn, Exists, DoesNotExist,
+                                              Gt, or Lt.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Label values to compare with. Required for In and NotIn, empty for Exists
+                                              and DoesNotExist, and a single integer for Gt and Lt.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
                                     matchFields:
                                       type: array
+                                      description: Requirements on the fields of a node. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                          key:
+                                            type: string
+                                            description: >-
+                                              Node field that the requirement applies to. Only metadata.name is
+                                              supported.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the field is compared with values: In or NotIn.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Value to compare the field with. The list must have exactly one entry.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
                           requiredDuringSchedulingIgnoredDuringExecution:
                             type: object
+                            description: >-
+                              Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not
+                              evicted if the rules stop being satisfied.
                             nullable: true
                             x-kubernetes-map-type: atomic
                             required: [nodeSelectorTerms]
                             properties:
                               nodeSelectorTerms:
                                 type: array
+                                description: >-
+                                  Sets of node requirements. A node must meet all requirements of at least one set.
                                 x-kubernetes-list-type: atomic
                                 items:
                                   type: object
@@ -469,219 +908,528 @@ spec:
                                   properties:
                                     matchExpressions:
                                       type: array
+                                      description: >-
+                                        Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                          key:
+                                            type: string
+                                            description: Label key that the requirement applies to.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the label is compared with values: In, NotIn, Exists, DoesNotExist,
+                                              Gt, or Lt.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Label values to compare with. Required for In and NotIn, empty for Exists
+                                              and DoesNotExist, and a single integer for Gt and Lt.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
                                     matchFields:
                                       type: array
+                                      description: Requirements on the fields of a node. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                          key:
+                                            type: string
+                                            description: >-
+                                              Node field that the requirement applies to. Only metadata.name is
+                                              supported.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the field is compared with values: In or NotIn.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Value to compare the field with. The list must have exactly one entry.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
                       podAffinity:
                         type: object
+                        description: Rules that place the Pods in the same topology domain as certain other Pods.
                         nullable: true
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             type: array
+                            description: >-
+                              Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node
+                              satisfies them.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
                               required: [podAffinityTerm, weight]
                               properties:
-                                weight: {type: integer, format: int32}
+                                weight:
+                                  type: integer
+                                  description: Weight of this rule relative to the other preferred rules, from 1 to 100.
+                                  format: int32
                                 podAffinityTerm:
                                   type: object
+                                  description: The other Pods and the topology domain that this rule refers to.
                                   required: [topologyKey]
                                   properties:
-                                    topologyKey: {type: string}
+                                    topologyKey:
+                                      type: string
+                                      description: >-
+                                        Node label that defines the topology domain, such as kubernetes.io/hostname.
+                                        Nodes with the same value are in the same domain.
                                     labelSelector:
                                       type: object
+                                      description: >-
+                                        Label selector for the other Pods. If omitted, the rule matches no Pods.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
+                                          description: >-
+                                            Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
                                             required: [key, operator]
                                             properties:
-                                              key: {type: string}
-                                              operator: {type: string}
-                                              values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                        matchLabels: {type: object, additionalProperties: {type: string}}
+                                              key:
+                                                type: string
+                                                description: Label key that the requirement applies to.
+                                              operator:
+                                                type: string
+                                                description: >-
+                                                  How the label is compared with values: In, NotIn, Exists, or
+                                                  DoesNotExist.
+                                              values:
+                                                type: array
+                                                description: >-
+                                                  Label values to compare with. Required for In and NotIn, and must be
+                                                  empty for Exists and DoesNotExist.
+                                                x-kubernetes-list-type: atomic
+                                                items: {type: string}
+                                        matchLabels:
+                                          type: object
+                                          description: >-
+                                            Labels that an object must have, as key-value pairs. All pairs and all
+                                            matchExpressions must match.
+                                          additionalProperties: {type: string}
                                     namespaceSelector:
                                       type: object
+                                      description: >-
+                                        Label selector for the namespaces of the other Pods, in addition to those listed
+                                        in namespaces. An empty selector matches all namespaces.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
+                                          description: >-
+                                            Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
                                             required: [key, operator]
                                             properties:
-                                              key: {type: string}
-                                              operator: {type: string}
-                                              values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                        matchLabels: {type: object, additionalProperties: {type: string}}
-                                    namespaces: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    matchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    mismatchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                              key:
+                                                type: string
+                                                description: Label key that the requirement applies to.
+                                              operator:
+                                                type: string
+                                                description: >-
+                                                  How the label is compared with values: In, NotIn, Exists, or
+                                                  DoesNotExist.
+                                              values:
+                                                type: array
+                                                description: >-
+                                                  Label values to compare with. Required for In and NotIn, and must be
+                                                  empty for Exists and DoesNotExist.
+                                                x-kubernetes-list-type: atomic
+                                                items: {type: string}
+                                        matchLabels:
+                                          type: object
+                                          description: >-
+                                            Labels that an object must have, as key-value pairs. All pairs and all
+                                            matchExpressions must match.
+                                          additionalProperties: {type: string}
+                                    namespaces:
+                                      type: array
+                                      description: >-
+                                        Namespaces of the other Pods. If both this field and namespaceSelector are
+                                        omitted, the Pod's own namespace is used.
+                                      x-kubernetes-list-type: atomic
+                                      items: {type: string}
+                                    matchLabelKeys:
+                                      type: array
+                                      description: >-
+                                        Label keys for which the other Pods must have the same value as the Pod being
+                                        scheduled.
+                                      x-kubernetes-list-type: atomic
+                                      items: {type: string}
+                                    mismatchLabelKeys:
+                                      type: array
+                                      description: >-
+                                        Label keys for which the other Pods must not have the same value as the Pod
+                                        being scheduled.
+                                      x-kubernetes-list-type: atomic
+                                      items: {type: string}
                           requiredDuringSchedulingIgnoredDuringExecution:
                             type: array
+                            description: >-
+                              Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not
+                              evicted if the rules stop being satisfied.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
                               required: [topologyKey]
                               properties:
-                                topologyKey: {type: string}
+                                topologyKey:
+                                  type: string
+                                  description: >-
+                                    Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes
+                                    with the same value are in the same domain.
                                 labelSelector:
                                   type: object
+                                  description: Label selector for the other Pods. If omitted, the rule matches no Pods.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
+                                      description: >-
+                                        Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    matchLabels: {type: object, additionalProperties: {type: string}}
+                                          key:
+                                            type: string
+                                            description: Label key that the requirement applies to.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Label values to compare with. Required for In and NotIn, and must be empty
+                                              for Exists and DoesNotExist.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
+                                    matchLabels:
+                                      type: object
+                                      description: >-
+                                        Labels that an object must have, as key-value pairs. All pairs and all
+                                        matchExpressions must match.
+                                      additionalProperties: {type: string}
                                 namespaceSelector:
                                   type: object
+                                  description: >-
+                                    Label selector for the namespaces of the other Pods, in addition to those listed in
+                                    namespaces. An empty selector matches all namespaces.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
+                                      description: >-
+                                        Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    matchLabels: {type: object, additionalProperties: {type: string}}
-                                namespaces: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                matchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                mismatchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                          key:
+                                            type: string
+                                            description: Label key that the requirement applies to.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Label values to compare with. Required for In and NotIn, and must be empty
+                                              for Exists and DoesNotExist.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
+                                    matchLabels:
+                                      type: object
+                                      description: >-
+                                        Labels that an object must have, as key-value pairs. All pairs and all
+                                        matchExpressions must match.
+                                      additionalProperties: {type: string}
+                                namespaces:
+                                  type: array
+                                  description: >-
+                                    Namespaces of the other Pods. If both this field and namespaceSelector are omitted,
+                                    the Pod's own namespace is used.
+                                  x-kubernetes-list-type: atomic
+                                  items: {type: string}
+                                matchLabelKeys:
+                                  type: array
+                                  description: >-
+                                    Label keys for which the other Pods must have the same value as the Pod being
+                                    scheduled.
+                                  x-kubernetes-list-type: atomic
+                                  items: {type: string}
+                                mismatchLabelKeys:
+                                  type: array
+                                  description: >-
+                                    Label keys for which the other Pods must not have the same value as the Pod being
+                                    scheduled.
+                                  x-kubernetes-list-type: atomic
+                                  items: {type: string}
                       podAntiAffinity:
                         type: object
+                        description: Rules that keep the Pods out of the topology domains of certain other Pods.
                         nullable: true
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             type: array
+                            description: >-
+                              Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node
+                              satisfies them.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
                               required: [podAffinityTerm, weight]
                               properties:
-                                weight: {type: integer, format: int32}
+                                weight:
+                                  type: integer
+                                  description: Weight of this rule relative to the other preferred rules, from 1 to 100.
+                                  format: int32
                                 podAffinityTerm:
                                   type: object
+                                  description: The other Pods and the topology domain that this rule refers to.
                                   required: [topologyKey]
                                   properties:
-                                    topologyKey: {type: string}
+                                    topologyKey:
+                                      type: string
+                                      description: >-
+                                        Node label that defines the topology domain, such as kubernetes.io/hostname.
+                                        Nodes with the same value are in the same domain.
                                     labelSelector:
                                       type: object
+                                      description: >-
+                                        Label selector for the other Pods. If omitted, the rule matches no Pods.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
+                                          description: >-
+                                            Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
                                             required: [key, operator]
                                             properties:
-                                              key: {type: string}
-                                              operator: {type: string}
-                                              values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                        matchLabels: {type: object, additionalProperties: {type: string}}
+                                              key:
+                                                type: string
+                                                description: Label key that the requirement applies to.
+                                              operator:
+                                                type: string
+                                                description: >-
+                                                  How the label is compared with values: In, NotIn, Exists, or
+                                                  DoesNotExist.
+                                              values:
+                                                type: array
+                                                description: >-
+                                                  Label values to compare with. Required for In and NotIn, and must be
+                                                  empty for Exists and DoesNotExist.
+                                                x-kubernetes-list-type: atomic
+                                                items: {type: string}
+                                        matchLabels:
+                                          type: object
+                                          description: >-
+                                            Labels that an object must have, as key-value pairs. All pairs and all
+                                            matchExpressions must match.
+                                          additionalProperties: {type: string}
                                     namespaceSelector:
                                       type: object
+                                      description: >-
+                                        Label selector for the namespaces of the other Pods, in addition to those listed
+                                        in namespaces. An empty selector matches all namespaces.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
+                                          description: >-
+                                            Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
                                             required: [key, operator]
                                             properties:
-                                              key: {type: string}
-                                              operator: {type: string}
-                                              values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                        matchLabels: {type: object, additionalProperties: {type: string}}
-                                    namespaces: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    matchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    mismatchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                              key:
+                                                type: string
+                                                description: Label key that the requirement applies to.
+                                              operator:
+                                                type: string
+                                                description: >-
+                                                  How the label is compared with values: In, NotIn, Exists, or
+                                                  DoesNotExist.
+                                              values:
+                                                type: array
+                                                description: >-
+                                                  Label values to compare with. Required for In and NotIn, and must be
+                                                  empty for Exists and DoesNotExist.
+                                                x-kubernetes-list-type: atomic
+                                                items: {type: string}
+                                        matchLabels:
+                                          type: object
+                                          description: >-
+                                            Labels that an object must have, as key-value pairs. All pairs and all
+                                            matchExpressions must match.
+                                          additionalProperties: {type: string}
+                                    namespaces:
+                                      type: array
+                                      description: >-
+                                        Namespaces of the other Pods. If both this field and namespaceSelector are
+                                        omitted, the Pod's own namespace is used.
+                                      x-kubernetes-list-type: atomic
+                                      items: {type: string}
+                                    matchLabelKeys:
+                                      type: array
+                                      description: >-
+                                        Label keys for which the other Pods must have the same value as the Pod being
+                                        scheduled.
+                                      x-kubernetes-list-type: atomic
+                                      items: {type: string}
+                                    mismatchLabelKeys:
+                                      type: array
+                                      description: >-
+                                        Label keys for which the other Pods must not have the same value as the Pod
+                                        being scheduled.
+                                      x-kubernetes-list-type: atomic
+                                      items: {type: string}
                           requiredDuringSchedulingIgnoredDuringExecution:
                             type: array
+                            description: >-
+                              Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not
+                              evicted if the rules stop being satisfied.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
                               required: [topologyKey]
                               properties:
-                                topologyKey: {type: string}
+                                topologyKey:
+                                  type: string
+                                  description: >-
+                                    Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes
+                                    with the same value are in the same domain.
                                 labelSelector:
                                   type: object
+                                  description: Label selector for the other Pods. If omitted, the rule matches no Pods.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
+                                      description: >-
+                                        Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    matchLabels: {type: object, additionalProperties: {type: string}}
+                                          key:
+                                            type: string
+                                            description: Label key that the requirement applies to.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Label values to compare with. Required for In and NotIn, and must be empty
+                                              for Exists and DoesNotExist.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
+                                    matchLabels:
+                                      type: object
+                                      description: >-
+                                        Labels that an object must have, as key-value pairs. All pairs and all
+                                        matchExpressions must match.
+                                      additionalProperties: {type: string}
                                 namespaceSelector:
                                   type: object
+                                  description: >-
+                                    Label selector for the namespaces of the other Pods, in addition to those listed in
+                                    namespaces. An empty selector matches all namespaces.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
+                                      description: >-
+                                        Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
                                         required: [key, operator]
                                         properties:
-                                          key: {type: string}
-                                          operator: {type: string}
-                                          values: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                    matchLabels: {type: object, additionalProperties: {type: string}}
-                                namespaces: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                matchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
-                                mismatchLabelKeys: {type: array, x-kubernetes-list-type: atomic, items: {type: string}}
+                                          key:
+                                            type: string
+                                            description: Label key that the requirement applies to.
+                                          operator:
+                                            type: string
+                                            description: >-
+                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                          values:
+                                            type: array
+                                            description: >-
+                                              Label values to compare with. Required for In and NotIn, and must be empty
+                                              for Exists and DoesNotExist.
+                                            x-kubernetes-list-type: atomic
+                                            items: {type: string}
+                                    matchLabels:
+                                      type: object
+                                      description: >-
+                                        Labels that an object must have, as key-value pairs. All pairs and all
+                                        matchExpressions must match.
+                                      additionalProperties: {type: string}
+                                namespaces:
+                                  type: array
+                                  description: >-
+                                    Namespaces of the other Pods. If both this field and namespaceSelector are omitted,
+                                    the Pod's own namespace is used.
+                                  x-kubernetes-list-type: atomic
+                                  items: {type: string}
+                                matchLabelKeys:
+                                  type: array
+                                  description: >-
+                                    Label keys for which the other Pods must have the same value as the Pod being
+                                    scheduled.
+                                  x-kubernetes-list-type: atomic
+                                  items: {type: string}
+                                mismatchLabelKeys:
+                                  type: array
+                                  description: >-
+                                    Label keys for which the other Pods must not have the same value as the Pod being
+                                    scheduled.
+                                  x-kubernetes-list-type: atomic
+                                  items: {type: string}
                   annotations:
                     type: object
+                    description: Annotations to add to the speaker Pods.
                     nullable: true
-                    description: Added to the Pod template.
                     additionalProperties:
                       type: string
                   resources:
                     type: object
+                    description: >-
+                      CPU and memory requests and limits for the speaker container, in the same format as in a Pod. If
+                      omitted, the container has no limits, and requests 100m of CPU if the Pod has a system-critical
+                      priority class.
                     nullable: true
-                    description: Resources of the main container; a core/v1 ResourceRequirements.
                     properties:
                       claims:
                         type: array
+                        description: >-
+                          Resource claims that the container uses, for dynamic resource allocation. Each entry must
+                          refer to a resource claim of the Pod.
                         nullable: true
                         x-kubernetes-list-type: map
                         x-kubernetes-list-map-keys: [name]
@@ -691,10 +1439,14 @@ spec:
                           properties:
                             name:
                               type: string
+                              description: Name of an entry in spec.resourceClaims of the Pod.
                             request:
                               type: string
+                              description: Name of a request within the claim. If empty, the whole claim is used.
                       limits:
                         type: object
+                        description: >-
+                          Maximum amount of each resource that the container can use, such as 200Mi for memory.
                         nullable: true
                         additionalProperties:
                           anyOf:
@@ -704,6 +1456,7 @@ spec:
                           x-kubernetes-int-or-string: true
                       requests:
                         type: object
+                        description: Amount of each resource to reserve for the container, such as 100m for cpu.
                         nullable: true
                         additionalProperties:
                           anyOf:
@@ -713,68 +1466,112 @@ spec:
                           x-kubernetes-int-or-string: true
               loadBalancerClass:
                 type: string
-                description: Handle only Services of this class; without one, only Services that have none.
+                description: >-
+                  Load balancer class that MetalLB handles, such as example.com/metallb. If set, MetalLB handles only
+                  Services with this value in spec.loadBalancerClass. If omitted, it handles only Services that have no
+                  class.
                 pattern: ^([a-z0-9A-Z]([\w.\-]*[a-z0-9A-Z])?/)?[a-z0-9A-Z]([\w.\-]*[a-z0-9A-Z])?$
               bgpBackend:
                 type: string
-                description: native, frr, frr-k8s or frr-k8s-external. Where it is unset, speakers keep the backend that they have, and new ones are native.
+                description: >-
+                  BGP implementation to use: native (built into the speaker), frr (FRR in the speaker Pod), frr-k8s
+                  (deployed by the operator), or frr-k8s-external (deployed separately). If omitted, existing speakers
+                  keep their backend. New installations use native, or frr-k8s-external if the operator runs with
+                  DEPLOY_FRRK8S_FROM_CNO set to true.
               speakerGratuitousARPInterval:
                 type: string
-                description: How often speakers repeat the gratuitous ARP of each address, such as 60s, for L2Advertisements that say nothing of their own; never when unset or 0.
+                description: >-
+                  Interval at which speakers repeat gratuitous ARP and unsolicited NDP messages for each address, as a
+                  duration such as 60s. An L2Advertisement can override it with
+                  spec.extensions.gratuitousRefreshSeconds. If omitted or 0, the messages are not repeated periodically.
               frrk8sConfig:
                 type: object
+                description: Settings for the frr-k8s and frr-k8s-external backends.
                 nullable: true
                 properties:
                   alwaysBlock:
                     type: array
-                    description: CIDRs that frr-k8s never accepts.
+                    description: >-
+                      CIDR blocks for which frr-k8s never accepts routes from a peer, such as the Pod and Service
+                      networks. Applies only if bgpBackend is frr-k8s.
                     items:
                       type: string
                   namespace:
                     type: string
-                    description: Where an external frr-k8s runs.
+                    description: >-
+                      Namespace that frr-k8s runs in if bgpBackend is frr-k8s-external. Required for that backend,
+                      unless the operator has the FRRK8S_EXTERNAL_NAMESPACE environment variable.
                   secretPassthrough:
                     type: boolean
-                    description: Hand references to password Secrets to an external frr-k8s.
+                    description: >-
+                      Whether to pass the passwordSecret reference of a BGPPeer to frr-k8s instead of the password
+                      itself. The Secret must then exist in the namespace of frr-k8s. Applies only if bgpBackend is
+                      frr-k8s-external. Defaults to false.
               extensions:
                 type: object
+                description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
                 nullable: true
-                description: What upstream does not have; without it everything behaves as upstream.
                 properties:
                   gossipProfile:
                     type: string
-                    description: How fast the speakers notice the death of a node. Without it, within a second once all speakers are of this version or newer, and about 6 seconds beside others. upstream, about 6 seconds always; fast, within a second also beside speakers of upstream, for four times the traffic.
-                    enum: [upstream, fast]
+                    description: >-
+                      How quickly speakers detect a failed node. If omitted, detection takes about 1 second when all
+                      speakers support fast detection, and about 6 seconds otherwise. With Upstream, it always takes
+                      about 6 seconds. With Fast, it takes about 1 second even alongside upstream MetalLB speakers, at
+                      the cost of about four times as much gossip traffic. The lowercase spellings are deprecated but
+                      still accepted.
+                    enum: [Upstream, Fast, upstream, fast]
                   bmpCollector:
                     type: object
+                    description: >-
+                      BGP Monitoring Protocol (BMP, RFC 7854) collector that the speakers report their sessions and
+                      advertised routes to. Supported by the native backend only.
                     nullable: true
-                    description: A collector of the BGP Monitoring Protocol (RFC 7854) that is told about the BGP sessions of the speakers. For the native backend.
                     required: [address, port]
                     properties:
                       address:
                         type: string
-                        description: An IP address.
+                        description: IPv4 or IPv6 address of the collector. Host names are not supported.
                       port:
                         type: integer
+                        description: TCP port of the collector, from 1 to 65535.
                         minimum: 1
                         maximum: 65535
                   bfdScheduling:
                     type: string
-                    description: How the speakers' BFD gets processor time. normal, the default, like every process; realtime, before all ordinary processes of the node, for short detection times on busy nodes. The speakers then have the capability SYS_NICE. For the native backend.
-                    enum: [normal, realtime]
+                    description: >-
+                      CPU scheduling policy of the speaker's BFD thread: Normal (the default) or Realtime. Realtime runs
+                      BFD ahead of ordinary processes, which prevents false failures with short BFD intervals on busy
+                      nodes, and adds the SYS_NICE capability to the speakers. Supported by the native backend only. The
+                      lowercase spellings are deprecated but still accepted.
+                    enum: [Normal, Realtime, normal, realtime]
                   nodeFailure:
                     type: string
-                    description: When Services stop using the Pods of a node that died. Unset, when Kubernetes notices, 40 to 50 seconds later; fast, once more than half of all speakers take the node for dead, about a second later. The controller then sets the condition Ready of these Pods to False, so operators of databases may fail over as soon. Needs Kubernetes 1.30.
-                    enum: [fast]
+                    description: >-
+                      Set to Fast to remove the Pods of a failed node from Services within about 2 seconds, instead of
+                      the 40 to 50 seconds that Kubernetes takes. When a majority of the speakers report the node as
+                      failed, the controller sets the Ready condition of these Pods to False. Database operators that
+                      watch Pod readiness can then also fail over sooner. Requires Kubernetes 1.30 or later and at least
+                      three nodes. The lowercase spelling is deprecated but still accepted.
+                    enum: [Fast, fast]
                   hostRules:
                     type: string
-                    description: Whether announced addresses behave like a host. Enabled, they answer ping while a Service behind them works, and refuse connections to ports that no Service has. Each speaker keeps an nftables table for that, inet metallb, and has the capability NET_ADMIN. For kube-proxy in nftables or iptables mode. Disabled, the default, they do neither, as upstream.
+                    description: >-
+                      Whether announced addresses behave like host addresses: Enabled or Disabled (the default). If
+                      enabled, an address responds to ping while one of its Services is working, and rejects connections
+                      to ports that no Service uses. Each speaker then maintains the nftables table "inet metallb" and
+                      has the NET_ADMIN capability. Requires kube-proxy in nftables or iptables mode.
                     enum: [Enabled, Disabled]
           status:
             type: object
+            description: State of the installation, as reported by the operator.
             properties:
               conditions:
                 type: array
+                description: >-
+                  Conditions of the installation: Available (all components are ready), Progressing (a rollout is in
+                  progress), Degraded (a problem needs attention), Upgradeable (the components are ready and not
+                  degraded), and PlatformSupported (the cluster meets MetalLB's requirements).
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -783,23 +1580,32 @@ spec:
                   properties:
                     type:
                       type: string
+                      description: Name of the condition.
                       maxLength: 316
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
                       type: string
+                      description: >-
+                        Whether the condition applies: True, False, or Unknown.
                       enum: ["True", "False", Unknown]
                     observedGeneration:
                       type: integer
+                      description: >-
+                        The metadata.generation that the condition is based on. If it is lower than the current
+                        generation, the condition is out of date.
                       format: int64
                       minimum: 0
                     lastTransitionTime:
                       type: string
+                      description: Time when the status of the condition last changed.
                       format: date-time
                     reason:
                       type: string
+                      description: Machine-readable reason for the current status, in CamelCase.
                       minLength: 1
                       maxLength: 1024
                       pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                     message:
                       type: string
+                      description: Human-readable details about the current status. Can be empty.
                       maxLength: 32768

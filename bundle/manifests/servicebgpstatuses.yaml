@@ -29,36 +29,45 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: ServiceBGPStatus tells to which peers one node announces a Service.
+        description: >-
+          ServiceBGPStatus reports the BGP peers that one node advertises a Service to. Speakers create it in MetalLB's
+          namespace. Do not edit it.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Reserved for future use. This kind only reports a status.
           status:
             type: object
+            description: The Service, the node that advertises it, and the peers that it is advertised to.
             properties:
               node:
                 type: string
+                description: Name of the node that advertises the Service. This field is immutable.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: Value is immutable
               serviceName:
                 type: string
+                description: Name of the Service. This field is immutable.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: Value is immutable
               serviceNamespace:
                 type: string
+                description: Namespace of the Service. This field is immutable.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: Value is immutable
               peers:
                 type: array
-                description: Names of the BGPPeers, sorted.
+                description: Names of the BGPPeers that the node advertises the Service to, in alphabetical order.
                 items:
                   type: string

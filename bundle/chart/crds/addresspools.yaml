@@ -19,59 +19,92 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: AddressPool is a set of addresses with the protocol that announces them.
+        description: >-
+          AddressPool defines a range of addresses for LoadBalancer Services together with the protocol that announces
+          them. The operator writes all AddressPools to the ConfigMap named config. For new installations, use
+          IPAddressPool with an L2Advertisement or a BGPAdvertisement, which offer more options.
         required: [spec]
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Addresses of the pool and how they are announced.
             required: [protocol, addresses]
             properties:
               protocol:
                 type: string
+                description: >-
+                  Protocol that announces the addresses: layer2 (ARP and NDP) or bgp.
                 enum: [layer2, bgp]
               addresses:
                 type: array
-                description: Addresses, CIDRs, or ranges with a hyphen.
+                description: >-
+                  IPv4 and IPv6 addresses of the pool. Each entry is a CIDR block, such as 192.0.2.0/24, or an inclusive
+                  range, such as 192.0.2.10-192.0.2.50. Entries must not overlap with each other or with another pool.
                 items:
                   type: string
               autoAssign:
                 type: boolean
+                description: >-
+                  Whether MetalLB assigns addresses from this pool automatically. If false, a Service gets an address
+                  from this pool only if it requests the pool or one of its addresses. Defaults to true.
                 default: true
-                description: Whether Services get addresses from this pool without asking for it.
               bgpAdvertisements:
                 type: array
+                description: >-
+                  BGP attributes of the routes, for a pool whose protocol is bgp. Each entry produces one route for each
+                  assigned address. If omitted, each address is advertised as a host route without communities.
                 items:
                   type: object
                   properties:
                     aggregationLength:
                       type: integer
+                      description: >-
+                        Prefix length of the advertised IPv4 routes, from 1 to 32. Defaults to 32, which advertises one
+                        route per address. With 24, for example, 192.0.2.10 is advertised as 192.0.2.0/24. The resulting
+                        prefix must not be larger than the pool's CIDR block.
                       format: int32
                       minimum: 1
                       default: 32
                     aggregationLengthV6:
                       type: integer
+                      description: >-
+                        Prefix length of the advertised IPv6 routes, up to 128. Defaults to 128, which advertises one
+                        route per address. The resulting prefix must not be larger than the pool's CIDR block.
                       format: int32
                       default: 128
                     localPref:
                       type: integer
+                      description: >-
+                        BGP LOCAL_PREF attribute of the routes. Routers prefer the route with the highest value. Applies
+                        to iBGP sessions only and has no effect on eBGP sessions. A value of 0 is the same as omitting
+                        the field.
                       format: int64
                       minimum: 0
                       maximum: 4294967295
                     communities:
                       type: array
+                      description: >-
+                        Standard BGP communities to attach to the routes. Each entry is two numbers from 0 to 65535
+                        separated by a colon, such as 64512:7.
                       items:
                         type: string
           status:
             type: object
+            description: Whether the operator accepted the pool.
             properties:
               conditions:
                 type: array
+                description: >-
+                  Conditions of the pool. Accepted is True if the pool is part of the configuration. If it is False, the
+                  message explains why.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -80,25 +113,34 @@ spec:
                   properties:
                     type:
                       type: string
+                      description: Name of the condition.
                       maxLength: 316
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
                       type: string
+                      description: >-
+                        Whether the condition applies: True, False, or Unknown.
                       enum: ["True", "False", Unknown]
                     observedGeneration:
                       type: integer
+                      description: >-
+                        The metadata.generation that the condition is based on. If it is lower than the current
+                        generation, the condition is out of date.
                       format: int64
                       minimum: 0
                     lastTransitionTime:
                       type: string
+                      description: Time when the status of the condition last changed.
                       format: date-time
                     reason:
                       type: string
+                      description: Machine-readable reason for the current status, in CamelCase.
                       minLength: 1
                       maxLength: 1024
                       pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                     message:
                       type: string
+                      description: Human-readable details about the current status. Can be empty.
                       maxLength: 32768
   - name: v1alpha1
     served: true
@@ -108,62 +150,95 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: AddressPool is a set of addresses with the protocol that announces them.
+        description: >-
+          AddressPool defines a range of addresses for LoadBalancer Services together with the protocol that announces
+          them. The operator writes all AddressPools to the ConfigMap named config. For new installations, use
+          IPAddressPool with an L2Advertisement or a BGPAdvertisement, which offer more options.
         required: [spec]
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Addresses of the pool and how they are announced.
             required: [protocol, addresses]
             properties:
               name:
                 type: string
-                description: Ignored; the pool is named by its metadata.
+                description: Ignored. The name of the pool is metadata.name.
               protocol:
                 type: string
+                description: >-
+                  Protocol that announces the addresses: layer2 (ARP and NDP) or bgp.
                 enum: [layer2, bgp]
               addresses:
                 type: array
-                description: Addresses, CIDRs, or ranges with a hyphen.
+                description: >-
+                  IPv4 and IPv6 addresses of the pool. Each entry is a CIDR block, such as 192.0.2.0/24, or an inclusive
+                  range, such as 192.0.2.10-192.0.2.50. Entries must not overlap with each other or with another pool.
                 items:
                   type: string
               autoAssign:
                 type: boolean
+                description: >-
+                  Whether MetalLB assigns addresses from this pool automatically. If false, a Service gets an address
+                  from this pool only if it requests the pool or one of its addresses. Defaults to true.
                 default: true
-                description: Whether Services get addresses from this pool without asking for it.
               bgpAdvertisements:
                 type: array
+                description: >-
+                  BGP attributes of the routes, for a pool whose protocol is bgp. Each entry produces one route for each
+                  assigned address. If omitted, each address is advertised as a host route without communities.
                 items:
                   type: object
                   properties:
                     aggregationLength:
                       type: integer
+                      description: >-
+                        Prefix length of the advertised IPv4 routes, from 1 to 32. Defaults to 32, which advertises one
+                        route per address. With 24, for example, 192.0.2.10 is advertised as 192.0.2.0/24. The resulting
+                        prefix must not be larger than the pool's CIDR block.
                       format: int32
                       minimum: 1
                       default: 32
                     aggregationLengthV6:
                       type: integer
+                      description: >-
+                        Prefix length of the advertised IPv6 routes, up to 128. Defaults to 128, which advertises one
+                        route per address. The resulting prefix must not be larger than the pool's CIDR block.
                       format: int32
                       default: 128
                     localPref:
                       type: integer
+                      description: >-
+                        BGP LOCAL_PREF attribute of the routes. Routers prefer the route with the highest value. Applies
+                        to iBGP sessions only and has no effect on eBGP sessions. A value of 0 is the same as omitting
+                        the field.
                       format: int64
                       minimum: 0
                       maximum: 4294967295
                     communities:
                       type: array
+                      description: >-
+                        Standard BGP communities to attach to the routes. Each entry is two numbers from 0 to 65535
+                        separated by a colon, such as 64512:7.
                       items:
                         type: string
           status:
             type: object
+            description: Whether the operator accepted the pool.
             properties:
               conditions:
                 type: array
+                description: >-
+                  Conditions of the pool. Accepted is True if the pool is part of the configuration. If it is False, the
+                  message explains why.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -172,23 +247,32 @@ spec:
                   properties:
                     type:
                       type: string
+                      description: Name of the condition.
                       maxLength: 316
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
                       type: string
+                      description: >-
+                        Whether the condition applies: True, False, or Unknown.
                       enum: ["True", "False", Unknown]
                     observedGeneration:
                       type: integer
+                      description: >-
+                        The metadata.generation that the condition is based on. If it is lower than the current
+                        generation, the condition is out of date.
                       format: int64
                       minimum: 0
                     lastTransitionTime:
                       type: string
+                      description: Time when the status of the condition last changed.
                       format: date-time
                     reason:
                       type: string
+                      description: Machine-readable reason for the current status, in CamelCase.
                       minLength: 1
                       maxLength: 1024
                       pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                     message:
                       type: string
+                      description: Human-readable details about the current status. Can be empty.
                       maxLength: 32768

@@ -32,53 +32,75 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: BFDProfile holds the settings of BFD sessions.
+        description: >-
+          BFDProfile defines the timers and options for Bidirectional Forwarding Detection (BFD, RFC 5880), which
+          detects a failed BGP peer much faster than the BGP hold timer. To use a profile, set spec.bfdProfile of a
+          BGPPeer to its name.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Timers and options of the BFD sessions that use this profile.
             default: {}
             properties:
               receiveInterval:
                 type: integer
+                description: >-
+                  Minimum interval at which the node can receive BFD control packets, in milliseconds, from 10 to 60000.
+                  Defaults to 300.
                 format: int32
                 minimum: 10
                 maximum: 60000
-                description: The smallest interval in milliseconds at which control packets are taken.
               transmitInterval:
                 type: integer
+                description: >-
+                  Minimum interval at which the node sends BFD control packets, in milliseconds, from 10 to 60000.
+                  Defaults to 300.
                 format: int32
                 minimum: 10
                 maximum: 60000
-                description: The smallest interval in milliseconds at which control packets are sent.
               detectMultiplier:
                 type: integer
+                description: >-
+                  Number of consecutive control packets that the peer can miss before it declares the session down, from
+                  2 to 255. Defaults to 3. The peer's detection time is this number multiplied by the negotiated
+                  transmit interval.
                 format: int32
                 minimum: 2
                 maximum: 255
-                description: How many missed packets mean that the peer is down.
               echoInterval:
                 type: integer
+                description: >-
+                  Minimum interval between BFD echo packets, in milliseconds, from 10 to 60000. Defaults to 50. Echo
+                  packets are sent only if echoMode is true.
                 format: int32
                 minimum: 10
                 maximum: 60000
-                description: The interval in milliseconds of echo packets.
               echoMode:
                 type: boolean
-                description: Whether echo packets are used; not on sessions over several hops.
+                description: >-
+                  Whether the node sends BFD echo packets, which the peer loops back. Echo mode is not available on
+                  multihop sessions, and the FRR backends support it for IPv4 only. Defaults to false.
               passiveMode:
                 type: boolean
-                description: Whether to wait for the peer to begin.
+                description: >-
+                  Whether the node waits for the peer to send the first BFD control packet. At least one side of a
+                  session must be active. Defaults to false.
               minimumTtl:
                 type: integer
+                description: >-
+                  Lowest TTL that is accepted in incoming BFD control packets, from 1 to 254. Applies to multihop
+                  sessions only. If omitted, the native backend accepts any TTL, and FRR requires 254.
                 format: int32
                 minimum: 1
                 maximum: 254
-                description: The smallest TTL of packets that are taken, on sessions over several hops.
           status:
             type: object
+            description: Reserved for future use. MetalLB does not write a status for this kind.

@@ -33,16 +33,23 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: BGPAdvertisement announces the addresses of pools to BGP peers.
+        description: >-
+          BGPAdvertisement advertises the assigned addresses of IPAddressPools to BGP peers and sets the attributes of
+          the routes.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: >-
+              Which addresses are advertised, from which nodes, to which peers, and with which attributes. An empty spec
+              advertises all pools from all nodes to all peers.
             default: {}
             x-kubernetes-validations:
             - rule: >-
@@ -53,45 +60,61 @@ spec:
             properties:
               aggregationLength:
                 type: integer
+                description: >-
+                  Prefix length of the advertised IPv4 routes, from 1 to 32. Defaults to 32, which advertises one route
+                  per address. With 24, for example, 192.0.2.10 is advertised as 192.0.2.0/24. The resulting prefix must
+                  not be larger than the pool's CIDR block.
                 format: int32
                 minimum: 1
                 default: 32
-                description: The prefix length to which IPv4 addresses are rolled up.
               aggregationLengthV6:
                 type: integer
+                description: >-
+                  Prefix length of the advertised IPv6 routes, up to 128. Defaults to 128, which advertises one route
+                  per address. The resulting prefix must not be larger than the pool's CIDR block.
                 format: int32
                 default: 128
-                description: The prefix length to which IPv6 addresses are rolled up.
               localPref:
                 type: integer
+                description: >-
+                  BGP LOCAL_PREF attribute of the routes. Routers prefer the route with the highest value. Applies to
+                  iBGP sessions only and has no effect on eBGP sessions. A value of 0 is the same as omitting the field.
                 format: int64
                 minimum: 0
                 maximum: 4294967295
-                description: The LOCAL_PREF of the routes; for iBGP sessions only.
               communities:
                 type: array
-                description: Communities such as 64512:7 or large:64512:1:2, or names of a Community object.
+                description: >-
+                  BGP communities to attach to the routes. Each entry is a standard community, such as 64512:7, a large
+                  community, such as large:64512:1:2, or a name that is defined in a Community resource.
                 items:
                   type: string
               ipAddressPools:
                 type: array
-                description: Pools by name; without names and selectors, all pools.
+                description: >-
+                  Names of the IPAddressPools to advertise. If both this field and ipAddressPoolSelectors are empty, all
+                  pools are advertised.
                 items:
                   type: string
               ipAddressPoolSelectors:
                 type: array
-                description: Pools by label, beside those that are named.
+                description: >-
+                  Label selectors for the IPAddressPools to advertise, in addition to the pools in ipAddressPools. A
+                  pool must match at least one selector. If both fields are empty, all pools are advertised.
                 items:
                   type: object
-                  description: A label selector.
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
+                      description: >-
+                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
+                        match.
                       additionalProperties:
                         type: string
                     matchExpressions:
                       type: array
+                      description: Requirements on the labels of an object. All requirements must be met.
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
@@ -99,28 +122,38 @@ spec:
                         properties:
                           key:
                             type: string
+                            description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: In, NotIn, Exists or DoesNotExist.
+                            description: >-
+                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
+                            description: >-
+                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
+                              DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
               nodeSelectors:
                 type: array
-                description: Nodes that announce; all when empty.
+                description: >-
+                  Label selectors for the nodes that advertise the routes. A node must match at least one selector. If
+                  empty, all nodes that run a speaker are eligible.
                 items:
                   type: object
-                  description: A label selector.
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
+                      description: >-
+                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
+                        match.
                       additionalProperties:
                         type: string
                     matchExpressions:
                       type: array
+                      description: Requirements on the labels of an object. All requirements must be met.
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
@@ -128,33 +161,44 @@ spec:
                         properties:
                           key:
                             type: string
+                            description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: In, NotIn, Exists or DoesNotExist.
+                            description: >-
+                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
+                            description: >-
+                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
+                              DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
               peers:
                 type: array
-                description: BGPPeers by name; all when empty.
+                description: Names of the BGPPeers that receive the routes. If empty, all peers receive them.
                 items:
                   type: string
               serviceSelectors:
                 type: array
-                description: Services of the pools that are announced; all when empty.
+                description: >-
+                  Label selectors for the Services to advertise. A Service must match at least one selector. If empty,
+                  all Services with an address from the selected pools are advertised. Cannot be combined with route
+                  aggregation (aggregationLength or aggregationLengthV6).
                 items:
                   type: object
-                  description: A label selector.
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
+                      description: >-
+                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
+                        match.
                       additionalProperties:
                         type: string
                     matchExpressions:
                       type: array
+                      description: Requirements on the labels of an object. All requirements must be met.
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
@@ -162,50 +206,74 @@ spec:
                         properties:
                           key:
                             type: string
+                            description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: In, NotIn, Exists or DoesNotExist.
+                            description: >-
+                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
+                            description: >-
+                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
+                              DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
               extensions:
                 type: object
+                description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
                 nullable: true
-                description: What upstream does not have; without it everything behaves as upstream.
                 properties:
                   asPathPrepend:
                     type: integer
+                    description: >-
+                      Number of extra times to prepend the local ASN to the AS path, from 1 to 10. Routers prefer
+                      shorter paths, so use this to mark a backup site. Applies to eBGP sessions only. Not supported by
+                      the frr-k8s backends.
                     format: int32
                     minimum: 1
                     maximum: 10
-                    description: How many times more the local AS number stands in the AS path, so that routers prefer other routes; for eBGP sessions only.
                   med:
                     type: integer
+                    description: >-
+                      BGP MULTI_EXIT_DISC (MED) attribute of the routes. Among routes from the same AS, routers prefer
+                      the lowest value. If omitted, MetalLB does not set a MED. Not supported by the frr-k8s backends.
                     format: int64
                     minimum: 0
                     maximum: 4294967295
-                    description: The MULTI_EXIT_DISC of the routes; of those from one AS a router prefers the lowest.
                   linkBandwidth:
                     type: string
+                    description: >-
+                      Set to Endpoints to attach a link bandwidth extended community that is proportional to the number
+                      of ready endpoints on the node, so that routers can use weighted ECMP. Applies only to Services
+                      with externalTrafficPolicy set to Local. Cannot be combined with route aggregation. Not supported
+                      by the frr-k8s backends.
                     enum: [Endpoints]
-                    description: Endpoints lets routers weigh the nodes by their ready endpoints, for Services with the externalTrafficPolicy Local; excludes aggregation lengths.
                   maxNextHops:
                     type: integer
+                    description: >-
+                      Maximum number of nodes that advertise each Service. Use this if the router limits the number of
+                      ECMP paths. If omitted, all eligible nodes advertise the Service. Cannot be combined with route
+                      aggregation.
                     format: int32
                     minimum: 1
-                    description: How many nodes announce a Service at most; all that may by default. Excludes aggregation lengths.
                   drainOn:
                     type: array
-                    description: What makes a node leave its Services to other nodes that may announce them. Cordoned is kubectl cordon, OutOfService the taint of that name; the others are conditions of the Node since Kubernetes 1.37.
+                    description: >-
+                      Node states that move traffic away from a node, provided that another eligible node can advertise
+                      the Service. Cordoned means that the node is unschedulable. OutOfService means that it has the
+                      node.kubernetes.io/out-of-service taint. The other values are Node conditions that require
+                      Kubernetes 1.37 or later. If omitted, none of these states has an effect.
                     items:
                       type: string
                       enum: [Cordoned, OutOfService, MaintenancePlanned, DrainInProgress, Drained, MaintenanceInProgress, GracefulNodeShutdownInProgress]
                   extendedCommunities:
                     type: array
-                    description: Route targets such as rt:64512:7, and sites of origin such as soo:192.0.2.1:7.
+                    description: >-
+                      BGP extended communities to attach to the routes. Each entry is a route target, such as
+                      rt:64512:7, or a site of origin, such as soo:192.0.2.1:7. Not supported by the frr-k8s backends.
                     items:
                       type: string
           status:
             type: object
+            description: Reserved for future use. MetalLB does not write a status for this kind.

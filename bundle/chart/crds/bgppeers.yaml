@@ -41,86 +41,121 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: BGPPeer is a router to hold BGP sessions with.
+        description: >-
+          BGPPeer defines a router that the speakers establish BGP sessions with. Each selected node has its own
+          session. A BGPAdvertisement determines which routes the router receives.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Address of the router and settings of the BGP sessions.
             required: [myASN]
             properties:
               myASN:
                 type: integer
+                description: >-
+                  Autonomous system number (ASN) of the nodes, from 1 to 4294967295. The session is iBGP if the router
+                  has the same ASN, and eBGP otherwise.
                 format: int64
                 minimum: 0
                 maximum: 4294967295
-                description: The local AS number.
               peerASN:
                 type: integer
+                description: >-
+                  Autonomous system number (ASN) of the router, from 1 to 4294967295. Set either peerASN or dynamicASN.
                 format: int64
                 minimum: 0
                 maximum: 4294967295
-                description: The AS number of the peer; excludes dynamicASN.
               dynamicASN:
                 type: string
+                description: >-
+                  Accepts the ASN that the router sends instead of requiring a specific number. With internal, the
+                  router must have the same ASN as the node. With external, it must have a different ASN. Set either
+                  peerASN or dynamicASN.
                 enum: [internal, external]
-                description: Takes the peer's AS number from its OPEN; internal wants our own, external any other.
               localASN:
                 type: integer
+                description: >-
+                  ASN to present to this router instead of myASN. Use this with the FRR backends, which allow only one
+                  myASN per node and VRF. The FRR backends support it for eBGP sessions only.
                 format: int64
                 minimum: 1
                 maximum: 4294967295
-                description: The AS number shown to this peer instead of myASN.
               peerAddress:
                 type: string
-                description: The address to dial; excludes interface.
+                description: >-
+                  IPv4 or IPv6 address of the router. Host names are not supported. Set either peerAddress or interface.
               interface:
                 type: string
-                description: The interface of an unnumbered session; excludes peerAddress.
+                description: >-
+                  Name of the node's network interface for an unnumbered BGP session, such as eth1. The speaker
+                  discovers the router's IPv6 link-local address on this interface. Set either peerAddress or interface.
               sourceAddress:
                 type: string
-                description: The local address of the session.
+                description: >-
+                  Local IP address to connect from. The address must exist on the node, so this field is usually
+                  combined with nodeSelectors. If omitted, the kernel selects the source address.
               peerPort:
                 type: integer
+                description: TCP port of the router, up to 16384. Defaults to 179.
                 minimum: 1
                 maximum: 16384
                 default: 179
-                description: The port to dial.
               holdTime:
                 type: string
-                description: The hold time to ask for, as a duration such as 90s.
+                description: >-
+                  BGP hold time to propose, as a duration such as 90s. The session is closed if no message arrives
+                  within the lower of the two proposed hold times. Must be 0s, which disables the timer, or from 3s to
+                  65535s. Defaults to three times keepaliveTime. If both are omitted, the native backend uses 90s, and
+                  the FRR backends use FRR's default.
               keepaliveTime:
                 type: string
-                description: The keepalive interval to ask for, as a duration.
+                description: >-
+                  Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults
+                  to one third of the hold time, which is also the longest interval that the native backend uses.
               connectTime:
                 type: string
-                description: How long to wait between attempts to connect, as a duration.
+                description: >-
+                  Time to wait between connection attempts, as a duration in whole seconds from 1s to 65535s. If
+                  omitted, the native backend retries within 1 second, or within 5 seconds after a configuration error,
+                  and the FRR backends use FRR's default.
                 x-kubernetes-validations:
                 - rule: duration(self).getSeconds() >= 1 && duration(self).getSeconds() <= 65535
-                  message: connect time should be between 1 seconds to 65535
+                  message: connectTime must be between 1s and 65535s
                 - rule: duration(self).getMilliseconds() % 1000 == 0
-                  message: connect time should contain a whole number of seconds
+                  message: connectTime must be a whole number of seconds
               routerID:
                 type: string
-                description: The BGP identifier to use.
+                description: >-
+                  BGP router ID of the node, written as an IPv4 address. If omitted, the native backend uses the node's
+                  first IPv4 address, or a hash of the node name if the node has no IPv4 address. With the FRR backends,
+                  all peers of a node must use the same router ID.
               nodeSelectors:
                 type: array
-                description: Nodes that peer; all when empty.
+                description: >-
+                  Label selectors for the nodes that connect to this router. A node must match at least one selector. If
+                  empty, all nodes that run a speaker connect.
                 items:
                   type: object
-                  description: A label selector.
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
+                      description: >-
+                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
+                        match.
                       additionalProperties:
                         type: string
                     matchExpressions:
                       type: array
+                      description: Requirements on the labels of an object. All requirements must be met.
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
@@ -128,66 +163,97 @@ spec:
                         properties:
                           key:
                             type: string
+                            description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: In, NotIn, Exists or DoesNotExist.
+                            description: >-
+                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
+                            description: >-
+                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
+                              DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
               password:
                 type: string
-                description: The TCP MD5 password; excludes passwordSecret.
+                description: >-
+                  Password for TCP MD5 authentication (RFC 2385), up to 80 bytes without spaces. Anyone who can read
+                  this resource can read the password, so prefer passwordSecret. Cannot be combined with passwordSecret.
               passwordSecret:
                 type: object
+                description: >-
+                  Secret that contains the password for TCP MD5 authentication in the key named password. The Secret
+                  must have the type kubernetes.io/basic-auth and be in MetalLB's namespace. Cannot be combined with
+                  password.
                 nullable: true
-                description: A Secret of type kubernetes.io/basic-auth, in MetalLB's namespace, with the key password.
                 x-kubernetes-map-type: atomic
                 properties:
                   name:
                     type: string
+                    description: Name of the Secret.
                   namespace:
                     type: string
+                    description: Ignored. MetalLB always reads the Secret from its own namespace.
               bfdProfile:
                 type: string
-                description: The BFDProfile that watches the session.
+                description: >-
+                  Name of the BFDProfile to use for fast failure detection. The router must also have BFD enabled. If
+                  omitted, the session does not use BFD.
               enableGracefulRestart:
                 type: boolean
-                description: Asks the peer to keep our routes while we restart. The native backend does so for 15 seconds unless this is false.
+                description: >-
+                  Whether to use BGP graceful restart (RFC 4724), which lets the router keep a node's routes while its
+                  speaker restarts. Defaults to true with the native backend, which requests a restart time of 15
+                  seconds, and to false with the FRR backends. The value cannot be changed after it is set.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
-                  message: EnableGracefulRestart cannot be changed after creation
+                  message: enableGracefulRestart cannot be changed after it is set; delete and re-create the BGPPeer
               ebgpMultiHop:
                 type: boolean
-                description: Whether an eBGP peer is more than one hop away.
+                description: >-
+                  Set to true if the router is an eBGP peer that is more than one hop away. BFD then also uses a
+                  multihop session. Not allowed if peerASN equals myASN. Defaults to false.
               vrf:
                 type: string
-                description: The VRF of the session.
+                description: >-
+                  Name of the Linux VRF device on the node to establish the session in. If omitted, the session uses the
+                  default VRF.
               disableMP:
                 type: boolean
+                description: >-
+                  Deprecated and ignored. Use dualStackAddressFamily to select the address families of a session.
                 default: false
-                description: Deprecated, without effect.
               dualStackAddressFamily:
                 type: boolean
+                description: >-
+                  Whether to advertise both IPv4 and IPv6 routes over the session. Defaults to false, which advertises
+                  only routes of the same address family as peerAddress. Unnumbered sessions always carry both families.
                 default: false
-                description: Whether both address families travel over the session.
               extensions:
                 type: object
+                description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
                 nullable: true
-                description: What upstream does not have; without it everything behaves as upstream.
                 properties:
                   ttlSecurityHops:
                     type: integer
+                    description: >-
+                      Enables TTL security (GTSM, RFC 5082) and sets the maximum number of hops to the router, from 1 to
+                      254. Packets from farther away are dropped. The router must also have TTL security enabled. Must
+                      be at least 2 if ebgpMultiHop is true. Not supported by the frr-k8s backends.
                     format: int32
                     minimum: 1
                     maximum: 254
-                    description: How many hops away the peer is at most; packets from farther away are dropped (GTSM, RFC 5082). The peer needs the same setting.
                   acceptConnections:
                     type: boolean
-                    description: Whether the peer may connect, too. Speakers listen on TCP port 179 while a peer wants that, and only dial otherwise. The FRR backends only dial.
+                    description: >-
+                      Whether the speakers also accept connections that the router initiates. A speaker listens on TCP
+                      port 179 only while one of its peers has this setting. Defaults to false. Supported by the native
+                      backend only.
           status:
             type: object
+            description: Reserved for future use. MetalLB does not write a status for this kind.
   - name: v1beta1
     served: true
     storage: false
@@ -211,85 +277,120 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: BGPPeer is a router to hold BGP sessions with.
+        description: >-
+          BGPPeer defines a router that the speakers establish BGP sessions with. Each selected node has its own
+          session. A BGPAdvertisement determines which routes the router receives.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Address of the router and settings of the BGP sessions.
             required: [myASN, peerASN, peerAddress]
             properties:
               myASN:
                 type: integer
+                description: >-
+                  Autonomous system number (ASN) of the nodes, from 1 to 4294967295. The session is iBGP if the router
+                  has the same ASN, and eBGP otherwise.
                 format: int64
                 minimum: 0
                 maximum: 4294967295
-                description: The local AS number.
               peerASN:
                 type: integer
+                description: Autonomous system number (ASN) of the router, from 1 to 4294967295.
                 format: int64
                 minimum: 0
                 maximum: 4294967295
-                description: The AS number of the peer.
               peerAddress:
                 type: string
-                description: The address to dial.
+                description: IPv4 or IPv6 address of the router. Host names are not supported.
               sourceAddress:
                 type: string
-                description: The local address of the session.
+                description: >-
+                  Local IP address to connect from. The address must exist on the node, so this field is usually
+                  combined with nodeSelectors. If omitted, the kernel selects the source address.
               peerPort:
                 type: integer
+                description: TCP port of the router, up to 16384. Defaults to 179.
                 minimum: 0
                 maximum: 16384
-                description: The port to dial.
               holdTime:
                 type: string
-                description: The hold time to ask for, as a duration such as 90s.
+                description: >-
+                  BGP hold time to propose, as a duration such as 90s. The session is closed if no message arrives
+                  within the lower of the two proposed hold times. Must be 0s, which disables the timer, or from 3s to
+                  65535s. Defaults to three times keepaliveTime. If both are omitted, the native backend uses 90s, and
+                  the FRR backends use FRR's default.
               keepaliveTime:
                 type: string
-                description: The keepalive interval to ask for, as a duration.
+                description: >-
+                  Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults
+                  to one third of the hold time, which is also the longest interval that the native backend uses.
               routerID:
                 type: string
-                description: The BGP identifier to use.
+                description: >-
+                  BGP router ID of the node, written as an IPv4 address. If omitted, the native backend uses the node's
+                  first IPv4 address, or a hash of the node name if the node has no IPv4 address. With the FRR backends,
+                  all peers of a node must use the same router ID.
               nodeSelectors:
                 type: array
-                description: Nodes that peer; all when empty.
+                description: >-
+                  Label selectors for the nodes that connect to this router. A node must match at least one selector. If
+                  empty, all nodes that run a speaker connect.
                 items:
                   type: object
-                  description: A label selector; the values of Exists and DoesNotExist are ignored.
                   properties:
                     matchLabels:
                       type: object
+                      description: >-
+                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
+                        match.
                       additionalProperties:
                         type: string
                     matchExpressions:
                       type: array
+                      description: Requirements on the labels of an object. All requirements must be met.
                       items:
                         type: object
                         required: [key, operator, values]
                         properties:
                           key:
                             type: string
+                            description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: In, NotIn, Exists or DoesNotExist.
+                            description: >-
+                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
+                            description: >-
+                              Label values to compare with. This API version requires at least one value, but ignores
+                              the values for Exists and DoesNotExist.
                             minItems: 1
                             items:
                               type: string
               password:
                 type: string
-                description: The TCP MD5 password.
+                description: >-
+                  Password for TCP MD5 authentication (RFC 2385), up to 80 bytes without spaces. To keep the password in
+                  a Secret, use passwordSecret in v1beta2.
               bfdProfile:
                 type: string
-                description: The BFDProfile that watches the session.
+                description: >-
+                  Name of the BFDProfile to use for fast failure detection. The router must also have BFD enabled. If
+                  omitted, the session does not use BFD.
               ebgpMultiHop:
                 type: boolean
-                description: Whether an eBGP peer is more than one hop away.
+                description: >-
+                  Set to true if the router is an eBGP peer that is more than one hop away. BFD then also uses a
+                  multihop session. Not allowed if peerASN equals myASN. Defaults to false.
           status:
             type: object
+            description: Reserved for future use. MetalLB does not write a status for this kind.

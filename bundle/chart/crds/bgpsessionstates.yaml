@@ -38,59 +38,83 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: BGPSessionState tells how one BGP session of one node fares.
+        description: >-
+          BGPSessionState reports the state of one BGP session between a node and a router. It is created automatically.
+          Do not edit it.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Reserved for future use. This kind only reports a status.
           status:
             type: object
+            description: Current state of the session.
             x-kubernetes-preserve-unknown-fields: true
             properties:
               bgpStatus:
                 type: string
+                description: >-
+                  State of the BGP session, such as Active, OpenSent, or Established (RFC 4271). Routes are advertised
+                  only in the Established state.
               bfdStatus:
                 type: string
+                description: >-
+                  State of the BFD session: up or down (Up or Down if frr-k8s reports it). The value is N/A if the
+                  session does not use BFD.
               node:
                 type: string
+                description: Name of the node that the session belongs to. This field is immutable.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: Value is immutable
               peer:
                 type: string
+                description: >-
+                  IP address of the router, or the interface name for an unnumbered session. This field is immutable.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: Value is immutable
               vrf:
                 type: string
+                description: VRF of the session. Empty for the default VRF. This field is immutable.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: Value is immutable
               extensions:
                 type: object
-                description: What upstream does not have.
+                description: Status information that upstream MetalLB does not report.
                 properties:
                   since:
                     type: string
+                    description: >-
+                      Time when the session entered its current state. If connection attempts keep failing, this is the
+                      time of the first failure.
                     format: date-time
-                    description: Since when the session is in its present state.
                   lastError:
                     type: string
-                    description: Why the session ended last.
+                    description: >-
+                      Reason why the session last failed, or why it cannot advertise the routes of an address family.
                   bfdError:
                     type: string
-                    description: Why BFD does not work on the node, whatever the router does.
+                    description: >-
+                      Problem on the node that prevents BFD from working, such as a port that is already in use.
                   refusedSince:
                     type: string
+                    description: >-
+                      Time since which all attempts to establish the session have failed. Omitted if the session is not
+                      failing.
                     format: date-time
-                    description: Since when the peer refuses connections; absent while it does not.
                   pendingSettings:
                     type: array
-                    description: Settings that have changed and take effect with the next session, such as password.
+                    description: >-
+                      Names of the changed settings that take effect when the session is next established, such as
+                      password.
                     items:
                       type: string

@@ -19,23 +19,36 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: FRRNodeState tells what FRR runs on one node.
+        description: >-
+          FRRNodeState reports the state of FRR on the node with the same name. The frr-k8s daemon creates it. Do not
+          edit it.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Reserved for future use. This kind only reports a status.
           status:
             type: object
+            description: Running configuration of FRR and the result of the last attempt to change it.
             x-kubernetes-preserve-unknown-fields: true
             properties:
               runningConfig:
                 type: string
+                description: Configuration that FRR is currently running, in the syntax of frr.conf.
               lastConversionResult:
                 type: string
+                description: >-
+                  Result of the last attempt to merge the node's FRRConfigurations into an FRR configuration. The value
+                  is success or an error message.
               lastReloadResult:
                 type: string
+                description: >-
+                  Result of the last attempt to load the configuration into FRR. The value is success or an error
+                  message.

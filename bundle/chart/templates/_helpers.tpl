@@ -1,4 +1,4 @@
-{{/* The value at a path such as "speaker.frr.enabled", as JSON; "null" where there is none. */}}
+{{/* Returns the value at a path such as "speaker.frr.enabled" as JSON, or "null" if it is not set. */}}
 {{- define "metallb.at" -}}
 {{- $value := index . 0 -}}
 {{- range splitList "." (index . 1) -}}
@@ -7,8 +7,8 @@
 {{- $value | toJson -}}
 {{- end -}}
 
-{{/* An image by the values below a path, with upstream's repository and tag for what they leave open. Without a
-repository of upstream's, a tag alone chooses nothing. */}}
+{{/* Returns the image configured at a path. Arguments: values, path, default tag, default repository. The result is empty if
+neither repository nor tag is set, or if only a tag is set and there is no default repository. */}}
 {{- define "metallb.named" -}}
 {{- $image := include "metallb.at" . | fromJson -}}
 {{- $repository := $image.repository | default (and $image.tag (index . 3)) -}}
@@ -18,13 +18,13 @@ repository of upstream's, a tag alone chooses nothing. */}}
 {{- end -}}
 {{- end -}}
 
-{{/* The image of everything that this chart runs. */}}
+{{/* Returns the default image for all MetalLB components. */}}
 {{- define "metallb.image" -}}
 {{- $tag := .Values.image.tag | default (printf "v%s" .Chart.AppVersion) | toString -}}
 {{- .Values.image.repository }}{{ hasPrefix "sha256:" $tag | ternary "@" ":" }}{{ $tag -}}
 {{- end -}}
 
-{{/* Further variables of the operator. */}}
+{{/* Returns the operator's environment variables that depend on chart values. */}}
 {{- define "metallb.variables" -}}
 {{- $values := .Values -}}
 {{- $variables := dict
@@ -49,7 +49,7 @@ repository of upstream's, a tag alone chooses nothing. */}}
 {{- end }}
 {{- end -}}
 
-{{/* What the MetalLB object asks for: values of upstream's chart, and over them the ones of "spec". */}}
+{{/* Returns the spec of the MetalLB resource: the mapped upstream chart values, overridden by the "spec" value. */}}
 {{- define "metallb.spec" -}}
 {{- $values := .Values -}}
 {{- $spec := dict -}}
@@ -74,7 +74,7 @@ repository of upstream's, a tag alone chooses nothing. */}}
 {{- mergeOverwrite $spec (.Values.spec | default dict) | toYaml -}}
 {{- end -}}
 
-{{/* A line for each value that has no effect here, or that is unknown. */}}
+{{/* Returns one line for each value that is unknown or has no effect. */}}
 {{- define "metallb.ignored" -}}
 {{- $path := .path -}}
 {{- $known := .known -}}
@@ -89,6 +89,6 @@ repository of upstream's, a tag alone chooses nothing. */}}
     {{- include "metallb.ignored" (dict "known" $known "value" $value "path" (printf "%s.%s" $path $key | trimPrefix ".")) -}}
   {{- end -}}
 {{- else if not (kindIs "invalid" .value) }}
-  {{ $path }}: unknown
+  {{ $path }}: unknown value
 {{- end -}}
 {{- end -}}

@@ -1,4 +1,4 @@
-{{/* Helm installs CRDs and never changes them: this does, before everything else. */}}
+{{/* Helm never upgrades CRDs, so this hook Job applies them after an installation and before each upgrade or rollback. */}}
 {{- $hooks := dict "helm.sh/hook" "post-install,pre-upgrade,pre-rollback" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
 apiVersion: v1
 kind: ServiceAccount

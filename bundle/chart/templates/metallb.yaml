@@ -1,5 +1,5 @@
 {{- if .Capabilities.APIVersions.Has "security.openshift.io/v1" }}
-{{- fail "OpenShift has other needs: install the bundle of the Operator Lifecycle Manager, or bundle/metallb-operator-openshift.yaml" }}
+{{- fail "This chart does not support OpenShift. Install the OLM bundle, or apply bundle/metallb-operator-openshift.yaml." }}
 {{- end }}
 apiVersion: metallb.io/v1beta1
 kind: MetalLB

@@ -19,28 +19,37 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: Community gives names to BGP communities.
+        description: >-
+          Community defines names for BGP community values. A BGPAdvertisement can use these names in spec.communities.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Community names that this resource defines.
             default: {}
             properties:
               communities:
                 type: array
+                description: Names and the community values that they stand for.
                 items:
                   type: object
                   properties:
                     name:
                       type: string
-                      description: The name by which a BGPAdvertisement refers to the community.
+                      description: >-
+                        Name to use in a BGPAdvertisement, such as no-advertise. Must be unique across all Community
+                        resources.
                     value:
                       type: string
-                      description: A community such as 64512:7 or large:64512:1:2.
+                      description: >-
+                        A standard community, such as 65535:65282, or a large community, such as large:64512:1:2.
           status:
             type: object
+            description: Reserved for future use. MetalLB does not write a status for this kind.

@@ -29,25 +29,35 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: ConfigurationState tells whether one component accepts the configuration.
+        description: >-
+          ConfigurationState reports whether the controller or one speaker considers the configuration valid. MetalLB
+          creates one for the controller and one for each speaker. Do not edit it.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           status:
             type: object
+            description: Result of the component's most recent validation of the configuration.
             properties:
               result:
                 type: string
+                description: >-
+                  Valid if the component applied the whole configuration, Invalid if it rejected at least one resource,
+                  or Unknown if it has not validated the configuration yet. The rest of the configuration stays in
+                  effect when a resource is rejected.
                 enum: [Valid, Invalid, Unknown]
               errorSummary:
                 type: string
-                description: The messages of all failing conditions, one a line.
+                description: Configuration errors, one per line. Omitted if the configuration is valid.
               conditions:
                 type: array
+                description: Conditions that list the errors and warnings that the component found in the configuration.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -56,48 +66,62 @@ spec:
                   properties:
                     type:
                       type: string
+                      description: Name of the condition.
                       maxLength: 316
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
                       type: string
+                      description: >-
+                        Whether the condition applies: True, False, or Unknown.
                       enum: ["True", "False", Unknown]
                     observedGeneration:
                       type: integer
+                      description: >-
+                        The metadata.generation that the condition is based on. If it is lower than the current
+                        generation, the condition is out of date.
                       format: int64
                       minimum: 0
                     lastTransitionTime:
                       type: string
+                      description: Time when the status of the condition last changed.
                       format: date-time
                     reason:
                       type: string
+                      description: Machine-readable reason for the current status, in CamelCase.
                       minLength: 1
                       maxLength: 1024
                       pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                     message:
                       type: string
+                      description: Human-readable details about the current status. Can be empty.
                       maxLength: 32768
               extensions:
                 type: object
-                description: Beyond upstream's fields.
+                description: Status information that upstream MetalLB does not report.
                 properties:
                   quarantined:
                     type: array
-                    description: Addresses that no Service gets for now, as another host on the link uses them.
+                    description: >-
+                      Addresses that the controller temporarily does not assign, because another host on the network
+                      uses them. Reported by the controller only.
                     items:
                       type: object
                       required: [address, hardwareAddress, until]
                       properties:
                         address:
                           type: string
+                          description: Quarantined IP address.
                         hardwareAddress:
                           type: string
-                          description: The other host's.
+                          description: MAC address of the host that uses the IP address.
                         until:
                           type: string
+                          description: Time when the quarantine ends and the address can be assigned again.
                           format: date-time
-                          description: When it may be given out again.
                   deadNodes:
                     type: array
-                    description: On the object of a speaker, the nodes that it takes for dead. Only with nodeFailure fast.
+                    description: >-
+                      Names of the nodes that this speaker considers failed. Reported by speakers only, and only if
+                      spec.extensions.nodeFailure of the MetalLB resource is Fast.
                     items:
                       type: string

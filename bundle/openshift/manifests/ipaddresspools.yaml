@@ -29,58 +29,83 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: IPAddressPool is a set of addresses for Services of type LoadBalancer.
+        description: >-
+          IPAddressPool defines the IP addresses that MetalLB can assign to LoadBalancer Services. The addresses become
+          reachable only if an L2Advertisement or a BGPAdvertisement selects the pool.
         required: [spec]
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Addresses of the pool and the Services that can use them.
             required: [addresses]
             properties:
               addresses:
                 type: array
-                description: CIDRs, or ranges with a hyphen.
+                description: >-
+                  IPv4 and IPv6 addresses of the pool. Each entry is a CIDR block, such as 192.0.2.0/24, or an inclusive
+                  range, such as 192.0.2.10-192.0.2.50. Entries must not overlap with each other or with another pool.
                 items:
                   type: string
               autoAssign:
                 type: boolean
+                description: >-
+                  Whether MetalLB assigns addresses from this pool automatically. If false, a Service gets an address
+                  from this pool only if it requests the pool or one of its addresses. Defaults to true.
                 default: true
-                description: Whether Services get addresses from this pool without asking for it.
               avoidBuggyIPs:
                 type: boolean
+                description: >-
+                  Whether to skip IPv4 addresses that end in .0 or .255, which some network devices drop. Defaults to
+                  false.
                 default: false
-                description: Never use IPv4 addresses that end in .0 or .255.
               serviceAllocation:
                 type: object
+                description: >-
+                  Restricts the pool to certain namespaces or Services and sets its priority among matching pools. A
+                  Service must satisfy both the namespace and the Service restrictions. MetalLB tries matching pools
+                  that have this field before pools that do not. If omitted, any Service can use the pool.
                 nullable: true
-                description: Which Services may use this pool, and how much they prefer it.
                 properties:
                   priority:
                     type: integer
-                    description: Lower positive numbers come first; 0 comes last.
+                    description: >-
+                      Priority of the pool if several pools with serviceAllocation match a Service. Lower numbers are
+                      tried first, and 1 is the highest priority. Pools with priority 0, the default, are tried last.
+                      Pools with equal priority are tried in name order.
                   namespaces:
                     type: array
+                    description: >-
+                      Names of the namespaces whose Services can use the pool. If both this field and namespaceSelectors
+                      are empty, all namespaces can use it.
                     items:
                       type: string
                   namespaceSelectors:
                     type: array
-                    description: Selectors on the labels of namespaces; any may match.
+                    description: >-
+                      Label selectors for the namespaces whose Services can use the pool, in addition to those listed in
+                      namespaces. A namespace must match at least one selector.
                     items:
                       type: object
-                      description: A label selector.
                       x-kubernetes-map-type: atomic
                       properties:
                         matchLabels:
                           type: object
+                          description: >-
+                            Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
+                            match.
                           additionalProperties:
                             type: string
                         matchExpressions:
                           type: array
+                          description: Requirements on the labels of an object. All requirements must be met.
                           x-kubernetes-list-type: atomic
                           items:
                             type: object
@@ -88,28 +113,38 @@ spec:
                             properties:
                               key:
                                 type: string
+                                description: Label key that the requirement applies to.
                               operator:
                                 type: string
-                                description: In, NotIn, Exists or DoesNotExist.
+                                description: >-
+                                  How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
                               values:
                                 type: array
+                                description: >-
+                                  Label values to compare with. Required for In and NotIn, and must be empty for Exists
+                                  and DoesNotExist.
                                 x-kubernetes-list-type: atomic
                                 items:
                                   type: string
                   serviceSelectors:
                     type: array
-                    description: Selectors on the labels of Services; any may match.
+                    description: >-
+                      Label selectors for the Services that can use the pool. A Service must match at least one
+                      selector. If empty, the labels of the Service are not checked.
                     items:
                       type: object
-                      description: A label selector.
                       x-kubernetes-map-type: atomic
                       properties:
                         matchLabels:
                           type: object
+                          description: >-
+                            Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
+                            match.
                           additionalProperties:
                             type: string
                         matchExpressions:
                           type: array
+                          description: Requirements on the labels of an object. All requirements must be met.
                           x-kubernetes-list-type: atomic
                           items:
                             type: object
@@ -117,27 +152,39 @@ spec:
                             properties:
                               key:
                                 type: string
+                                description: Label key that the requirement applies to.
                               operator:
                                 type: string
-                                description: In, NotIn, Exists or DoesNotExist.
+                                description: >-
+                                  How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
                               values:
                                 type: array
+                                description: >-
+                                  Label values to compare with. Required for In and NotIn, and must be empty for Exists
+                                  and DoesNotExist.
                                 x-kubernetes-list-type: atomic
                                 items:
                                   type: string
           status:
             type: object
+            description: Number of assigned and available addresses, as reported by the controller.
             required: [assignedIPv4, assignedIPv6, availableIPv4, availableIPv6]
             properties:
               assignedIPv4:
                 type: integer
+                description: Number of IPv4 addresses that are assigned to Services. A shared address counts once.
                 format: int64
               assignedIPv6:
                 type: integer
+                description: Number of IPv6 addresses that are assigned to Services. A shared address counts once.
                 format: int64
               availableIPv4:
                 type: integer
+                description: Number of IPv4 addresses that are not assigned.
                 format: int64
               availableIPv6:
                 type: integer
+                description: >-
+                  Number of IPv6 addresses that are not assigned. For very large pools, the value is capped at the
+                  largest signed 64-bit integer.
                 format: int64

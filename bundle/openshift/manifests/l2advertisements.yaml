@@ -33,37 +33,51 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: L2Advertisement announces the addresses of pools with ARP and NDP.
+        description: >-
+          L2Advertisement announces the assigned addresses of IPAddressPools on the local network, using ARP for IPv4
+          and NDP for IPv6. One node at a time receives the traffic for each address.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: >-
+              Which addresses are announced, from which nodes, and on which interfaces. An empty spec announces all
+              pools and makes all nodes and interfaces eligible.
             default: {}
             properties:
               ipAddressPools:
                 type: array
-                description: Pools by name; without names and selectors, all pools.
+                description: >-
+                  Names of the IPAddressPools to advertise. If both this field and ipAddressPoolSelectors are empty, all
+                  pools are advertised.
                 items:
                   type: string
               ipAddressPoolSelectors:
                 type: array
-                description: Pools by label, beside those that are named.
+                description: >-
+                  Label selectors for the IPAddressPools to advertise, in addition to the pools in ipAddressPools. A
+                  pool must match at least one selector. If both fields are empty, all pools are advertised.
                 items:
                   type: object
-                  description: A label selector.
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
+                      description: >-
+                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
+                        match.
                       additionalProperties:
                         type: string
                     matchExpressions:
                       type: array
+                      description: Requirements on the labels of an object. All requirements must be met.
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
@@ -71,28 +85,38 @@ spec:
                         properties:
                           key:
                             type: string
+                            description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: In, NotIn, Exists or DoesNotExist.
+                            description: >-
+                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
+                            description: >-
+                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
+                              DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
               nodeSelectors:
                 type: array
-                description: Nodes that may announce; all when empty.
+                description: >-
+                  Label selectors for the nodes that can announce the addresses. A node must match at least one
+                  selector. If empty, all nodes that run a speaker are eligible.
                 items:
                   type: object
-                  description: A label selector.
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
+                      description: >-
+                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
+                        match.
                       additionalProperties:
                         type: string
                     matchExpressions:
                       type: array
+                      description: Requirements on the labels of an object. All requirements must be met.
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
@@ -100,33 +124,45 @@ spec:
                         properties:
                           key:
                             type: string
+                            description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: In, NotIn, Exists or DoesNotExist.
+                            description: >-
+                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
+                            description: >-
+                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
+                              DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
               interfaces:
                 type: array
-                description: Host interfaces to announce on; all when empty.
+                description: >-
+                  Names of the network interfaces to announce on, such as eth1. If empty, all interfaces are used,
+                  except those that the speaker excludes, such as container interfaces.
                 items:
                   type: string
               serviceSelectors:
                 type: array
-                description: Services of the pools that are announced; all when empty.
+                description: >-
+                  Label selectors for the Services to announce. A Service must match at least one selector. If empty,
+                  all Services with an address from the selected pools are announced.
                 items:
                   type: object
-                  description: A label selector.
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
+                      description: >-
+                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
+                        match.
                       additionalProperties:
                         type: string
                     matchExpressions:
                       type: array
+                      description: Requirements on the labels of an object. All requirements must be met.
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
@@ -134,37 +170,51 @@ spec:
                         properties:
                           key:
                             type: string
+                            description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: In, NotIn, Exists or DoesNotExist.
+                            description: >-
+                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
+                            description: >-
+                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
+                              DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
               preferredNodeSelectors:
                 type: array
-                description: Nodes that rather announce; the weights of all that match add up.
+                description: >-
+                  Preferences for the node that announces an address. The weights of all entries that match a node are
+                  added up, and eligible nodes with the highest total are chosen first. Other eligible nodes remain
+                  available for failover.
                 items:
                   type: object
                   required: [weight, preference]
                   properties:
                     weight:
                       type: integer
+                      description: Weight that is added to the total of each matching node, from 1 to 100.
                       format: int32
                       minimum: 1
                       maximum: 100
                     preference:
                       type: object
-                      description: A label selector; an empty one matches every node.
+                      description: >-
+                        Label selector for the nodes that receive the weight. An empty selector matches all nodes.
                       x-kubernetes-map-type: atomic
                       properties:
                         matchLabels:
                           type: object
+                          description: >-
+                            Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
+                            match.
                           additionalProperties:
                             type: string
                         matchExpressions:
                           type: array
+                          description: Requirements on the labels of an object. All requirements must be met.
                           x-kubernetes-list-type: atomic
                           items:
                             type: object
@@ -172,90 +222,131 @@ spec:
                             properties:
                               key:
                                 type: string
+                                description: Label key that the requirement applies to.
                               operator:
                                 type: string
-                                description: In, NotIn, Exists or DoesNotExist.
+                                description: >-
+                                  How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
                               values:
                                 type: array
+                                description: >-
+                                  Label values to compare with. Required for In and NotIn, and must be empty for Exists
+                                  and DoesNotExist.
                                 x-kubernetes-list-type: atomic
                                 items:
                                   type: string
               extensions:
                 type: object
+                description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
                 nullable: true
-                description: Beyond upstream's fields.
                 properties:
                   duplicateAddressDetection:
                     type: string
-                    description: Whether an address that is given out for the first time is announced only when nobody else on the link has it; Enabled by default.
+                    description: >-
+                      Whether to check that no other host on the network uses a newly assigned address before announcing
+                      it: Enabled (the default) or Disabled. The check takes about 0.3 seconds and does not delay
+                      failover.
                     enum: [Enabled, Disabled]
                   gratuitousRefreshSeconds:
                     type: integer
+                    description: >-
+                      Interval at which to repeat gratuitous ARP and unsolicited NDP messages for each address, in
+                      seconds, from 10 to 86400. If omitted, spec.speakerGratuitousARPInterval of the MetalLB resource
+                      applies, and by default the messages are not repeated periodically.
                     format: int32
-                    description: How often the network is told again who has an address; never by default.
                     minimum: 10
                     maximum: 86400
                   drainOn:
                     type: array
-                    description: What makes a node leave its addresses to other nodes that may announce them. Cordoned is kubectl cordon, OutOfService the taint of that name; the others are conditions of the Node since Kubernetes 1.37.
+                    description: >-
+                      Node states that move addresses to another node, provided that another eligible node exists.
+                      Cordoned means that the node is unschedulable. OutOfService means that it has the
+                      node.kubernetes.io/out-of-service taint. The other values are Node conditions that require
+                      Kubernetes 1.37 or later. If omitted, none of these states has an effect.
                     items:
                       type: string
                       enum: [Cordoned, OutOfService, MaintenancePlanned, DrainInProgress, Drained, MaintenanceInProgress, GracefulNodeShutdownInProgress]
                   ownership:
                     type: string
-                    description: Which node has an address. upstream, the default, leaves it to a hash of names, so that a node that comes back takes its addresses back. With balanced, a new address goes to the node with the fewest, and an address stays where it is until its node fails, is drained, or metallb rebalance moves it.
-                    enum: [upstream, balanced]
+                    description: >-
+                      How addresses are distributed among nodes. With Upstream, the default, a hash determines the node,
+                      so a node that recovers takes its addresses back. With Balanced, a new address goes to the node
+                      that has the fewest addresses, and stays there until the node fails or is drained, or until you
+                      run "metallb rebalance". Balanced takes effect only when all speakers support it. The lowercase
+                      spellings are deprecated but still accepted.
+                    enum: [Upstream, Balanced, upstream, balanced]
                   onRestart:
                     type: string
-                    description: Whether an address stays with its node while the speaker there restarts. With Keep, the default, open connections live on, and another node answers ARP and NDP in its place. Move gives the address to another node, as upstream does; it is for networks whose switches inspect ARP.
+                    description: >-
+                      What happens to a node's addresses while its speaker restarts. With Keep, the default, the
+                      addresses stay on the node and another node responds to ARP and NDP requests on its behalf, so
+                      connections stay open. With Move, the addresses fail over to another node. Use Move if your
+                      switches use dynamic ARP inspection.
                     enum: [Keep, Move]
                   addressResolution:
                     type: string
-                    description: Whether nodes answer ARP and NDP for the addresses; Enabled by default. Disabled is for networks that emulate ARP, where floatingIPHook moves the addresses.
+                    description: >-
+                      Whether nodes respond to ARP and NDP requests for the addresses: Enabled (the default) or
+                      Disabled. Use Disabled together with floatingIPHook in cloud networks that do not learn addresses
+                      from ARP.
                     enum: [Enabled, Disabled]
                   floatingIPHook:
                     type: object
+                    description: >-
+                      HTTPS endpoint that MetalLB calls whenever an address moves to a different node. Use this in cloud
+                      networks where only the provider's API can move an address.
                     nullable: true
-                    description: An endpoint that is called whenever an address gets another node, for clouds in which only an API can move it. samples/floating-ip describes the request.
                     required: [url]
                     properties:
                       url:
                         type: string
-                        description: Where the call goes; HTTPS only.
+                        description: >-
+                          URL to call, such as https://floating-ip.example.org/move. Must use HTTPS and must not contain
+                          a user name or password.
                         pattern: ^https://[^/]
                         maxLength: 2048
                       secretName:
                         type: string
-                        description: A Secret in MetalLB's namespace. Each entry is sent as a header, such as Authorization; ca.crt holds the authorities to trust instead of the usual ones.
+                        description: >-
+                          Name of a Secret in MetalLB's namespace. Each key of the Secret is sent as an HTTP header,
+                          such as Authorization. The exception is ca.crt, which contains the CA certificates to trust
+                          instead of the default ones.
           status:
             type: object
+            description: Results of the calls to spec.extensions.floatingIPHook. Empty if no hook is configured.
             properties:
               extensions:
                 type: object
-                description: Beyond upstream's fields.
+                description: Status information that upstream MetalLB does not report.
                 properties:
                   floatingIPs:
                     type: array
-                    description: What came of the calls of floatingIPHook, by address.
+                    description: State of the most recent floatingIPHook call for each address.
                     items:
                       type: object
                       required: [address, node, number, state]
                       properties:
                         address:
                           type: string
+                          description: IP address that the call moves.
                         node:
                           type: string
-                          description: The node that the address is to go to.
+                          description: Name of the node that the address is being moved to.
                         previousNode:
                           type: string
-                          description: The node that had the address, as far as the endpoint accepted.
+                          description: Name of the previous node that the endpoint accepted for this address.
                         number:
                           type: integer
+                          description: >-
+                            Sequence number that increases each time the address moves to a different node. The endpoint
+                            can use it to discard outdated requests.
                           format: int64
-                          description: Rises with every new node.
                         state:
                           type: string
+                          description: >-
+                            Calling while MetalLB is still trying to call the endpoint, or Accepted after the endpoint
+                            has accepted the move.
                           enum: [Calling, Accepted]
                         message:
                           type: string
-                          description: Why the last call was not accepted.
+                          description: Reason why the most recent call failed.

@@ -174,7 +174,7 @@ metadata:
     categories: Networking
     certified: "false"
     containerImage: localhost/metallb:v1.1.0
-    description: A load balancer for Kubernetes clusters without a cloud.
+    description: A load balancer for bare-metal Kubernetes clusters.
     features.operators.openshift.io/cnf: "false"
     features.operators.openshift.io/cni: "false"
     features.operators.openshift.io/csi: "false"
@@ -193,11 +193,11 @@ metadata:
 spec:
   displayName: MetalLB Operator
   description: |-
-    MetalLB gives Services of type LoadBalancer an address on clusters without a cloud: it hands out addresses of your pools and announces them by ARP and NDP, or by BGP.
+    MetalLB implements Services of type LoadBalancer on bare-metal clusters. It assigns each Service an IP address from the pools that you configure, and announces the address with ARP and NDP (layer 2) or with BGP.
 
-    Create a `MetalLB` object named `metallb` in the operator's namespace to install it, then pools (`IPAddressPool`, or `AddressPool` as in earlier versions) and how to announce them.
+    To deploy MetalLB, create a `MetalLB` resource named `metallb` in the operator's namespace. Then create an `IPAddressPool`, and an `L2Advertisement` or a `BGPAdvertisement` that announces it. The older `AddressPool` resource is also supported.
 
-    The condition `PlatformSupported` of that object says whether this cluster is one that MetalLB works on. Remove IP failover before you install it.
+    The `PlatformSupported` condition of the `MetalLB` resource reports whether MetalLB can work on this cluster. MetalLB is incompatible with IP failover (keepalived), so remove IP failover before you install MetalLB.
   version: 1.1.0
   minKubeVersion: 1.26.0
   maturity: stable
@@ -234,1165 +234,1327 @@ spec:
       version: v1beta1
       kind: AddressPool
       displayName: Address Pool
-      description: AddressPool is a set of addresses with the protocol that announces them.
+      description: AddressPool defines a range of addresses for LoadBalancer Services together with the protocol that announces them. The operator writes all AddressPools to the ConfigMap named config. For new installations, use IPAddressPool with an L2Advertisement or a BGPAdvertisement, which offer more options.
       specDescriptors:
       - path: protocol
         displayName: Protocol
+        description: 'Protocol that announces the addresses: layer2 (ARP and NDP) or bgp.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:layer2
         - urn:alm:descriptor:com.tectonic.ui:select:bgp
       - path: addresses
         displayName: Addresses
-        description: Addresses, CIDRs, or ranges with a hyphen.
+        description: IPv4 and IPv6 addresses of the pool. Each entry is a CIDR block, such as 192.0.2.0/24, or an inclusive range, such as 192.0.2.10-192.0.2.50. Entries must not overlap with each other or with another pool.
       - path: autoAssign
         displayName: Auto Assign
-        description: Whether Services get addresses from this pool without asking for it.
+        description: Whether MetalLB assigns addresses from this pool automatically. If false, a Service gets an address from this pool only if it requests the pool or one of its addresses. Defaults to true.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: bgpAdvertisements
         displayName: BGP Advertisements
+        description: BGP attributes of the routes, for a pool whose protocol is bgp. Each entry produces one route for each assigned address. If omitted, each address is advertised as a host route without communities.
       - path: bgpAdvertisements[0].aggregationLength
         displayName: Aggregation Length
+        description: Prefix length of the advertised IPv4 routes, from 1 to 32. Defaults to 32, which advertises one route per address. With 24, for example, 192.0.2.10 is advertised as 192.0.2.0/24. The resulting prefix must not be larger than the pool's CIDR block.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: bgpAdvertisements[0].aggregationLengthV6
         displayName: Aggregation Length V6
+        description: Prefix length of the advertised IPv6 routes, up to 128. Defaults to 128, which advertises one route per address. The resulting prefix must not be larger than the pool's CIDR block.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: bgpAdvertisements[0].localPref
         displayName: Local Pref
+        description: BGP LOCAL_PREF attribute of the routes. Routers prefer the route with the highest value. Applies to iBGP sessions only and has no effect on eBGP sessions. A value of 0 is the same as omitting the field.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: bgpAdvertisements[0].communities
         displayName: Communities
+        description: Standard BGP communities to attach to the routes. Each entry is two numbers from 0 to 65535 separated by a colon, such as 64512:7.
       statusDescriptors:
       - path: conditions
         displayName: Conditions
+        description: Conditions of the pool. Accepted is True if the pool is part of the configuration. If it is False, the message explains why.
         x-descriptors:
         - urn:alm:descriptor:io.kubernetes.conditions
       - path: conditions[0].type
         displayName: Type
+        description: Name of the condition.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: conditions[0].status
         displayName: Status
+        description: 'Whether the condition applies: True, False, or Unknown.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:True
         - urn:alm:descriptor:com.tectonic.ui:select:False
         - urn:alm:descriptor:com.tectonic.ui:select:Unknown
       - path: conditions[0].observedGeneration
         displayName: Observed Generation
+        description: The metadata.generation that the condition is based on. If it is lower than the current generation, the condition is out of date.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: conditions[0].lastTransitionTime
         displayName: Last Transition Time
+        description: Time when the status of the condition last changed.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: conditions[0].reason
         displayName: Reason
+        description: Machine-readable reason for the current status, in CamelCase.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: conditions[0].message
         displayName: Message
+        description: Human-readable details about the current status. Can be empty.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
     - name: addresspools.metallb.io
       version: v1alpha1
       kind: AddressPool
       displayName: Address Pool
-      description: AddressPool is a set of addresses with the protocol that announces them.
+      description: AddressPool defines a range of addresses for LoadBalancer Services together with the protocol that announces them. The operator writes all AddressPools to the ConfigMap named config. For new installations, use IPAddressPool with an L2Advertisement or a BGPAdvertisement, which offer more options.
       specDescriptors:
       - path: name
         displayName: Name
-        description: Ignored; the pool is named by its metadata.
+        description: Ignored. The name of the pool is metadata.name.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: protocol
         displayName: Protocol
+        description: 'Protocol that announces the addresses: layer2 (ARP and NDP) or bgp.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:layer2
         - urn:alm:descriptor:com.tectonic.ui:select:bgp
       - path: addresses
         displayName: Addresses
-        description: Addresses, CIDRs, or ranges with a hyphen.
+        description: IPv4 and IPv6 addresses of the pool. Each entry is a CIDR block, such as 192.0.2.0/24, or an inclusive range, such as 192.0.2.10-192.0.2.50. Entries must not overlap with each other or with another pool.
       - path: autoAssign
         displayName: Auto Assign
-        description: Whether Services get addresses from this pool without asking for it.
+        description: Whether MetalLB assigns addresses from this pool automatically. If false, a Service gets an address from this pool only if it requests the pool or one of its addresses. Defaults to true.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: bgpAdvertisements
         displayName: BGP Advertisements
+        description: BGP attributes of the routes, for a pool whose protocol is bgp. Each entry produces one route for each assigned address. If omitted, each address is advertised as a host route without communities.
       - path: bgpAdvertisements[0].aggregationLength
         displayName: Aggregation Length
+        description: Prefix length of the advertised IPv4 routes, from 1 to 32. Defaults to 32, which advertises one route per address. With 24, for example, 192.0.2.10 is advertised as 192.0.2.0/24. The resulting prefix must not be larger than the pool's CIDR block.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: bgpAdvertisements[0].aggregationLengthV6
         displayName: Aggregation Length V6
+        description: Prefix length of the advertised IPv6 routes, up to 128. Defaults to 128, which advertises one route per address. The resulting prefix must not be larger than the pool's CIDR block.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: bgpAdvertisements[0].localPref
         displayName: Local Pref
+        description: BGP LOCAL_PREF attribute of the routes. Routers prefer the route with the highest value. Applies to iBGP sessions only and has no effect on eBGP sessions. A value of 0 is the same as omitting the field.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: bgpAdvertisements[0].communities
         displayName: Communities
+        description: Standard BGP communities to attach to the routes. Each entry is two numbers from 0 to 65535 separated by a colon, such as 64512:7.
       statusDescriptors:
       - path: conditions
         displayName: Conditions
+        description: Conditions of the pool. Accepted is True if the pool is part of the configuration. If it is False, the message explains why.
         x-descriptors:
         - urn:alm:descriptor:io.kubernetes.conditions
       - path: conditions[0].type
         displayName: Type
+        description: Name of the condition.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: conditions[0].status
         displayName: Status
+        description: 'Whether the condition applies: True, False, or Unknown.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:True
         - urn:alm:descriptor:com.tectonic.ui:select:False
         - urn:alm:descriptor:com.tectonic.ui:select:Unknown
       - path: conditions[0].observedGeneration
         displayName: Observed Generation
+        description: The metadata.generation that the condition is based on. If it is lower than the current generation, the condition is out of date.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: conditions[0].lastTransitionTime
         displayName: Last Transition Time
+        description: Time when the status of the condition last changed.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: conditions[0].reason
         displayName: Reason
+        description: Machine-readable reason for the current status, in CamelCase.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: conditions[0].message
         displayName: Message
+        description: Human-readable details about the current status. Can be empty.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
     - name: bfdprofiles.metallb.io
       version: v1beta1
       kind: BFDProfile
       displayName: BFD Profile
-      description: BFDProfile holds the settings of BFD sessions.
+      description: BFDProfile defines the timers and options for Bidirectional Forwarding Detection (BFD, RFC 5880), which detects a failed BGP peer much faster than the BGP hold timer. To use a profile, set spec.bfdProfile of a BGPPeer to its name.
       specDescriptors:
       - path: receiveInterval
         displayName: Receive Interval
-        description: The smallest interval in milliseconds at which control packets are taken.
+        description: Minimum interval at which the node can receive BFD control packets, in milliseconds, from 10 to 60000. Defaults to 300.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: transmitInterval
         displayName: Transmit Interval
-        description: The smallest interval in milliseconds at which control packets are sent.
+        description: Minimum interval at which the node sends BFD control packets, in milliseconds, from 10 to 60000. Defaults to 300.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: detectMultiplier
         displayName: Detect Multiplier
-        description: How many missed packets mean that the peer is down.
+        description: Number of consecutive control packets that the peer can miss before it declares the session down, from 2 to 255. Defaults to 3. The peer's detection time is this number multiplied by the negotiated transmit interval.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: echoInterval
         displayName: Echo Interval
-        description: The interval in milliseconds of echo packets.
+        description: Minimum interval between BFD echo packets, in milliseconds, from 10 to 60000. Defaults to 50. Echo packets are sent only if echoMode is true.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: echoMode
         displayName: Echo Mode
-        description: Whether echo packets are used; not on sessions over several hops.
+        description: Whether the node sends BFD echo packets, which the peer loops back. Echo mode is not available on multihop sessions, and the FRR backends support it for IPv4 only. Defaults to false.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: passiveMode
         displayName: Passive Mode
-        description: Whether to wait for the peer to begin.
+        description: Whether the node waits for the peer to send the first BFD control packet. At least one side of a session must be active. Defaults to false.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: minimumTtl
         displayName: Minimum TTL
-        description: The smallest TTL of packets that are taken, on sessions over several hops.
+        description: Lowest TTL that is accepted in incoming BFD control packets, from 1 to 254. Applies to multihop sessions only. If omitted, the native backend accepts any TTL, and FRR requires 254.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
     - name: bgpadvertisements.metallb.io
       version: v1beta1
       kind: BGPAdvertisement
       displayName: BGP Advertisement
-      description: BGPAdvertisement announces the addresses of pools to BGP peers.
+      description: BGPAdvertisement advertises the assigned addresses of IPAddressPools to BGP peers and sets the attributes of the routes.
       specDescriptors:
       - path: aggregationLength
         displayName: Aggregation Length
-        description: The prefix length to which IPv4 addresses are rolled up.
+        description: Prefix length of the advertised IPv4 routes, from 1 to 32. Defaults to 32, which advertises one route per address. With 24, for example, 192.0.2.10 is advertised as 192.0.2.0/24. The resulting prefix must not be larger than the pool's CIDR block.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: aggregationLengthV6
         displayName: Aggregation Length V6
-        description: The prefix length to which IPv6 addresses are rolled up.
+        description: Prefix length of the advertised IPv6 routes, up to 128. Defaults to 128, which advertises one route per address. The resulting prefix must not be larger than the pool's CIDR block.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: localPref
         displayName: Local Pref
-        description: The LOCAL_PREF of the routes; for iBGP sessions only.
+        description: BGP LOCAL_PREF attribute of the routes. Routers prefer the route with the highest value. Applies to iBGP sessions only and has no effect on eBGP sessions. A value of 0 is the same as omitting the field.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: communities
         displayName: Communities
-        description: Communities such as 64512:7 or large:64512:1:2, or names of a Community object.
+        description: BGP communities to attach to the routes. Each entry is a standard community, such as 64512:7, a large community, such as large:64512:1:2, or a name that is defined in a Community resource.
       - path: ipAddressPools
         displayName: IP Address Pools
-        description: Pools by name; without names and selectors, all pools.
+        description: Names of the IPAddressPools to advertise. If both this field and ipAddressPoolSelectors are empty, all pools are advertised.
       - path: ipAddressPoolSelectors
         displayName: IP Address Pool Selectors
-        description: Pools by label, beside those that are named.
+        description: Label selectors for the IPAddressPools to advertise, in addition to the pools in ipAddressPools. A pool must match at least one selector. If both fields are empty, all pools are advertised.
       - path: ipAddressPoolSelectors[0].matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: ipAddressPoolSelectors[0].matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: ipAddressPoolSelectors[0].matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: ipAddressPoolSelectors[0].matchExpressions[0].operator
         displayName: Operator
-        description: In, NotIn, Exists or DoesNotExist.
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: ipAddressPoolSelectors[0].matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: nodeSelectors
         displayName: Node Selectors
-        description: Nodes that announce; all when empty.
+        description: Label selectors for the nodes that advertise the routes. A node must match at least one selector. If empty, all nodes that run a speaker are eligible.
       - path: nodeSelectors[0].matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: nodeSelectors[0].matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: nodeSelectors[0].matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: nodeSelectors[0].matchExpressions[0].operator
         displayName: Operator
-        description: In, NotIn, Exists or DoesNotExist.
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: nodeSelectors[0].matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: peers
         displayName: Peers
-        description: BGPPeers by name; all when empty.
+        description: Names of the BGPPeers that receive the routes. If empty, all peers receive them.
       - path: serviceSelectors
         displayName: Service Selectors
-        description: Services of the pools that are announced; all when empty.
+        description: Label selectors for the Services to advertise. A Service must match at least one selector. If empty, all Services with an address from the selected pools are advertised. Cannot be combined with route aggregation (aggregationLength or aggregationLengthV6).
       - path: serviceSelectors[0].matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: serviceSelectors[0].matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: serviceSelectors[0].matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: serviceSelectors[0].matchExpressions[0].operator
         displayName: Operator
-        description: In, NotIn, Exists or DoesNotExist.
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: serviceSelectors[0].matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: extensions
         displayName: Extensions
-        description: What upstream does not have; without it everything behaves as upstream.
+        description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
       - path: extensions.asPathPrepend
         displayName: AS Path Prepend
-        description: How many times more the local AS number stands in the AS path, so that routers prefer other routes; for eBGP sessions only.
+        description: Number of extra times to prepend the local ASN to the AS path, from 1 to 10. Routers prefer shorter paths, so use this to mark a backup site. Applies to eBGP sessions only. Not supported by the frr-k8s backends.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: extensions.med
         displayName: MED
-        description: The MULTI_EXIT_DISC of the routes; of those from one AS a router prefers the lowest.
+        description: BGP MULTI_EXIT_DISC (MED) attribute of the routes. Among routes from the same AS, routers prefer the lowest value. If omitted, MetalLB does not set a MED. Not supported by the frr-k8s backends.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: extensions.linkBandwidth
         displayName: Link Bandwidth
-        description: Endpoints lets routers weigh the nodes by their ready endpoints, for Services with the externalTrafficPolicy Local; excludes aggregation lengths.
+        description: Set to Endpoints to attach a link bandwidth extended community that is proportional to the number of ready endpoints on the node, so that routers can use weighted ECMP. Applies only to Services with externalTrafficPolicy set to Local. Cannot be combined with route aggregation. Not supported by the frr-k8s backends.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Endpoints
       - path: extensions.maxNextHops
         displayName: Max Next Hops
-        description: How many nodes announce a Service at most; all that may by default. Excludes aggregation lengths.
+        description: Maximum number of nodes that advertise each Service. Use this if the router limits the number of ECMP paths. If omitted, all eligible nodes advertise the Service. Cannot be combined with route aggregation.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: extensions.drainOn
         displayName: Drain On
-        description: What makes a node leave its Services to other nodes that may announce them. Cordoned is kubectl cordon, OutOfService the taint of that name; the others are conditions of the Node since Kubernetes 1.37.
+        description: Node states that move traffic away from a node, provided that another eligible node can advertise the Service. Cordoned means that the node is unschedulable. OutOfService means that it has the node.kubernetes.io/out-of-service taint. The other values are Node conditions that require Kubernetes 1.37 or later. If omitted, none of these states has an effect.
       - path: extensions.extendedCommunities
         displayName: Extended Communities
-        description: Route targets such as rt:64512:7, and sites of origin such as soo:192.0.2.1:7.
+        description: BGP extended communities to attach to the routes. Each entry is a route target, such as rt:64512:7, or a site of origin, such as soo:192.0.2.1:7. Not supported by the frr-k8s backends.
     - name: bgppeers.metallb.io
       version: v1beta2
       kind: BGPPeer
       displayName: BGP Peer
-      description: BGPPeer is a router to hold BGP sessions with.
+      description: BGPPeer defines a router that the speakers establish BGP sessions with. Each selected node has its own session. A BGPAdvertisement determines which routes the router receives.
       specDescriptors:
       - path: myASN
         displayName: My ASN
-        description: The local AS number.
+        description: Autonomous system number (ASN) of the nodes, from 1 to 4294967295. The session is iBGP if the router has the same ASN, and eBGP otherwise.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: peerASN
         displayName: Peer ASN
-        description: The AS number of the peer; excludes dynamicASN.
+        description: Autonomous system number (ASN) of the router, from 1 to 4294967295. Set either peerASN or dynamicASN.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: dynamicASN
         displayName: Dynamic ASN
-        description: Takes the peer's AS number from its OPEN; internal wants our own, external any other.
+        description: Accepts the ASN that the router sends instead of requiring a specific number. With internal, the router must have the same ASN as the node. With external, it must have a different ASN. Set either peerASN or dynamicASN.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:internal
         - urn:alm:descriptor:com.tectonic.ui:select:external
       - path: localASN
         displayName: Local ASN
-        description: The AS number shown to this peer instead of myASN.
+        description: ASN to present to this router instead of myASN. Use this with the FRR backends, which allow only one myASN per node and VRF. The FRR backends support it for eBGP sessions only.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: peerAddress
         displayName: Peer Address
-        description: The address to dial; excludes interface.
+        description: IPv4 or IPv6 address of the router. Host names are not supported. Set either peerAddress or interface.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: interface
         displayName: Interface
-        description: The interface of an unnumbered session; excludes peerAddress.
+        description: Name of the node's network interface for an unnumbered BGP session, such as eth1. The speaker discovers the router's IPv6 link-local address on this interface. Set either peerAddress or interface.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: sourceAddress
         displayName: Source Address
-        description: The local address of the session.
+        description: Local IP address to connect from. The address must exist on the node, so this field is usually combined with nodeSelectors. If omitted, the kernel selects the source address.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: peerPort
         displayName: Peer Port
-        description: The port to dial.
+        description: TCP port of the router, up to 16384. Defaults to 179.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: holdTime
         displayName: Hold Time
-        description: The hold time to ask for, as a duration such as 90s.
+        description: BGP hold time to propose, as a duration such as 90s. The session is closed if no message arrives within the lower of the two proposed hold times. Must be 0s, which disables the timer, or from 3s to 65535s. Defaults to three times keepaliveTime. If both are omitted, the native backend uses 90s, and the FRR backends use FRR's default.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: keepaliveTime
         displayName: Keepalive Time
-        description: The keepalive interval to ask for, as a duration.
+        description: Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults to one third of the hold time, which is also the longest interval that the native backend uses.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: connectTime
         displayName: Connect Time
-        description: How long to wait between attempts to connect, as a duration.
+        description: Time to wait between connection attempts, as a duration in whole seconds from 1s to 65535s. If omitted, the native backend retries within 1 second, or within 5 seconds after a configuration error, and the FRR backends use FRR's default.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: routerID
         displayName: Router ID
-        description: The BGP identifier to use.
+        description: BGP router ID of the node, written as an IPv4 address. If omitted, the native backend uses the node's first IPv4 address, or a hash of the node name if the node has no IPv4 address. With the FRR backends, all peers of a node must use the same router ID.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: nodeSelectors
         displayName: Node Selectors
-        description: Nodes that peer; all when empty.
+        description: Label selectors for the nodes that connect to this router. A node must match at least one selector. If empty, all nodes that run a speaker connect.
       - path: nodeSelectors[0].matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: nodeSelectors[0].matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: nodeSelectors[0].matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: nodeSelectors[0].matchExpressions[0].operator
         displayName: Operator
-        description: In, NotIn, Exists or DoesNotExist.
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: nodeSelectors[0].matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: password
         displayName: Password
-        description: The TCP MD5 password; excludes passwordSecret.
+        description: Password for TCP MD5 authentication (RFC 2385), up to 80 bytes without spaces. Anyone who can read this resource can read the password, so prefer passwordSecret. Cannot be combined with passwordSecret.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: passwordSecret
         displayName: Password Secret
-        description: A Secret of type kubernetes.io/basic-auth, in MetalLB's namespace, with the key password.
+        description: Secret that contains the password for TCP MD5 authentication in the key named password. The Secret must have the type kubernetes.io/basic-auth and be in MetalLB's namespace. Cannot be combined with password.
       - path: passwordSecret.name
         displayName: Name
+        description: Name of the Secret.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: passwordSecret.namespace
         displayName: Namespace
+        description: Ignored. MetalLB always reads the Secret from its own namespace.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bfdProfile
         displayName: BFD Profile
-        description: The BFDProfile that watches the session.
+        description: Name of the BFDProfile to use for fast failure detection. The router must also have BFD enabled. If omitted, the session does not use BFD.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: enableGracefulRestart
         displayName: Enable Graceful Restart
-        description: Asks the peer to keep our routes while we restart. The native backend does so for 15 seconds unless this is false.
+        description: Whether to use BGP graceful restart (RFC 4724), which lets the router keep a node's routes while its speaker restarts. Defaults to true with the native backend, which requests a restart time of 15 seconds, and to false with the FRR backends. The value cannot be changed after it is set.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: ebgpMultiHop
         displayName: EBGP Multi Hop
-        description: Whether an eBGP peer is more than one hop away.
+        description: Set to true if the router is an eBGP peer that is more than one hop away. BFD then also uses a multihop session. Not allowed if peerASN equals myASN. Defaults to false.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: vrf
         displayName: VRF
-        description: The VRF of the session.
+        description: Name of the Linux VRF device on the node to establish the session in. If omitted, the session uses the default VRF.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: disableMP
         displayName: Disable MP
-        description: Deprecated, without effect.
+        description: Deprecated and ignored. Use dualStackAddressFamily to select the address families of a session.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: dualStackAddressFamily
         displayName: Dual Stack Address Family
-        description: Whether both address families travel over the session.
+        description: Whether to advertise both IPv4 and IPv6 routes over the session. Defaults to false, which advertises only routes of the same address family as peerAddress. Unnumbered sessions always carry both families.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: extensions
         displayName: Extensions
-        description: What upstream does not have; without it everything behaves as upstream.
+        description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
       - path: extensions.ttlSecurityHops
         displayName: TTL Security Hops
-        description: How many hops away the peer is at most; packets from farther away are dropped (GTSM, RFC 5082). The peer needs the same setting.
+        description: Enables TTL security (GTSM, RFC 5082) and sets the maximum number of hops to the router, from 1 to 254. Packets from farther away are dropped. The router must also have TTL security enabled. Must be at least 2 if ebgpMultiHop is true. Not supported by the frr-k8s backends.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: extensions.acceptConnections
         displayName: Accept Connections
-        description: Whether the peer may connect, too. Speakers listen on TCP port 179 while a peer wants that, and only dial otherwise. The FRR backends only dial.
+        description: Whether the speakers also accept connections that the router initiates. A speaker listens on TCP port 179 only while one of its peers has this setting. Defaults to false. Supported by the native backend only.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
     - name: bgppeers.metallb.io
       version: v1beta1
       kind: BGPPeer
       displayName: BGP Peer
-      description: BGPPeer is a router to hold BGP sessions with.
+      description: BGPPeer defines a router that the speakers establish BGP sessions with. Each selected node has its own session. A BGPAdvertisement determines which routes the router receives.
       specDescriptors:
       - path: myASN
         displayName: My ASN
-        description: The local AS number.
+        description: Autonomous system number (ASN) of the nodes, from 1 to 4294967295. The session is iBGP if the router has the same ASN, and eBGP otherwise.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: peerASN
         displayName: Peer ASN
-        description: The AS number of the peer.
+        description: Autonomous system number (ASN) of the router, from 1 to 4294967295.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: peerAddress
         displayName: Peer Address
-        description: The address to dial.
+        description: IPv4 or IPv6 address of the router. Host names are not supported.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: sourceAddress
         displayName: Source Address
-        description: The local address of the session.
+        description: Local IP address to connect from. The address must exist on the node, so this field is usually combined with nodeSelectors. If omitted, the kernel selects the source address.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: peerPort
         displayName: Peer Port
-        description: The port to dial.
+        description: TCP port of the router, up to 16384. Defaults to 179.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: holdTime
         displayName: Hold Time
-        description: The hold time to ask for, as a duration such as 90s.
+        description: BGP hold time to propose, as a duration such as 90s. The session is closed if no message arrives within the lower of the two proposed hold times. Must be 0s, which disables the timer, or from 3s to 65535s. Defaults to three times keepaliveTime. If both are omitted, the native backend uses 90s, and the FRR backends use FRR's default.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: keepaliveTime
         displayName: Keepalive Time
-        description: The keepalive interval to ask for, as a duration.
+        description: Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults to one third of the hold time, which is also the longest interval that the native backend uses.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: routerID
         displayName: Router ID
-        description: The BGP identifier to use.
+        description: BGP router ID of the node, written as an IPv4 address. If omitted, the native backend uses the node's first IPv4 address, or a hash of the node name if the node has no IPv4 address. With the FRR backends, all peers of a node must use the same router ID.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: nodeSelectors
         displayName: Node Selectors
-        description: Nodes that peer; all when empty.
+        description: Label selectors for the nodes that connect to this router. A node must match at least one selector. If empty, all nodes that run a speaker connect.
       - path: nodeSelectors[0].matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: nodeSelectors[0].matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: nodeSelectors[0].matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: nodeSelectors[0].matchExpressions[0].operator
         displayName: Operator
-        description: In, NotIn, Exists or DoesNotExist.
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: nodeSelectors[0].matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. This API version requires at least one value, but ignores the values for Exists and DoesNotExist.
       - path: password
         displayName: Password
-        description: The TCP MD5 password.
+        description: Password for TCP MD5 authentication (RFC 2385), up to 80 bytes without spaces. To keep the password in a Secret, use passwordSecret in v1beta2.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bfdProfile
         displayName: BFD Profile
-        description: The BFDProfile that watches the session.
+        description: Name of the BFDProfile to use for fast failure detection. The router must also have BFD enabled. If omitted, the session does not use BFD.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: ebgpMultiHop
         displayName: EBGP Multi Hop
-        description: Whether an eBGP peer is more than one hop away.
+        description: Set to true if the router is an eBGP peer that is more than one hop away. BFD then also uses a multihop session. Not allowed if peerASN equals myASN. Defaults to false.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
     - name: bgpsessionstates.frrk8s.metallb.io
       version: v1beta1
       kind: BGPSessionState
       displayName: BGP Session State
-      description: BGPSessionState tells how one BGP session of one node fares.
+      description: BGPSessionState reports the state of one BGP session between a node and a router. It is created automatically. Do not edit it.
       statusDescriptors:
       - path: bgpStatus
         displayName: BGP Status
+        description: State of the BGP session, such as Active, OpenSent, or Established (RFC 4271). Routes are advertised only in the Established state.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bfdStatus
         displayName: BFD Status
+        description: 'State of the BFD session: up or down (Up or Down if frr-k8s reports it). The value is N/A if the session does not use BFD.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: node
         displayName: Node
+        description: Name of the node that the session belongs to. This field is immutable.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: peer
         displayName: Peer
+        description: IP address of the router, or the interface name for an unnumbered session. This field is immutable.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: vrf
         displayName: VRF
+        description: VRF of the session. Empty for the default VRF. This field is immutable.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions
         displayName: Extensions
-        description: What upstream does not have.
+        description: Status information that upstream MetalLB does not report.
       - path: extensions.since
         displayName: Since
-        description: Since when the session is in its present state.
+        description: Time when the session entered its current state. If connection attempts keep failing, this is the time of the first failure.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.lastError
         displayName: Last Error
-        description: Why the session ended last.
+        description: Reason why the session last failed, or why it cannot advertise the routes of an address family.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.bfdError
         displayName: BFD Error
-        description: Why BFD does not work on the node, whatever the router does.
+        description: Problem on the node that prevents BFD from working, such as a port that is already in use.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.refusedSince
         displayName: Refused Since
-        description: Since when the peer refuses connections; absent while it does not.
+        description: Time since which all attempts to establish the session have failed. Omitted if the session is not failing.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.pendingSettings
         displayName: Pending Settings
-        description: Settings that have changed and take effect with the next session, such as password.
+        description: Names of the changed settings that take effect when the session is next established, such as password.
     - name: communities.metallb.io
       version: v1beta1
       kind: Community
       displayName: Community
-      description: Community gives names to BGP communities.
+      description: Community defines names for BGP community values. A BGPAdvertisement can use these names in spec.communities.
       specDescriptors:
       - path: communities
         displayName: Communities
+        description: Names and the community values that they stand for.
       - path: communities[0].name
         displayName: Name
-        description: The name by which a BGPAdvertisement refers to the community.
+        description: Name to use in a BGPAdvertisement, such as no-advertise. Must be unique across all Community resources.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: communities[0].value
         displayName: Value
-        description: A community such as 64512:7 or large:64512:1:2.
+        description: A standard community, such as 65535:65282, or a large community, such as large:64512:1:2.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
     - name: configurationstates.metallb.io
       version: v1beta1
       kind: ConfigurationState
       displayName: Configuration State
-      description: ConfigurationState tells whether one component accepts the configuration.
+      description: ConfigurationState reports whether the controller or one speaker considers the configuration valid. MetalLB creates one for the controller and one for each speaker. Do not edit it.
       statusDescriptors:
       - path: result
         displayName: Result
+        description: Valid if the component applied the whole configuration, Invalid if it rejected at least one resource, or Unknown if it has not validated the configuration yet. The rest of the configuration stays in effect when a resource is rejected.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Valid
         - urn:alm:descriptor:com.tectonic.ui:select:Invalid
         - urn:alm:descriptor:com.tectonic.ui:select:Unknown
       - path: errorSummary
         displayName: Error Summary
-        description: The messages of all failing conditions, one a line.
+        description: Configuration errors, one per line. Omitted if the configuration is valid.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: conditions
         displayName: Conditions
+        description: Conditions that list the errors and warnings that the component found in the configuration.
         x-descriptors:
         - urn:alm:descriptor:io.kubernetes.conditions
       - path: conditions[0].type
         displayName: Type
+        description: Name of the condition.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: conditions[0].status
         displayName: Status
+        description: 'Whether the condition applies: True, False, or Unknown.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:True
         - urn:alm:descriptor:com.tectonic.ui:select:False
         - urn:alm:descriptor:com.tectonic.ui:select:Unknown
       - path: conditions[0].observedGeneration
         displayName: Observed Generation
+        description: The metadata.generation that the condition is based on. If it is lower than the current generation, the condition is out of date.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: conditions[0].lastTransitionTime
         displayName: Last Transition Time
+        description: Time when the status of the condition last changed.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: conditions[0].reason
         displayName: Reason
+        description: Machine-readable reason for the current status, in CamelCase.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: conditions[0].message
         displayName: Message
+        description: Human-readable details about the current status. Can be empty.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions
         displayName: Extensions
-        description: Beyond upstream's fields.
+        description: Status information that upstream MetalLB does not report.
       - path: extensions.quarantined
         displayName: Quarantined
-        description: Addresses that no Service gets for now, as another host on the link uses them.
+        description: Addresses that the controller temporarily does not assign, because another host on the network uses them. Reported by the controller only.
       - path: extensions.quarantined[0].address
         displayName: Address
+        description: Quarantined IP address.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.quarantined[0].hardwareAddress
         displayName: Hardware Address
-        description: The other host's.
+        description: MAC address of the host that uses the IP address.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.quarantined[0].until
         displayName: Until
-        description: When it may be given out again.
+        description: Time when the quarantine ends and the address can be assigned again.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.deadNodes
         displayName: Dead Nodes
-        description: On the object of a speaker, the nodes that it takes for dead. Only with nodeFailure fast.
+        description: Names of the nodes that this speaker considers failed. Reported by speakers only, and only if spec.extensions.nodeFailure of the MetalLB resource is Fast.
     - name: frrconfigurations.frrk8s.metallb.io
       version: v1beta1
       kind: FRRConfiguration
       displayName: FRR Configuration
-      description: FRRConfiguration is a part of what the frr-k8s daemons configure on nodes.
+      description: FRRConfiguration defines part of the FRR configuration of the selected nodes. The frr-k8s daemon on each node merges all FRRConfigurations that select the node. With the frr-k8s backends, each speaker maintains one for its node, and you can add your own.
       specDescriptors:
       - path: bgp
         displayName: BGP
+        description: BGP routers and BFD profiles to configure.
       - path: bgp.routers
         displayName: Routers
+        description: BGP router instances to run on the node, one per VRF.
       - path: bgp.routers[0].asn
         displayName: ASN
+        description: Local autonomous system number (ASN) of the router instance.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: bgp.routers[0].id
         displayName: ID
+        description: BGP router ID, written as an IPv4 address.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bgp.routers[0].vrf
         displayName: VRF
+        description: Name of the Linux VRF that the router instance runs in. If omitted, the default VRF is used.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bgp.routers[0].prefixes
         displayName: Prefixes
+        description: Prefixes that the router instance originates, in CIDR notation. A neighbor receives a prefix only if its toAdvertise field allows the prefix.
       - path: bgp.routers[0].imports
         displayName: Imports
+        description: VRFs whose routes are imported into this router instance.
       - path: bgp.routers[0].imports[0].vrf
         displayName: VRF
+        description: Name of the VRF to import routes from.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bgp.routers[0].neighbors
         displayName: Neighbors
+        description: BGP neighbors to establish sessions with.
       - path: bgp.routers[0].neighbors[0].asn
         displayName: ASN
+        description: Autonomous system number (ASN) of the neighbor. Set either asn or dynamicASN.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: bgp.routers[0].neighbors[0].dynamicASN
         displayName: Dynamic ASN
+        description: Accepts the ASN that the neighbor sends instead of requiring a specific number. With internal, the neighbor must have the local ASN. With external, it must have a different ASN. Set either asn or dynamicASN.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:internal
         - urn:alm:descriptor:com.tectonic.ui:select:external
       - path: bgp.routers[0].neighbors[0].localASN
         displayName: Local ASN
+        description: ASN to present to this neighbor instead of the ASN of the router instance. Applies to eBGP sessions only.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: bgp.routers[0].neighbors[0].address
         displayName: Address
+        description: IP address of the neighbor. Set either address or interface.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bgp.routers[0].neighbors[0].interface
         displayName: Interface
+        description: Name of the node's network interface for an unnumbered BGP session. Set either address or interface.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bgp.routers[0].neighbors[0].sourceaddress
         displayName: Sourceaddress
+        description: Local IP address to connect from. If omitted, the kernel selects the source address.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bgp.routers[0].neighbors[0].port
         displayName: Port
+        description: TCP port of the neighbor, up to 16384. Defaults to 179.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: bgp.routers[0].neighbors[0].password
         displayName: Password
+        description: Password for TCP MD5 authentication (RFC 2385). Cannot be combined with passwordSecret.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bgp.routers[0].neighbors[0].passwordSecret
         displayName: Password Secret
+        description: Secret that contains the password for TCP MD5 authentication in the key named password. The Secret must have the type kubernetes.io/basic-auth and be in the namespace of frr-k8s. Cannot be combined with password.
       - path: bgp.routers[0].neighbors[0].passwordSecret.name
         displayName: Name
+        description: Name of the Secret.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bgp.routers[0].neighbors[0].passwordSecret.namespace
         displayName: Namespace
+        description: Namespace of the Secret, which must be the namespace that frr-k8s runs in.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bgp.routers[0].neighbors[0].holdTime
         displayName: Hold Time
+        description: BGP hold time to propose, as a duration such as 90s. If omitted, FRR's default applies.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bgp.routers[0].neighbors[0].keepaliveTime
         displayName: Keepalive Time
+        description: Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must be shorter than holdTime. If omitted, FRR's default applies.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bgp.routers[0].neighbors[0].connectTime
         displayName: Connect Time
+        description: Time to wait between connection attempts, as a duration in whole seconds, such as 10s. If omitted, FRR's default applies.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bgp.routers[0].neighbors[0].ebgpMultiHop
         displayName: EBGP Multi Hop
+        description: Set to true if the neighbor is an eBGP peer that is more than one hop away. Defaults to false.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: bgp.routers[0].neighbors[0].bfdProfile
         displayName: BFD Profile
+        description: Name of the entry in spec.bgp.bfdProfiles to use for this session. If omitted, the session does not use BFD.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bgp.routers[0].neighbors[0].enableGracefulRestart
         displayName: Enable Graceful Restart
+        description: Whether to use BGP graceful restart (RFC 4724), which lets the neighbor keep the node's routes while FRR restarts. Defaults to false.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: bgp.routers[0].neighbors[0].dualStackAddressFamily
         displayName: Dual Stack Address Family
+        description: Whether to exchange both IPv4 and IPv6 routes over the session. Defaults to false, which exchanges only routes of the same address family as the neighbor's address.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: bgp.routers[0].neighbors[0].disableMP
         displayName: Disable MP
+        description: Deprecated. Use dualStackAddressFamily to select the address families of a session.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: bgp.routers[0].neighbors[0].toAdvertise
         displayName: To Advertise
+        description: Prefixes to advertise to the neighbor, and their attributes. If omitted, nothing is advertised.
       - path: bgp.routers[0].neighbors[0].toAdvertise.allowed
         displayName: Allowed
+        description: Selects which of the router instance's prefixes are advertised to the neighbor.
       - path: bgp.routers[0].neighbors[0].toAdvertise.allowed.prefixes
         displayName: Prefixes
+        description: Prefixes to advertise if mode is filtered, in CIDR notation. Each must also be listed in the prefixes of the router instance.
       - path: bgp.routers[0].neighbors[0].toAdvertise.allowed.mode
         displayName: Mode
+        description: Set to all to advertise all prefixes of the router instance, or to filtered to advertise only the listed prefixes. Defaults to filtered.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:all
         - urn:alm:descriptor:com.tectonic.ui:select:filtered
       - path: bgp.routers[0].neighbors[0].toAdvertise.withLocalPref
         displayName: With Local Pref
+        description: Local preference values to set on advertised prefixes.
       - path: bgp.routers[0].neighbors[0].toAdvertise.withLocalPref[0].localPref
         displayName: Local Pref
+        description: BGP LOCAL_PREF attribute to set. Applies to iBGP sessions only.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: bgp.routers[0].neighbors[0].toAdvertise.withLocalPref[0].prefixes
         displayName: Prefixes
+        description: Prefixes that get this local preference, in CIDR notation. Each must be allowed for the neighbor.
       - path: bgp.routers[0].neighbors[0].toAdvertise.withCommunity
         displayName: With Community
+        description: BGP communities to attach to advertised prefixes.
       - path: bgp.routers[0].neighbors[0].toAdvertise.withCommunity[0].community
         displayName: Community
+        description: A standard community, such as 64512:7, or a large community, such as large:64512:1:2.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bgp.routers[0].neighbors[0].toAdvertise.withCommunity[0].prefixes
         displayName: Prefixes
+        description: Prefixes that get this community, in CIDR notation. Each must be allowed for the neighbor.
       - path: bgp.routers[0].neighbors[0].toReceive
         displayName: To Receive
+        description: Routes to accept from the neighbor. If omitted, no routes are accepted.
       - path: bgp.routers[0].neighbors[0].toReceive.allowed
         displayName: Allowed
+        description: Selects which of the neighbor's routes are accepted.
       - path: bgp.routers[0].neighbors[0].toReceive.allowed.prefixes
         displayName: Prefixes
+        description: Prefix filters that a route must match if mode is filtered. A route must match at least one filter.
       - path: bgp.routers[0].neighbors[0].toReceive.allowed.prefixes[0].prefix
         displayName: Prefix
+        description: Prefix to match, in CIDR notation. Without le and ge, only this exact prefix matches.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bgp.routers[0].neighbors[0].toReceive.allowed.prefixes[0].le
         displayName: Le
+        description: Matches routes within the prefix whose prefix length is less than or equal to this value, from 1 to 128.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: bgp.routers[0].neighbors[0].toReceive.allowed.prefixes[0].ge
         displayName: Ge
+        description: Matches routes within the prefix whose prefix length is greater than or equal to this value, from 1 to 128.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: bgp.routers[0].neighbors[0].toReceive.allowed.mode
         displayName: Mode
+        description: Set to all to accept all routes, or to filtered to accept only routes that match the listed prefixes. Defaults to filtered.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:all
         - urn:alm:descriptor:com.tectonic.ui:select:filtered
       - path: bgp.bfdProfiles
         displayName: BFD Profiles
+        description: BFD profiles that neighbors can refer to by name.
       - path: bgp.bfdProfiles[0].name
         displayName: Name
+        description: Name of the profile, for use in the bfdProfile field of a neighbor.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bgp.bfdProfiles[0].receiveInterval
         displayName: Receive Interval
+        description: Minimum interval at which the node can receive BFD control packets, in milliseconds, from 10 to 60000. Defaults to 300.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: bgp.bfdProfiles[0].transmitInterval
         displayName: Transmit Interval
+        description: Minimum interval at which the node sends BFD control packets, in milliseconds, from 10 to 60000. Defaults to 300.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: bgp.bfdProfiles[0].detectMultiplier
         displayName: Detect Multiplier
+        description: Number of consecutive control packets that the peer can miss before it declares the session down, from 2 to 255. Defaults to 3. The peer's detection time is this number multiplied by the negotiated transmit interval.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: bgp.bfdProfiles[0].echoInterval
         displayName: Echo Interval
+        description: Minimum interval between BFD echo packets, in milliseconds, from 10 to 60000. Defaults to 50. Echo packets are sent only if echoMode is true.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: bgp.bfdProfiles[0].echoMode
         displayName: Echo Mode
+        description: Whether the node sends BFD echo packets, which the neighbor loops back. Echo mode is not available on multihop sessions. Defaults to false.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: bgp.bfdProfiles[0].passiveMode
         displayName: Passive Mode
+        description: Whether the node waits for the peer to send the first BFD control packet. At least one side of a session must be active. Defaults to false.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: bgp.bfdProfiles[0].minimumTtl
         displayName: Minimum TTL
+        description: Lowest TTL that is accepted in incoming BFD control packets, from 1 to 254. Applies to multihop sessions only. Defaults to 254.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: raw
         displayName: Raw
+        description: Text in FRR's own configuration syntax to append to the generated configuration. An error in this text can prevent FRR from loading the configuration.
       - path: raw.priority
         displayName: Priority
+        description: Order in which the text is appended if several FRRConfigurations select a node. Text with a higher priority is appended later.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: raw.rawConfig
         displayName: Raw Config
+        description: Text to append, in the syntax of frr.conf.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: nodeSelector
         displayName: Node Selector
-        description: A label selector.
+        description: Label selector for the nodes that this configuration applies to. If empty, it applies to all nodes.
       - path: nodeSelector.matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: nodeSelector.matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: nodeSelector.matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: nodeSelector.matchExpressions[0].operator
         displayName: Operator
-        description: In, NotIn, Exists or DoesNotExist.
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: nodeSelector.matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
     - name: frrk8sconfigurations.frrk8s.metallb.io
       version: v1beta1
       kind: FRRK8sConfiguration
       displayName: FRR-K8s Configuration
-      description: FRRK8sConfiguration holds settings of the frr-k8s daemons.
+      description: FRRK8sConfiguration holds settings for the frr-k8s daemons. It is used only with the frr-k8s backends.
       specDescriptors:
       - path: logLevel
         displayName: Log Level
+        description: 'Log level of the frr-k8s daemons: all, debug, info, warn, error, or none.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
     - name: frrnodestates.frrk8s.metallb.io
       version: v1beta1
       kind: FRRNodeState
       displayName: FRR Node State
-      description: FRRNodeState tells what FRR runs on one node.
+      description: FRRNodeState reports the state of FRR on the node with the same name. The frr-k8s daemon creates it. Do not edit it.
       statusDescriptors:
       - path: runningConfig
         displayName: Running Config
+        description: Configuration that FRR is currently running, in the syntax of frr.conf.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: lastConversionResult
         displayName: Last Conversion Result
+        description: Result of the last attempt to merge the node's FRRConfigurations into an FRR configuration. The value is success or an error message.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: lastReloadResult
         displayName: Last Reload Result
+        description: Result of the last attempt to load the configuration into FRR. The value is success or an error message.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
     - name: ipaddresspools.metallb.io
       version: v1beta1
       kind: IPAddressPool
       displayName: IP Address Pool
-      description: IPAddressPool is a set of addresses for Services of type LoadBalancer.
+      description: IPAddressPool defines the IP addresses that MetalLB can assign to LoadBalancer Services. The addresses become reachable only if an L2Advertisement or a BGPAdvertisement selects the pool.
       specDescriptors:
       - path: addresses
         displayName: Addresses
-        description: CIDRs, or ranges with a hyphen.
+        description: IPv4 and IPv6 addresses of the pool. Each entry is a CIDR block, such as 192.0.2.0/24, or an inclusive range, such as 192.0.2.10-192.0.2.50. Entries must not overlap with each other or with another pool.
       - path: autoAssign
         displayName: Auto Assign
-        description: Whether Services get addresses from this pool without asking for it.
+        description: Whether MetalLB assigns addresses from this pool automatically. If false, a Service gets an address from this pool only if it requests the pool or one of its addresses. Defaults to true.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: avoidBuggyIPs
         displayName: Avoid Buggy IPs
-        description: Never use IPv4 addresses that end in .0 or .255.
+        description: Whether to skip IPv4 addresses that end in .0 or .255, which some network devices drop. Defaults to false.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: serviceAllocation
         displayName: Service Allocation
-        description: Which Services may use this pool, and how much they prefer it.
+        description: Restricts the pool to certain namespaces or Services and sets its priority among matching pools. A Service must satisfy both the namespace and the Service restrictions. MetalLB tries matching pools that have this field before pools that do not. If omitted, any Service can use the pool.
       - path: serviceAllocation.priority
         displayName: Priority
-        description: Lower positive numbers come first; 0 comes last.
+        description: Priority of the pool if several pools with serviceAllocation match a Service. Lower numbers are tried first, and 1 is the highest priority. Pools with priority 0, the default, are tried last. Pools with equal priority are tried in name order.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: serviceAllocation.namespaces
         displayName: Namespaces
+        description: Names of the namespaces whose Services can use the pool. If both this field and namespaceSelectors are empty, all namespaces can use it.
       - path: serviceAllocation.namespaceSelectors
         displayName: Namespace Selectors
-        description: Selectors on the labels of namespaces; any may match.
+        description: Label selectors for the namespaces whose Services can use the pool, in addition to those listed in namespaces. A namespace must match at least one selector.
       - path: serviceAllocation.namespaceSelectors[0].matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: serviceAllocation.namespaceSelectors[0].matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: serviceAllocation.namespaceSelectors[0].matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: serviceAllocation.namespaceSelectors[0].matchExpressions[0].operator
         displayName: Operator
-        description: In, NotIn, Exists or DoesNotExist.
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: serviceAllocation.namespaceSelectors[0].matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: serviceAllocation.serviceSelectors
         displayName: Service Selectors
-        description: Selectors on the labels of Services; any may match.
+        description: Label selectors for the Services that can use the pool. A Service must match at least one selector. If empty, the labels of the Service are not checked.
       - path: serviceAllocation.serviceSelectors[0].matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: serviceAllocation.serviceSelectors[0].matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: serviceAllocation.serviceSelectors[0].matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: serviceAllocation.serviceSelectors[0].matchExpressions[0].operator
         displayName: Operator
-        description: In, NotIn, Exists or DoesNotExist.
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: serviceAllocation.serviceSelectors[0].matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       statusDescriptors:
       - path: assignedIPv4
         displayName: Assigned I Pv4
+        description: Number of IPv4 addresses that are assigned to Services. A shared address counts once.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: assignedIPv6
         displayName: Assigned I Pv6
+        description: Number of IPv6 addresses that are assigned to Services. A shared address counts once.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: availableIPv4
         displayName: Available I Pv4
+        description: Number of IPv4 addresses that are not assigned.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: availableIPv6
         displayName: Available I Pv6
+        description: Number of IPv6 addresses that are not assigned. For very large pools, the value is capped at the largest signed 64-bit integer.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
     - name: l2advertisements.metallb.io
       version: v1beta1
       kind: L2Advertisement
       displayName: L2 Advertisement
-      description: L2Advertisement announces the addresses of pools with ARP and NDP.
+      description: L2Advertisement announces the assigned addresses of IPAddressPools on the local network, using ARP for IPv4 and NDP for IPv6. One node at a time receives the traffic for each address.
       specDescriptors:
       - path: ipAddressPools
         displayName: IP Address Pools
-        description: Pools by name; without names and selectors, all pools.
+        description: Names of the IPAddressPools to advertise. If both this field and ipAddressPoolSelectors are empty, all pools are advertised.
       - path: ipAddressPoolSelectors
         displayName: IP Address Pool Selectors
-        description: Pools by label, beside those that are named.
+        description: Label selectors for the IPAddressPools to advertise, in addition to the pools in ipAddressPools. A pool must match at least one selector. If both fields are empty, all pools are advertised.
       - path: ipAddressPoolSelectors[0].matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: ipAddressPoolSelectors[0].matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: ipAddressPoolSelectors[0].matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: ipAddressPoolSelectors[0].matchExpressions[0].operator
         displayName: Operator
-        description: In, NotIn, Exists or DoesNotExist.
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: ipAddressPoolSelectors[0].matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: nodeSelectors
         displayName: Node Selectors
-        description: Nodes that may announce; all when empty.
+        description: Label selectors for the nodes that can announce the addresses. A node must match at least one selector. If empty, all nodes that run a speaker are eligible.
       - path: nodeSelectors[0].matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: nodeSelectors[0].matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: nodeSelectors[0].matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: nodeSelectors[0].matchExpressions[0].operator
         displayName: Operator
-        description: In, NotIn, Exists or DoesNotExist.
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: nodeSelectors[0].matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: interfaces
         displayName: Interfaces
-        description: Host interfaces to announce on; all when empty.
+        description: Names of the network interfaces to announce on, such as eth1. If empty, all interfaces are used, except those that the speaker excludes, such as container interfaces.
       - path: serviceSelectors
         displayName: Service Selectors
-        description: Services of the pools that are announced; all when empty.
+        description: Label selectors for the Services to announce. A Service must match at least one selector. If empty, all Services with an address from the selected pools are announced.
       - path: serviceSelectors[0].matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: serviceSelectors[0].matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: serviceSelectors[0].matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: serviceSelectors[0].matchExpressions[0].operator
         displayName: Operator
-        description: In, NotIn, Exists or DoesNotExist.
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: serviceSelectors[0].matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: preferredNodeSelectors
         displayName: Preferred Node Selectors
-        description: Nodes that rather announce; the weights of all that match add up.
+        description: Preferences for the node that announces an address. The weights of all entries that match a node are added up, and eligible nodes with the highest total are chosen first. Other eligible nodes remain available for failover.
       - path: preferredNodeSelectors[0].weight
         displayName: Weight
+        description: Weight that is added to the total of each matching node, from 1 to 100.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: preferredNodeSelectors[0].preference
         displayName: Preference
-        description: A label selector; an empty one matches every node.
+        description: Label selector for the nodes that receive the weight. An empty selector matches all nodes.
       - path: preferredNodeSelectors[0].preference.matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: preferredNodeSelectors[0].preference.matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: preferredNodeSelectors[0].preference.matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: preferredNodeSelectors[0].preference.matchExpressions[0].operator
         displayName: Operator
-        description: In, NotIn, Exists or DoesNotExist.
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: preferredNodeSelectors[0].preference.matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: extensions
         displayName: Extensions
-        description: Beyond upstream's fields.
+        description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
       - path: extensions.duplicateAddressDetection
         displayName: Duplicate Address Detection
-        description: Whether an address that is given out for the first time is announced only when nobody else on the link has it; Enabled by default.
+        description: 'Whether to check that no other host on the network uses a newly assigned address before announcing it: Enabled (the default) or Disabled. The check takes about 0.3 seconds and does not delay failover.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Enabled
         - urn:alm:descriptor:com.tectonic.ui:select:Disabled
       - path: extensions.gratuitousRefreshSeconds
         displayName: Gratuitous Refresh Seconds
-        description: How often the network is told again who has an address; never by default.
+        description: Interval at which to repeat gratuitous ARP and unsolicited NDP messages for each address, in seconds, from 10 to 86400. If omitted, spec.speakerGratuitousARPInterval of the MetalLB resource applies, and by default the messages are not repeated periodically.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: extensions.drainOn
         displayName: Drain On
-        description: What makes a node leave its addresses to other nodes that may announce them. Cordoned is kubectl cordon, OutOfService the taint of that name; the others are conditions of the Node since Kubernetes 1.37.
+        description: Node states that move addresses to another node, provided that another eligible node exists. Cordoned means that the node is unschedulable. OutOfService means that it has the node.kubernetes.io/out-of-service taint. The other values are Node conditions that require Kubernetes 1.37 or later. If omitted, none of these states has an effect.
       - path: extensions.ownership
         displayName: Ownership
-        description: Which node has an address. upstream, the default, leaves it to a hash of names, so that a node that comes back takes its addresses back. With balanced, a new address goes to the node with the fewest, and an address stays where it is until its node fails, is drained, or metallb rebalance moves it.
+        description: How addresses are distributed among nodes. With Upstream, the default, a hash determines the node, so a node that recovers takes its addresses back. With Balanced, a new address goes to the node that has the fewest addresses, and stays there until the node fails or is drained, or until you run "metallb rebalance". Balanced takes effect only when all speakers support it. The lowercase spellings are deprecated but still accepted.
         x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:select:Upstream
+        - urn:alm:descriptor:com.tectonic.ui:select:Balanced
         - urn:alm:descriptor:com.tectonic.ui:select:upstream
         - urn:alm:descriptor:com.tectonic.ui:select:balanced
       - path: extensions.onRestart
         displayName: On Restart
-        description: Whether an address stays with its node while the speaker there restarts. With Keep, the default, open connections live on, and another node answers ARP and NDP in its place. Move gives the address to another node, as upstream does; it is for networks whose switches inspect ARP.
+        description: What happens to a node's addresses while its speaker restarts. With Keep, the default, the addresses stay on the node and another node responds to ARP and NDP requests on its behalf, so connections stay open. With Move, the addresses fail over to another node. Use Move if your switches use dynamic ARP inspection.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Keep
         - urn:alm:descriptor:com.tectonic.ui:select:Move
       - path: extensions.addressResolution
         displayName: Address Resolution
-        description: Whether nodes answer ARP and NDP for the addresses; Enabled by default. Disabled is for networks that emulate ARP, where floatingIPHook moves the addresses.
+        description: 'Whether nodes respond to ARP and NDP requests for the addresses: Enabled (the default) or Disabled. Use Disabled together with floatingIPHook in cloud networks that do not learn addresses from ARP.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Enabled
         - urn:alm:descriptor:com.tectonic.ui:select:Disabled
       - path: extensions.floatingIPHook
         displayName: Floating IP Hook
-        description: An endpoint that is called whenever an address gets another node, for clouds in which only an API can move it. samples/floating-ip describes the request.
+        description: HTTPS endpoint that MetalLB calls whenever an address moves to a different node. Use this in cloud networks where only the provider's API can move an address.
       - path: extensions.floatingIPHook.url
         displayName: Url
-        description: Where the call goes; HTTPS only.
+        description: URL to call, such as https://floating-ip.example.org/move. Must use HTTPS and must not contain a user name or password.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.floatingIPHook.secretName
         displayName: Secret Name
-        description: A Secret in MetalLB's namespace. Each entry is sent as a header, such as Authorization; ca.crt holds the authorities to trust instead of the usual ones.
+        description: Name of a Secret in MetalLB's namespace. Each key of the Secret is sent as an HTTP header, such as Authorization. The exception is ca.crt, which contains the CA certificates to trust instead of the default ones.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       statusDescriptors:
       - path: extensions
         displayName: Extensions
-        description: Beyond upstream's fields.
+        description: Status information that upstream MetalLB does not report.
       - path: extensions.floatingIPs
         displayName: Floating IPs
-        description: What came of the calls of floatingIPHook, by address.
+        description: State of the most recent floatingIPHook call for each address.
       - path: extensions.floatingIPs[0].address
         displayName: Address
+        description: IP address that the call moves.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.floatingIPs[0].node
         displayName: Node
-        description: The node that the address is to go to.
+        description: Name of the node that the address is being moved to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.floatingIPs[0].previousNode
         displayName: Previous Node
-        description: The node that had the address, as far as the endpoint accepted.
+        description: Name of the previous node that the endpoint accepted for this address.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.floatingIPs[0].number
         displayName: Number
-        description: Rises with every new node.
+        description: Sequence number that increases each time the address moves to a different node. The endpoint can use it to discard outdated requests.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: extensions.floatingIPs[0].state
         displayName: State
+        description: Calling while MetalLB is still trying to call the endpoint, or Accepted after the endpoint has accepted the move.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Calling
         - urn:alm:descriptor:com.tectonic.ui:select:Accepted
       - path: extensions.floatingIPs[0].message
         displayName: Message
-        description: Why the last call was not accepted.
+        description: Reason why the most recent call failed.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
     - name: metallbs.metallb.io
       version: v1beta1
       kind: MetalLB
       displayName: MetalLB
-      description: MetalLB installs MetalLB in the namespace of the operator; its name must be metallb.
+      description: MetalLB instructs the operator to deploy the controller and the speakers. The resource must be named metallb and be in the operator's namespace. Deleting it removes these components, but keeps the pools, peers, and advertisements.
       resources:
       - kind: ConfigMap
         name: ""
@@ -1412,38 +1574,43 @@ spec:
       specDescriptors:
       - path: image
         displayName: Image
-        description: Deprecated and without effect.
+        description: Deprecated and ignored. The operator's environment variables determine the images.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: nodeSelector
         displayName: Node Selector
-        description: Nodes that run speakers.
+        description: Labels that a node must have to run a speaker. Only nodes that run a speaker can announce addresses. If omitted, speakers run on all Linux nodes whose taints they tolerate.
       - path: speakerTolerations
         displayName: Speaker Tolerations
-        description: Tolerations of the speakers, beside those for control-plane nodes.
+        description: Additional tolerations for the speaker Pods. Speakers always tolerate the NoSchedule taints of control plane nodes.
       - path: speakerTolerations[0].key
         displayName: Key
+        description: Taint key to tolerate. An empty key with the Exists operator matches all taints.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerTolerations[0].operator
         displayName: Operator
+        description: 'How the taint''s value is compared: Equal (the default) or Exists, which matches any value.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerTolerations[0].value
         displayName: Value
+        description: Taint value to tolerate. Must be empty if the operator is Exists.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerTolerations[0].effect
         displayName: Effect
+        description: 'Taint effect to tolerate: NoSchedule, PreferNoSchedule, or NoExecute. If empty, all effects are tolerated.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerTolerations[0].tolerationSeconds
         displayName: Toleration Seconds
+        description: Number of seconds that the Pod keeps running after the taint is added. Requires the NoExecute effect. If omitted, the taint is tolerated indefinitely.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: logLevel
         displayName: Log Level
-        description: Log level of controller and speakers; info when empty.
+        description: 'Log level of the controller and the speakers: all, debug, info, warn, error, or none. Defaults to info.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:all
         - urn:alm:descriptor:com.tectonic.ui:select:debug
@@ -1453,818 +1620,1052 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:select:none
       - path: controllerNodeSelector
         displayName: Controller Node Selector
-        description: Nodes that may run the controller.
+        description: Labels that a node must have to run the controller. If omitted, the controller can run on any Linux node.
       - path: controllerTolerations
         displayName: Controller Tolerations
-        description: Tolerations of the controller.
+        description: Tolerations for the controller Pods.
       - path: controllerTolerations[0].key
         displayName: Key
+        description: Taint key to tolerate. An empty key with the Exists operator matches all taints.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerTolerations[0].operator
         displayName: Operator
+        description: 'How the taint''s value is compared: Equal (the default) or Exists, which matches any value.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerTolerations[0].value
         displayName: Value
+        description: Taint value to tolerate. Must be empty if the operator is Exists.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerTolerations[0].effect
         displayName: Effect
+        description: 'Taint effect to tolerate: NoSchedule, PreferNoSchedule, or NoExecute. If empty, all effects are tolerated.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerTolerations[0].tolerationSeconds
         displayName: Toleration Seconds
+        description: Number of seconds that the Pod keeps running after the taint is added. Requires the NoExecute effect. If omitted, the taint is tolerated indefinitely.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: controllerConfig
         displayName: Controller Config
-        description: Settings of the controller Pods.
+        description: Scheduling, resource, and annotation settings for the controller Pods.
       - path: controllerConfig.priorityClassName
         displayName: Priority Class Name
+        description: Name of the PriorityClass for the controller Pods. Defaults to system-cluster-critical if the namespace allows that class. Set an empty string to use no class.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.runtimeClassName
         displayName: Runtime Class Name
+        description: Name of the RuntimeClass for the controller Pods. If omitted, the default container runtime is used.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity
         displayName: Affinity
-        description: Replaces the affinity of the Pods; a core/v1 Affinity.
+        description: Affinity rules for the controller Pods, in the same format as spec.affinity of a Pod.
       - path: controllerConfig.affinity.nodeAffinity
         displayName: Node Affinity
+        description: Rules that select nodes by their labels or fields.
       - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution
         displayName: Preferred During Scheduling Ignored During Execution
+        description: Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node satisfies them.
       - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].weight
         displayName: Weight
+        description: Weight of this rule relative to the other preferred rules, from 1 to 100.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference
         displayName: Preference
+        description: Requirements that a node must meet to receive the weight.
       - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchExpressions[0].operator
         displayName: Operator
+        description: 'How the label is compared with values: In, NotIn, Exists, DoesNotExist, Gt, or Lt.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, empty for Exists and DoesNotExist, and a single integer for Gt and Lt.
       - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchFields
         displayName: Match Fields
+        description: Requirements on the fields of a node. All requirements must be met.
       - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchFields[0].key
         displayName: Key
+        description: Node field that the requirement applies to. Only metadata.name is supported.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchFields[0].operator
         displayName: Operator
+        description: 'How the field is compared with values: In or NotIn.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchFields[0].values
         displayName: Values
+        description: Value to compare the field with. The list must have exactly one entry.
       - path: controllerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution
         displayName: Required During Scheduling Ignored During Execution
+        description: Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not evicted if the rules stop being satisfied.
       - path: controllerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms
         displayName: Node Selector Terms
+        description: Sets of node requirements. A node must meet all requirements of at least one set.
       - path: controllerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: controllerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions[0].operator
         displayName: Operator
+        description: 'How the label is compared with values: In, NotIn, Exists, DoesNotExist, Gt, or Lt.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, empty for Exists and DoesNotExist, and a single integer for Gt and Lt.
       - path: controllerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields
         displayName: Match Fields
+        description: Requirements on the fields of a node. All requirements must be met.
       - path: controllerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields[0].key
         displayName: Key
+        description: Node field that the requirement applies to. Only metadata.name is supported.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields[0].operator
         displayName: Operator
+        description: 'How the field is compared with values: In or NotIn.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields[0].values
         displayName: Values
+        description: Value to compare the field with. The list must have exactly one entry.
       - path: controllerConfig.affinity.podAffinity
         displayName: Pod Affinity
+        description: Rules that place the Pods in the same topology domain as certain other Pods.
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution
         displayName: Preferred During Scheduling Ignored During Execution
+        description: Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node satisfies them.
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].weight
         displayName: Weight
+        description: Weight of this rule relative to the other preferred rules, from 1 to 100.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm
         displayName: Pod Affinity Term
+        description: The other Pods and the topology domain that this rule refers to.
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.topologyKey
         displayName: Topology Key
+        description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector
         displayName: Label Selector
+        description: Label selector for the other Pods. If omitted, the rule matches no Pods.
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].operator
         displayName: Operator
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector
         displayName: Namespace Selector
+        description: Label selector for the namespaces of the other Pods, in addition to those listed in namespaces. An empty selector matches all namespaces.
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].operator
         displayName: Operator
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaces
         displayName: Namespaces
+        description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.matchLabelKeys
         displayName: Match Label Keys
+        description: Label keys for which the other Pods must have the same value as the Pod being scheduled.
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.mismatchLabelKeys
         displayName: Mismatch Label Keys
+        description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
       - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution
         displayName: Required During Scheduling Ignored During Execution
+        description: Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not evicted if the rules stop being satisfied.
       - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].topologyKey
         displayName: Topology Key
+        description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector
         displayName: Label Selector
+        description: Label selector for the other Pods. If omitted, the rule matches no Pods.
       - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].operator
         displayName: Operator
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector
         displayName: Namespace Selector
+        description: Label selector for the namespaces of the other Pods, in addition to those listed in namespaces. An empty selector matches all namespaces.
       - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].operator
         displayName: Operator
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaces
         displayName: Namespaces
+        description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
       - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].matchLabelKeys
         displayName: Match Label Keys
+        description: Label keys for which the other Pods must have the same value as the Pod being scheduled.
       - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].mismatchLabelKeys
         displayName: Mismatch Label Keys
+        description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
       - path: controllerConfig.affinity.podAntiAffinity
         displayName: Pod Anti Affinity
+        description: Rules that keep the Pods out of the topology domains of certain other Pods.
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution
         displayName: Preferred During Scheduling Ignored During Execution
+        description: Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node satisfies them.
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].weight
         displayName: Weight
+        description: Weight of this rule relative to the other preferred rules, from 1 to 100.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm
         displayName: Pod Affinity Term
+        description: The other Pods and the topology domain that this rule refers to.
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.topologyKey
         displayName: Topology Key
+        description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector
         displayName: Label Selector
+        description: Label selector for the other Pods. If omitted, the rule matches no Pods.
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].operator
         displayName: Operator
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector
         displayName: Namespace Selector
+        description: Label selector for the namespaces of the other Pods, in addition to those listed in namespaces. An empty selector matches all namespaces.
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].operator
         displayName: Operator
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaces
         displayName: Namespaces
+        description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.matchLabelKeys
         displayName: Match Label Keys
+        description: Label keys for which the other Pods must have the same value as the Pod being scheduled.
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.mismatchLabelKeys
         displayName: Mismatch Label Keys
+        description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
       - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution
         displayName: Required During Scheduling Ignored During Execution
+        description: Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not evicted if the rules stop being satisfied.
       - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].topologyKey
         displayName: Topology Key
+        description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector
         displayName: Label Selector
+        description: Label selector for the other Pods. If omitted, the rule matches no Pods.
       - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].operator
         displayName: Operator
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector
         displayName: Namespace Selector
+        description: Label selector for the namespaces of the other Pods, in addition to those listed in namespaces. An empty selector matches all namespaces.
       - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].operator
         displayName: Operator
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaces
         displayName: Namespaces
+        description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
       - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].matchLabelKeys
         displayName: Match Label Keys
+        description: Label keys for which the other Pods must have the same value as the Pod being scheduled.
       - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].mismatchLabelKeys
         displayName: Mismatch Label Keys
+        description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
       - path: controllerConfig.annotations
         displayName: Annotations
-        description: Added to the Pod template.
+        description: Annotations to add to the controller Pods.
       - path: controllerConfig.resources
         displayName: Resources
-        description: Resources of the main container; a core/v1 ResourceRequirements.
+        description: CPU and memory requests and limits for the controller container, in the same format as in a Pod. If omitted, the container has no limits, and requests 100m of CPU if the Pod has a system-critical priority class.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:resourceRequirements
       - path: controllerConfig.resources.claims
         displayName: Claims
+        description: Resource claims that the container uses, for dynamic resource allocation. Each entry must refer to a resource claim of the Pod.
       - path: controllerConfig.resources.claims[0].name
         displayName: Name
+        description: Name of an entry in spec.resourceClaims of the Pod.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.resources.claims[0].request
         displayName: Request
+        description: Name of a request within the claim. If empty, the whole claim is used.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.resources.limits
         displayName: Limits
+        description: Maximum amount of each resource that the container can use, such as 200Mi for memory.
       - path: controllerConfig.resources.requests
         displayName: Requests
+        description: Amount of each resource to reserve for the container, such as 100m for cpu.
       - path: speakerConfig
         displayName: Speaker Config
-        description: Settings of the speaker Pods.
+        description: Scheduling, resource, and annotation settings for the speaker Pods.
       - path: speakerConfig.priorityClassName
         displayName: Priority Class Name
+        description: Name of the PriorityClass for the speaker Pods. Defaults to system-node-critical if the namespace allows that class. Set an empty string to use no class.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.runtimeClassName
         displayName: Runtime Class Name
+        description: Name of the RuntimeClass for the speaker Pods. If omitted, the default container runtime is used.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity
         displayName: Affinity
-        description: Replaces the affinity of the Pods; a core/v1 Affinity.
+        description: Affinity rules for the speaker Pods, in the same format as spec.affinity of a Pod.
       - path: speakerConfig.affinity.nodeAffinity
         displayName: Node Affinity
+        description: Rules that select nodes by their labels or fields.
       - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution
         displayName: Preferred During Scheduling Ignored During Execution
+        description: Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node satisfies them.
       - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].weight
         displayName: Weight
+        description: Weight of this rule relative to the other preferred rules, from 1 to 100.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference
         displayName: Preference
+        description: Requirements that a node must meet to receive the weight.
       - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchExpressions[0].operator
         displayName: Operator
+        description: 'How the label is compared with values: In, NotIn, Exists, DoesNotExist, Gt, or Lt.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, empty for Exists and DoesNotExist, and a single integer for Gt and Lt.
       - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchFields
         displayName: Match Fields
+        description: Requirements on the fields of a node. All requirements must be met.
       - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchFields[0].key
         displayName: Key
+        description: Node field that the requirement applies to. Only metadata.name is supported.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchFields[0].operator
         displayName: Operator
+        description: 'How the field is compared with values: In or NotIn.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchFields[0].values
         displayName: Values
+        description: Value to compare the field with. The list must have exactly one entry.
       - path: speakerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution
         displayName: Required During Scheduling Ignored During Execution
+        description: Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not evicted if the rules stop being satisfied.
       - path: speakerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms
         displayName: Node Selector Terms
+        description: Sets of node requirements. A node must meet all requirements of at least one set.
       - path: speakerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: speakerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions[0].operator
         displayName: Operator
+        description: 'How the label is compared with values: In, NotIn, Exists, DoesNotExist, Gt, or Lt.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, empty for Exists and DoesNotExist, and a single integer for Gt and Lt.
       - path: speakerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields
         displayName: Match Fields
+        description: Requirements on the fields of a node. All requirements must be met.
       - path: speakerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields[0].key
         displayName: Key
+        description: Node field that the requirement applies to. Only metadata.name is supported.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields[0].operator
         displayName: Operator
+        description: 'How the field is compared with values: In or NotIn.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields[0].values
         displayName: Values
+        description: Value to compare the field with. The list must have exactly one entry.
       - path: speakerConfig.affinity.podAffinity
         displayName: Pod Affinity
+        description: Rules that place the Pods in the same topology domain as certain other Pods.
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution
         displayName: Preferred During Scheduling Ignored During Execution
+        description: Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node satisfies them.
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].weight
         displayName: Weight
+        description: Weight of this rule relative to the other preferred rules, from 1 to 100.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm
         displayName: Pod Affinity Term
+        description: The other Pods and the topology domain that this rule refers to.
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.topologyKey
         displayName: Topology Key
+        description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector
         displayName: Label Selector
+        description: Label selector for the other Pods. If omitted, the rule matches no Pods.
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].operator
         displayName: Operator
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector
         displayName: Namespace Selector
+        description: Label selector for the namespaces of the other Pods, in addition to those listed in namespaces. An empty selector matches all namespaces.
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].operator
         displayName: Operator
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaces
         displayName: Namespaces
+        description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.matchLabelKeys
         displayName: Match Label Keys
+        description: Label keys for which the other Pods must have the same value as the Pod being scheduled.
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.mismatchLabelKeys
         displayName: Mismatch Label Keys
+        description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
       - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution
         displayName: Required During Scheduling Ignored During Execution
+        description: Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not evicted if the rules stop being satisfied.
       - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].topologyKey
         displayName: Topology Key
+        description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector
         displayName: Label Selector
+        description: Label selector for the other Pods. If omitted, the rule matches no Pods.
       - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].operator
         displayName: Operator
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector
         displayName: Namespace Selector
+        description: Label selector for the namespaces of the other Pods, in addition to those listed in namespaces. An empty selector matches all namespaces.
       - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].operator
         displayName: Operator
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaces
         displayName: Namespaces
+        description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
       - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].matchLabelKeys
         displayName: Match Label Keys
+        description: Label keys for which the other Pods must have the same value as the Pod being scheduled.
       - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].mismatchLabelKeys
         displayName: Mismatch Label Keys
+        description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
       - path: speakerConfig.affinity.podAntiAffinity
         displayName: Pod Anti Affinity
+        description: Rules that keep the Pods out of the topology domains of certain other Pods.
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution
         displayName: Preferred During Scheduling Ignored During Execution
+        description: Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node satisfies them.
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].weight
         displayName: Weight
+        description: Weight of this rule relative to the other preferred rules, from 1 to 100.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm
         displayName: Pod Affinity Term
+        description: The other Pods and the topology domain that this rule refers to.
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.topologyKey
         displayName: Topology Key
+        description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector
         displayName: Label Selector
+        description: Label selector for the other Pods. If omitted, the rule matches no Pods.
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].operator
         displayName: Operator
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector
         displayName: Namespace Selector
+        description: Label selector for the namespaces of the other Pods, in addition to those listed in namespaces. An empty selector matches all namespaces.
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].operator
         displayName: Operator
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaces
         displayName: Namespaces
+        description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.matchLabelKeys
         displayName: Match Label Keys
+        description: Label keys for which the other Pods must have the same value as the Pod being scheduled.
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.mismatchLabelKeys
         displayName: Mismatch Label Keys
+        description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
       - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution
         displayName: Required During Scheduling Ignored During Execution
+        description: Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not evicted if the rules stop being satisfied.
       - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].topologyKey
         displayName: Topology Key
+        description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector
         displayName: Label Selector
+        description: Label selector for the other Pods. If omitted, the rule matches no Pods.
       - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].operator
         displayName: Operator
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector
         displayName: Namespace Selector
+        description: Label selector for the namespaces of the other Pods, in addition to those listed in namespaces. An empty selector matches all namespaces.
       - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions
         displayName: Match Expressions
+        description: Requirements on the labels of an object. All requirements must be met.
       - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].key
         displayName: Key
+        description: Label key that the requirement applies to.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].operator
         displayName: Operator
+        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].values
         displayName: Values
+        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchLabels
         displayName: Match Labels
+        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaces
         displayName: Namespaces
+        description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
       - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].matchLabelKeys
         displayName: Match Label Keys
+        description: Label keys for which the other Pods must have the same value as the Pod being scheduled.
       - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].mismatchLabelKeys
         displayName: Mismatch Label Keys
+        description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
       - path: speakerConfig.annotations
         displayName: Annotations
-        description: Added to the Pod template.
+        description: Annotations to add to the speaker Pods.
       - path: speakerConfig.resources
         displayName: Resources
-        description: Resources of the main container; a core/v1 ResourceRequirements.
+        description: CPU and memory requests and limits for the speaker container, in the same format as in a Pod. If omitted, the container has no limits, and requests 100m of CPU if the Pod has a system-critical priority class.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:resourceRequirements
       - path: speakerConfig.resources.claims
         displayName: Claims
+        description: Resource claims that the container uses, for dynamic resource allocation. Each entry must refer to a resource claim of the Pod.
       - path: speakerConfig.resources.claims[0].name
         displayName: Name
+        description: Name of an entry in spec.resourceClaims of the Pod.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.resources.claims[0].request
         displayName: Request
+        description: Name of a request within the claim. If empty, the whole claim is used.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.resources.limits
         displayName: Limits
+        description: Maximum amount of each resource that the container can use, such as 200Mi for memory.
       - path: speakerConfig.resources.requests
         displayName: Requests
+        description: Amount of each resource to reserve for the container, such as 100m for cpu.
       - path: loadBalancerClass
         displayName: Load Balancer Class
-        description: Handle only Services of this class; without one, only Services that have none.
+        description: Load balancer class that MetalLB handles, such as example.com/metallb. If set, MetalLB handles only Services with this value in spec.loadBalancerClass. If omitted, it handles only Services that have no class.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bgpBackend
         displayName: BGP Backend
-        description: native, frr, frr-k8s or frr-k8s-external. Where it is unset, speakers keep the backend that they have, and new ones are native.
+        description: 'BGP implementation to use: native (built into the speaker), frr (FRR in the speaker Pod), frr-k8s (deployed by the operator), or frr-k8s-external (deployed separately). If omitted, existing speakers keep their backend. New installations use native, or frr-k8s-external if the operator runs with DEPLOY_FRRK8S_FROM_CNO set to true.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerGratuitousARPInterval
         displayName: Speaker Gratuitous ARP Interval
-        description: How often speakers repeat the gratuitous ARP of each address, such as 60s, for L2Advertisements that say nothing of their own; never when unset or 0.
+        description: Interval at which speakers repeat gratuitous ARP and unsolicited NDP messages for each address, as a duration such as 60s. An L2Advertisement can override it with spec.extensions.gratuitousRefreshSeconds. If omitted or 0, the messages are not repeated periodically.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: frrk8sConfig
         displayName: FRR-K8s Config
+        description: Settings for the frr-k8s and frr-k8s-external backends.
       - path: frrk8sConfig.alwaysBlock
         displayName: Always Block
-        description: CIDRs that frr-k8s never accepts.
+        description: CIDR blocks for which frr-k8s never accepts routes from a peer, such as the Pod and Service networks. Applies only if bgpBackend is frr-k8s.
       - path: frrk8sConfig.namespace
         displayName: Namespace
-        description: Where an external frr-k8s runs.
+        description: Namespace that frr-k8s runs in if bgpBackend is frr-k8s-external. Required for that backend, unless the operator has the FRRK8S_EXTERNAL_NAMESPACE environment variable.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: frrk8sConfig.secretPassthrough
         displayName: Secret Passthrough
-        description: Hand references to password Secrets to an external frr-k8s.
+        description: Whether to pass the passwordSecret reference of a BGPPeer to frr-k8s instead of the password itself. The Secret must then exist in the namespace of frr-k8s. Applies only if bgpBackend is frr-k8s-external. Defaults to false.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: extensions
         displayName: Extensions
-        description: What upstream does not have; without it everything behaves as upstream.
+        description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
       - path: extensions.gossipProfile
         displayName: Gossip Profile
-        description: How fast the speakers notice the death of a node. Without it, within a second once all speakers are of this version or newer, and about 6 seconds beside others. upstream, about 6 seconds always; fast, within a second also beside speakers of upstream, for four times the traffic.
+        description: How quickly speakers detect a failed node. If omitted, detection takes about 1 second when all speakers support fast detection, and about 6 seconds otherwise. With Upstream, it always takes about 6 seconds. With Fast, it takes about 1 second even alongside upstream MetalLB speakers, at the cost of about four times as much gossip traffic. The lowercase spellings are deprecated but still accepted.
         x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:select:Upstream
+        - urn:alm:descriptor:com.tectonic.ui:select:Fast
         - urn:alm:descriptor:com.tectonic.ui:select:upstream
         - urn:alm:descriptor:com.tectonic.ui:select:fast
       - path: extensions.bmpCollector
         displayName: BMP Collector
-        description: A collector of the BGP Monitoring Protocol (RFC 7854) that is told about the BGP sessions of the speakers. For the native backend.
+        description: BGP Monitoring Protocol (BMP, RFC 7854) collector that the speakers report their sessions and advertised routes to. Supported by the native backend only.
       - path: extensions.bmpCollector.address
         displayName: Address
-        description: An IP address.
+        description: IPv4 or IPv6 address of the collector. Host names are not supported.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.bmpCollector.port
         displayName: Port
+        description: TCP port of the collector, from 1 to 65535.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: extensions.bfdScheduling
         displayName: BFD Scheduling
-        description: How the speakers' BFD gets processor time. normal, the default, like every process; realtime, before all ordinary processes of the node, for short detection times on busy nodes. The speakers then have the capability SYS_NICE. For the native backend.
+        description: 'CPU scheduling policy of the speaker''s BFD thread: Normal (the default) or Realtime. Realtime runs BFD ahead of ordinary processes, which prevents false failures with short BFD intervals on busy nodes, and adds the SYS_NICE capability to the speakers. Supported by the native backend only. The lowercase spellings are deprecated but still accepted.'
         x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:select:Normal
+        - urn:alm:descriptor:com.tectonic.ui:select:Realtime
         - urn:alm:descriptor:com.tectonic.ui:select:normal
         - urn:alm:descriptor:com.tectonic.ui:select:realtime
       - path: extensions.nodeFailure
         displayName: Node Failure
-        description: When Services stop using the Pods of a node that died. Unset, when Kubernetes notices, 40 to 50 seconds later; fast, once more than half of all speakers take the node for dead, about a second later. The controller then sets the condition Ready of these Pods to False, so operators of databases may fail over as soon. Needs Kubernetes 1.30.
+        description: Set to Fast to remove the Pods of a failed node from Services within about 2 seconds, instead of the 40 to 50 seconds that Kubernetes takes. When a majority of the speakers report the node as failed, the controller sets the Ready condition of these Pods to False. Database operators that watch Pod readiness can then also fail over sooner. Requires Kubernetes 1.30 or later and at least three nodes. The lowercase spelling is deprecated but still accepted.
         x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:select:Fast
         - urn:alm:descriptor:com.tectonic.ui:select:fast
       - path: extensions.hostRules
         displayName: Host Rules
-        description: Whether announced addresses behave like a host. Enabled, they answer ping while a Service behind them works, and refuse connections to ports that no Service has. Each speaker keeps an nftables table for that, inet metallb, and has the capability NET_ADMIN. For kube-proxy in nftables or iptables mode. Disabled, the default, they do neither, as upstream.
+        description: 'Whether announced addresses behave like host addresses: Enabled or Disabled (the default). If enabled, an address responds to ping while one of its Services is working, and rejects connections to ports that no Service uses. Each speaker then maintains the nftables table "inet metallb" and has the NET_ADMIN capability. Requires kube-proxy in nftables or iptables mode.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Enabled
         - urn:alm:descriptor:com.tectonic.ui:select:Disabled
       statusDescriptors:
       - path: conditions
         displayName: Conditions
+        description: 'Conditions of the installation: Available (all components are ready), Progressing (a rollout is in progress), Degraded (a problem needs attention), Upgradeable (the components are ready and not degraded), and PlatformSupported (the cluster meets MetalLB''s requirements).'
         x-descriptors:
         - urn:alm:descriptor:io.kubernetes.conditions
       - path: conditions[0].type
         displayName: Type
+        description: Name of the condition.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: conditions[0].status
         displayName: Status
+        description: 'Whether the condition applies: True, False, or Unknown.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:True
         - urn:alm:descriptor:com.tectonic.ui:select:False
         - urn:alm:descriptor:com.tectonic.ui:select:Unknown
       - path: conditions[0].observedGeneration
         displayName: Observed Generation
+        description: The metadata.generation that the condition is based on. If it is lower than the current generation, the condition is out of date.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: conditions[0].lastTransitionTime
         displayName: Last Transition Time
+        description: Time when the status of the condition last changed.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: conditions[0].reason
         displayName: Reason
+        description: Machine-readable reason for the current status, in CamelCase.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: conditions[0].message
         displayName: Message
+        description: Human-readable details about the current status. Can be empty.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
     - name: servicebgpstatuses.metallb.io
       version: v1beta1
       kind: ServiceBGPStatus
       displayName: Service BGP Status
-      description: ServiceBGPStatus tells to which peers one node announces a Service.
+      description: ServiceBGPStatus reports the BGP peers that one node advertises a Service to. Speakers create it in MetalLB's namespace. Do not edit it.
       statusDescriptors:
       - path: node
         displayName: Node
+        description: Name of the node that advertises the Service. This field is immutable.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: serviceName
         displayName: Service Name
+        description: Name of the Service. This field is immutable.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: serviceNamespace
         displayName: Service Namespace
+        description: Namespace of the Service. This field is immutable.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: peers
         displayName: Peers
-        description: Names of the BGPPeers, sorted.
+        description: Names of the BGPPeers that the node advertises the Service to, in alphabetical order.
     - name: servicel2statuses.metallb.io
       version: v1beta1
       kind: ServiceL2Status
       displayName: Service L2 Status
-      description: ServiceL2Status tells which node announces a Service with ARP and NDP.
+      description: ServiceL2Status reports the node that announces a Service in layer 2 mode. Speakers create it in MetalLB's namespace. Do not edit it.
       statusDescriptors:
       - path: node
         displayName: Node
-        description: The node that announces the Service.
+        description: Name of the node that announces the Service. This field is immutable.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: serviceName
         displayName: Service Name
+        description: Name of the Service. This field is immutable.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: serviceNamespace
         displayName: Service Namespace
+        description: Namespace of the Service. This field is immutable.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: interfaces
         displayName: Interfaces
-        description: The interfaces in use; absent when all are.
+        description: Network interfaces that the Service is announced on. Omitted if the announcement is not limited to specific interfaces.
       - path: interfaces[0].name
         displayName: Name
+        description: Name of the network interface.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions
         displayName: Extensions
-        description: Beyond upstream's fields.
+        description: Status information that upstream MetalLB does not report.
       - path: extensions.conflicts
         displayName: Conflicts
-        description: Addresses that another host on the link has, too.
+        description: Addresses of the Service that another host on the network also uses.
       - path: extensions.conflicts[0].address
         displayName: Address
+        description: IP address that is in conflict.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.conflicts[0].hardwareAddress
         displayName: Hardware Address
-        description: The other host's.
+        description: MAC address of the conflicting host.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.conflicts[0].interface
         displayName: Interface
-        description: Where the other host was heard.
+        description: Network interface on which the conflicting host was detected.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.conflicts[0].announced
         displayName: Announced
-        description: Whether this node announces the address all the same; otherwise it never was announced.
+        description: True if the node continues to announce the address despite the conflict. False if the conflict was detected before the address was first announced.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: extensions.previous
         displayName: Previous
-        description: Who announced the Service before this node, unless nobody did.
+        description: Most recent move of the Service to this node. Omitted if no other node announced the Service before.
       - path: extensions.previous.node
         displayName: Node
+        description: Name of the node that previously announced the Service.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.previous.at
         displayName: At
-        description: When this node took over.
+        description: Time when this node took over.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.previous.cause
         displayName: Cause
-        description: death, handover, drain, configuration, rebalance or start.
+        description: 'Reason for the move: Death (the previous node failed), Handover (its speaker shut down), Drain (it was drained), Configuration (the configuration, labels, interfaces, or endpoints changed), Rebalance (a user rebalanced the addresses), or Start (this node''s speaker started and took the address back). Older speakers write these values in lowercase.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.previous.gapMilliseconds
         displayName: Gap Milliseconds
-        description: How long nobody may have announced it, from the last sign of life of the other node on.
+        description: Upper bound on the time during which no node announced the Service, in milliseconds, measured from the last contact with the previous node.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: extensions.addresses
         displayName: Addresses
-        description: The addresses that the node has, where owners are remembered; absent, all of the Service.
+        description: Addresses of the Service that this node owns. Reported only with Balanced ownership and for Services that have several addresses per IP family. If omitted, the node owns all addresses of the Service.
       - path: extensions.addresses[0].address
         displayName: Address
+        description: IP address that this node owns.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.addresses[0].term
         displayName: Term
-        description: Rises with every owner of the address. Of two nodes that both say to have it, the one with the higher number does.
+        description: Counter that increases each time the address gets a new owner. If two nodes claim the same address, the node with the higher term owns it.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: extensions.announced
         displayName: Announced
-        description: False when the node keeps the addresses and announces none of them now.
+        description: False if the node still owns the addresses but is not currently announcing any of them.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
   install:

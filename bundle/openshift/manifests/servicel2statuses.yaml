@@ -29,96 +29,125 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: ServiceL2Status tells which node announces a Service with ARP and NDP.
+        description: >-
+          ServiceL2Status reports the node that announces a Service in layer 2 mode. Speakers create it in MetalLB's
+          namespace. Do not edit it.
         properties:
           apiVersion:
             type: string
+            description: API group and version of this object's schema.
           kind:
             type: string
+            description: Kind of this object, in CamelCase.
           metadata:
             type: object
           spec:
             type: object
+            description: Reserved for future use. This kind only reports a status.
           status:
             type: object
+            description: The Service, the node that announces it, and details of the announcement.
             properties:
               node:
                 type: string
-                description: The node that announces the Service.
+                description: Name of the node that announces the Service. This field is immutable.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: Value is immutable
               serviceName:
                 type: string
+                description: Name of the Service. This field is immutable.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: Value is immutable
               serviceNamespace:
                 type: string
+                description: Namespace of the Service. This field is immutable.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: Value is immutable
               interfaces:
                 type: array
-                description: The interfaces in use; absent when all are.
+                description: >-
+                  Network interfaces that the Service is announced on. Omitted if the announcement is not limited to
+                  specific interfaces.
                 items:
                   type: object
                   properties:
                     name:
                       type: string
+                      description: Name of the network interface.
               extensions:
                 type: object
-                description: Beyond upstream's fields.
+                description: Status information that upstream MetalLB does not report.
                 properties:
                   conflicts:
                     type: array
-                    description: Addresses that another host on the link has, too.
+                    description: Addresses of the Service that another host on the network also uses.
                     items:
                       type: object
                       required: [address, hardwareAddress, announced]
                       properties:
                         address:
                           type: string
+                          description: IP address that is in conflict.
                         hardwareAddress:
                           type: string
-                          description: The other host's.
+                          description: MAC address of the conflicting host.
                         interface:
                           type: string
-                          description: Where the other host was heard.
+                          description: Network interface on which the conflicting host was detected.
                         announced:
                           type: boolean
-                          description: Whether this node announces the address all the same; otherwise it never was announced.
+                          description: >-
+                            True if the node continues to announce the address despite the conflict. False if the
+                            conflict was detected before the address was first announced.
                   previous:
                     type: object
-                    description: Who announced the Service before this node, unless nobody did.
+                    description: >-
+                      Most recent move of the Service to this node. Omitted if no other node announced the Service
+                      before.
                     required: [node, at, cause]
                     properties:
                       node:
                         type: string
+                        description: Name of the node that previously announced the Service.
                       at:
                         type: string
+                        description: Time when this node took over.
                         format: date-time
-                        description: When this node took over.
                       cause:
                         type: string
-                        description: death, handover, drain, configuration, rebalance or start.
+                        description: >-
+                          Reason for the move: Death (the previous node failed), Handover (its speaker shut down), Drain
+                          (it was drained), Configuration (the configuration, labels, interfaces, or endpoints changed),
+                          Rebalance (a user rebalanced the addresses), or Start (this node's speaker started and took
+                          the address back). Older speakers write these values in lowercase.
                       gapMilliseconds:
                         type: integer
+                        description: >-
+                          Upper bound on the time during which no node announced the Service, in milliseconds, measured
+                          from the last contact with the previous node.
                         format: int64
-                        description: How long nobody may have announced it, from the last sign of life of the other node on.
                   addresses:
                     type: array
-                    description: The addresses that the node has, where owners are remembered; absent, all of the Service.
+                    description: >-
+                      Addresses of the Service that this node owns. Reported only with Balanced ownership and for
+                      Services that have several addresses per IP family. If omitted, the node owns all addresses of the
+                      Service.
                     items:
                       type: object
                       required: [address, term]
                       properties:
                         address:
                           type: string
+                          description: IP address that this node owns.
                         term:
                           type: integer
+                          description: >-
+                            Counter that increases each time the address gets a new owner. If two nodes claim the same
+                            address, the node with the higher term owns it.
                           format: int64
-                          description: Rises with every owner of the address. Of two nodes that both say to have it, the one with the higher number does.
                   announced:
                     type: boolean
-                    description: False when the node keeps the addresses and announces none of them now.
+                    description: False if the node still owns the addresses but is not currently announcing any of them.

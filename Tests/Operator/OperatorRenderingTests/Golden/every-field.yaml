@@ -66,11 +66,11 @@ spec:
     expression: request.userInfo.username == 'system:serviceaccount:metallb-system:controller'
   validations:
   - expression: object.status.conditions.all(c, c in oldObject.status.conditions || (c.type == 'Ready' && c.status == 'False')) && oldObject.status.conditions.all(c, object.status.conditions.exists(n, n.type == c.type))
-    message: MetalLB may only set the condition Ready to False
+    message: MetalLB may only set a Pod's Ready condition to False
   - expression: object.status.all(k, k in ['conditions'] || (k in oldObject.status && object.status[k] == oldObject.status[k])) && oldObject.status.all(k, k in ['conditions'] || k in object.status)
-    message: MetalLB may only change conditions of a Pod
+    message: MetalLB may only change a Pod's status.conditions
   - expression: object.metadata.all(k, k in ['managedFields', 'resourceVersion', 'generation', 'deletionTimestamp', 'deletionGracePeriodSeconds'] || (k in oldObject.metadata && object.metadata[k] == oldObject.metadata[k])) && oldObject.metadata.all(k, k in ['managedFields', 'resourceVersion', 'generation', 'deletionTimestamp', 'deletionGracePeriodSeconds'] || k in object.metadata)
-    message: MetalLB may not change the metadata of a Pod
+    message: MetalLB may not change a Pod's metadata
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -3,7 +3,7 @@ kind: SecurityContextConstraints
 metadata:
   name: metallb-speaker
   annotations:
-    kubernetes.io/description: Allows the speakers of MetalLB to use the network of their host and raw sockets.
+    kubernetes.io/description: Allows MetalLB speakers to use the host network and raw sockets.
   labels:
     metallb.io/inventory: metallb-system
   ownerReferences:

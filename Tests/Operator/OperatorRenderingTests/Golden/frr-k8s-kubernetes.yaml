@@ -107,7 +107,7 @@ metadata:
     blockOwnerDeletion: true
 data:
   daemons: |
-    # Sessions need bgpd, their supervision bfdd; zebra, staticd and watchfrr always run.
+    # MetalLB needs bgpd for BGP and bfdd for BFD. FRR always starts zebra, staticd and watchfrr.
     bgpd=yes
     bfdd=yes
     ospfd=no
@@ -145,7 +145,7 @@ data:
     fabricd_options="-A 127.0.0.1"
     vrrpd_options="-A 127.0.0.1"
   frr.conf: |
-    ! Replaced as soon as there is something to configure.
+    ! Initial configuration. The reloader replaces it with the generated configuration.
     frr version 8.0
     frr defaults traditional
     hostname Router

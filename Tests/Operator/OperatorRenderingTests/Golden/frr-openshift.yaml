@@ -3,7 +3,7 @@ kind: SecurityContextConstraints
 metadata:
   name: metallb-speaker
   annotations:
-    kubernetes.io/description: Allows the speakers of MetalLB to use the network of their host and raw sockets.
+    kubernetes.io/description: Allows MetalLB speakers to use the host network and raw sockets.
   labels:
     metallb.io/inventory: metallb-system
   ownerReferences:
@@ -141,7 +141,7 @@ metadata:
     blockOwnerDeletion: true
 data:
   daemons: |
-    # Sessions need bgpd, their supervision bfdd; zebra, staticd and watchfrr always run.
+    # MetalLB needs bgpd for BGP and bfdd for BFD. FRR always starts zebra, staticd and watchfrr.
     bgpd=yes
     bfdd=yes
     ospfd=no
@@ -179,7 +179,7 @@ data:
     fabricd_options="-A 127.0.0.1"
     vrrpd_options="-A 127.0.0.1"
   frr.conf: |
-    ! Replaced as soon as there is something to configure.
+    ! Initial configuration. The reloader replaces it with the generated configuration.
     frr version 8.0
     frr defaults traditional
     hostname Router

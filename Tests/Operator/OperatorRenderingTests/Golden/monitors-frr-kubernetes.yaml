@@ -103,133 +103,150 @@ spec:
       labels:
         severity: warning
       annotations:
-        description: 'Which object is at fault, and what is wrong with it: kubectl metallb status'
-        summary: '{{ $labels.pod }} works with an older configuration, because the newest one is invalid'
+        description: 'The latest configuration is invalid. To find the invalid object and the error, run: kubectl metallb status'
+        runbook_url: https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md#metallbstaleconfig
+        summary: '{{ $labels.pod }} is using a stale configuration'
     - alert: MetalLBConfigNotLoaded
       expr: metallb_k8s_client_config_loaded_bool == 0
       for: 1m
       labels:
         severity: warning
       annotations:
-        description: 'Nothing is assigned or announced before that. See: kubectl metallb status'
-        summary: '{{ $labels.pod }} has not loaded a configuration yet'
+        description: 'The Pod cannot assign or announce addresses until it has loaded a configuration. For details, run: kubectl metallb status'
+        runbook_url: https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md#metallbconfignotloaded
+        summary: '{{ $labels.pod }} has not loaded its configuration'
     - alert: MetalLBAddressPoolExhausted
       expr: max by (pool) (metallb_allocator_addresses_in_use_total) >= max by (pool) (metallb_allocator_addresses_total)
       for: 1m
       labels:
         severity: critical
       annotations:
-        description: 'The services that have them: kubectl metallb status pools {{ $labels.pool }}'
-        summary: every address of pool {{ $labels.pool }} is in use
+        description: 'New Services cannot get an address from this pool. To list the Services that use it, run: kubectl metallb status pools {{ $labels.pool }}'
+        runbook_url: https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md#metallbaddresspoolexhausted
+        summary: Address pool {{ $labels.pool }} is exhausted
     - alert: MetalLBAddressPoolUsage75Percent
       expr: (max by (pool) (metallb_allocator_addresses_in_use_total) / max by (pool) (metallb_allocator_addresses_total)) * 100 > 75
       for: 1m
       labels:
         severity: warning
       annotations:
-        description: 'The services that have them: kubectl metallb status pools {{ $labels.pool }}'
-        summary: more than 75 percent of pool {{ $labels.pool }} are in use
+        description: 'Add addresses to the pool before it is exhausted. To list the Services that use it, run: kubectl metallb status pools {{ $labels.pool }}'
+        runbook_url: https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md#metallbaddresspoolusage75percent
+        summary: Address pool {{ $labels.pool }} is more than 75% full
     - alert: MetalLBAddressPoolUsage85Percent
       expr: (max by (pool) (metallb_allocator_addresses_in_use_total) / max by (pool) (metallb_allocator_addresses_total)) * 100 > 85
       for: 1m
       labels:
         severity: warning
       annotations:
-        description: 'The services that have them: kubectl metallb status pools {{ $labels.pool }}'
-        summary: more than 85 percent of pool {{ $labels.pool }} are in use
+        description: 'Add addresses to the pool before it is exhausted. To list the Services that use it, run: kubectl metallb status pools {{ $labels.pool }}'
+        runbook_url: https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md#metallbaddresspoolusage85percent
+        summary: Address pool {{ $labels.pool }} is more than 85% full
     - alert: MetalLBAddressPoolUsage95Percent
       expr: (max by (pool) (metallb_allocator_addresses_in_use_total) / max by (pool) (metallb_allocator_addresses_total)) * 100 > 95
       for: 1m
       labels:
         severity: critical
       annotations:
-        description: 'The services that have them: kubectl metallb status pools {{ $labels.pool }}'
-        summary: more than 95 percent of pool {{ $labels.pool }} are in use
+        description: 'Add addresses to the pool before it is exhausted. To list the Services that use it, run: kubectl metallb status pools {{ $labels.pool }}'
+        runbook_url: https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md#metallbaddresspoolusage95percent
+        summary: Address pool {{ $labels.pool }} is more than 95% full
     - alert: MetalLBSplitBrain
       expr: count by (ip) (count by (ip, node) (metallb_speaker_announced{protocol="layer2"} == 1)) > 1
       for: 1m
       labels:
         severity: critical
       annotations:
-        description: 'Clients reach either node. See both nodes: kubectl metallb explain {{ $labels.ip }}'
-        summary: '{{ $value }} nodes announce {{ $labels.ip }}'
+        description: 'More than one node is announcing the same layer 2 address, which makes client connections unstable. To see the nodes, run: kubectl metallb explain {{ $labels.ip }}'
+        runbook_url: https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md#metallbsplitbrain
+        summary: '{{ $value }} nodes are announcing {{ $labels.ip }}'
     - alert: MetalLBAddressConflict
       expr: sum by (ip) (increase(metallb_layer2_conflicts_total{claimant="other"}[10m]) > 0 or (metallb_layer2_conflicts_total{claimant="other"} unless metallb_layer2_conflicts_total{claimant="other"} offset 10m)) > 0
       labels:
         severity: critical
       annotations:
-        description: 'A device that is no node of the cluster claims the address. Its MAC: kubectl metallb explain {{ $labels.ip }}'
-        summary: another host uses {{ $labels.ip }}
+        description: 'A device outside the cluster is claiming this address. To find its MAC address, run: kubectl metallb explain {{ $labels.ip }}'
+        runbook_url: https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md#metallbaddressconflict
+        summary: Another host is using {{ $labels.ip }}
     - alert: MetalLBAddressUnanswered
       expr: sum by (ip) (increase(metallb_layer2_unanswered_total[10m]) > 0 or (metallb_layer2_unanswered_total unless metallb_layer2_unanswered_total offset 10m)) > 1
       labels:
         severity: critical
       annotations:
-        description: 'A node announces the address, and another node does not hear it. Find the broken link: kubectl metallb explain {{ $labels.ip }}'
-        summary: no node answers for {{ $labels.ip }}
+        description: 'A node announces this address, but another node gets no reply when it probes the address. To find the broken link, run: kubectl metallb explain {{ $labels.ip }}'
+        runbook_url: https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md#metallbaddressunanswered
+        summary: ARP or NDP requests for {{ $labels.ip }} get no reply
     - alert: MetalLBAddressFlapping
       expr: sum by (ip) (increase(metallb_layer2_takeovers_total[30m])) > 5
       labels:
         severity: warning
       annotations:
-        description: 'Every move breaks open connections. See when and why: kubectl metallb explain {{ $labels.ip }}'
-        summary: '{{ $labels.ip }} moved {{ $value | humanize }} times in half an hour'
+        description: 'Each move can reset open connections. To see when and why the address moved, run: kubectl metallb explain {{ $labels.ip }}'
+        runbook_url: https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md#metallbaddressflapping
+        summary: '{{ $labels.ip }} moved between nodes {{ $value | humanize }} times in 30 minutes'
     - alert: MetalLBSpeakersDisagree
       expr: max(metallb_memberlist_members) > min(metallb_memberlist_members)
       for: 2m
       labels:
         severity: warning
       annotations:
-        description: 'Some speakers cannot reach each other: open port 7946, TCP and UDP, between the nodes. See: kubectl metallb status nodes'
-        summary: speakers do not see the same members
+        description: 'Some speakers cannot reach each other. Allow TCP and UDP traffic between nodes on the memberlist port (7946 by default). For details, run: kubectl metallb status nodes'
+        runbook_url: https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md#metallbspeakersdisagree
+        summary: Speakers report different memberlist sizes
     - alert: MetalLBServiceNotAnnounced
       expr: max by (state) (metallb_speaker_services{state="unannounced"}) > 0
       for: 5m
       labels:
         severity: warning
       annotations:
-        description: 'Which, and why: kubectl metallb status --problems'
-        summary: '{{ $value }} services have an address that no node announces'
+        description: 'These Services have an address, but clients cannot reach it. To list them with the cause, run: kubectl metallb status --problems'
+        runbook_url: https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md#metallbservicenotannounced
+        summary: '{{ $value }} Services are not announced by any node'
     - alert: MetalLBServiceWaiting
       expr: max by (state) (metallb_speaker_services{state="waiting"}) > 0
       for: 5m
       labels:
         severity: warning
       annotations:
-        description: 'Which, and why: kubectl metallb status --problems'
-        summary: '{{ $value }} services wait for an address'
+        description: 'The controller has not assigned an address to these Services. To list them with the cause, run: kubectl metallb status --problems'
+        runbook_url: https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md#metallbservicewaiting
+        summary: '{{ $value }} Services are waiting for an address'
     - alert: MetalLBControllerAbsent
       expr: absent(metallb_k8s_client_config_loaded_bool{pod=~".*controller.*"})
       for: 10m
       labels:
         severity: critical
       annotations:
-        description: 'New services get no address while it is down; existing ones keep working. See: kubectl metallb status'
-        summary: the controller tells no metrics
+        description: 'While the controller is down, new Services do not get an address. Existing Services keep working. For details, run: kubectl metallb status'
+        runbook_url: https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md#metallbcontrollerabsent
+        summary: The MetalLB controller is down or is not being scraped
     - alert: MetalLBBGPSessionDown
       expr: metallb_bgp_session_up == 0
       for: 1m
       labels:
         severity: critical
       annotations:
-        description: 'The reason: kubectl metallb peers'
-        summary: the BGP session of {{ $labels.pod }} with {{ $labels.peer }} is down
+        description: 'To see why the session is down, run: kubectl metallb peers'
+        runbook_url: https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md#metallbbgpsessiondown
+        summary: BGP session between {{ $labels.pod }} and {{ $labels.peer }} is down
     - alert: MetalLBRouterLost
       expr: max by (peer) (metallb_bgp_session_up) == 0
       for: 1m
       labels:
         severity: critical
       annotations:
-        description: 'The reason for each node: kubectl metallb peers'
-        summary: no node has a BGP session with {{ $labels.peer }}
+        description: 'To see why the session is down on each node, run: kubectl metallb peers'
+        runbook_url: https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md#metallbrouterlost
+        summary: All BGP sessions with {{ $labels.peer }} are down
     - alert: MetalLBBFDSessionDown
       expr: metallb_bfd_session_up == 0
       for: 1m
       labels:
         severity: warning
       annotations:
-        description: 'The reason: kubectl metallb peers'
-        summary: the BFD session of {{ $labels.pod }} with {{ $labels.peer }} is down
+        description: 'To see why the session is down, run: kubectl metallb peers'
+        runbook_url: https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md#metallbbfdsessiondown
+        summary: BFD session between {{ $labels.pod }} and {{ $labels.peer }} is down
 ---
 apiVersion: v1
 kind: Secret
