@@ -124,7 +124,7 @@ extension ConfigurationAssembler {
         return ConfigurationFault(
           field == "localPref" ? .conflictingLocalPref : .conflictingAttribute,
           field: "spec.\(field)",
-          "\(own) conflicts with \(others) in \(other.source) for pool \"\(pool.name)\": use the same value, or use different peers, nodes or aggregation lengths"
+          "\(own) conflicts with the value in \(other.source) (\(others)) for pool \"\(pool.name)\": use the same value, or use different peers, nodes or aggregation lengths"
         )
       }
     }

@@ -204,7 +204,7 @@ extension YAMLNode {
 
   fileprivate var kindName: String {
     switch content {
-    case .scalar: isNull ? "no value" : "an invalid value"
+    case .scalar: isNull ? "no value" : "a different value"
     case .mapping: "a mapping"
     case .sequence: "a list"
     }

@@ -319,7 +319,9 @@ struct BGPAdvertisementTests {
     #expect(assessment.reasons == [.conflictingAttribute])
     let fault = try #require(assessment.problems.first?.fault)
     #expect(fault.field == "spec.extensions.\(field)")
-    #expect(fault.message.contains("of BGPAdvertisement metallb-system/old for pool \"a\""))
+    #expect(
+      fault.message.contains("BGPAdvertisement metallb-system/old")
+        && fault.message.contains("pool \"a\""))
   }
 
   // MARK: Names of communities
