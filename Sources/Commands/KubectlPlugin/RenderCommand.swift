@@ -28,7 +28,7 @@ package struct RenderCommand: ParsableCommand {
 
 /// The common options of `render`: platform, images and values.
 struct RenderOptions: ParsableArguments {
-  @Option(help: "Target platform: kubernetes or openshift.")
+  @Option(help: "Target platform.")
   var platform: Platform = .kubernetes
 
   @Option(help: "Namespace for the operator and the components that it deploys.")

@@ -276,7 +276,7 @@ struct ProblemSearch {
       if failure.isShortage, full.count == 1, let pool = full.first {
         return Problem(
           .failed, .poolsFull, "pool \(pool.name)",
-          "pool \(pool.name) is full, and \(members.count.counted("service")) \(members.count == 1 ? "is" : "are") waiting for an address",
+          "pool \(pool.name) is full, and \(members.count.counted("Service")) \(members.count == 1 ? "is" : "are") waiting for an address",
           fix: commands.fullPoolFix(pool.name, edit: editPool(pool.name)))
       }
       return Problem(

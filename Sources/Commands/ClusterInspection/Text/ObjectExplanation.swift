@@ -104,7 +104,7 @@ extension StatusReport {
     if !reasons.isEmpty { text += "\nRestrictions: \(reasons.joined(separator: "; "))\n" }
     if reasons.isEmpty {
       text +=
-        "\nThe node is eligible for all Services. In layer 2 mode, it announces those for which it wins the election.\n"
+        "\nThe node has no restrictions. In layer 2 mode, it announces the Services for which it wins the election.\n"
     }
     for problem in own { text += "\(problem.message)\n\(problem.fix.fixText(style))" }
     text += unreadable.text(commands, style)
