@@ -1,5 +1,7 @@
 # Values for an air-gapped installation of the Spectro Cloud Palette pack. The
 # namespace labels allow the speaker Pods under Pod Security admission.
+# MetalLB ignores the enforce-version label with a warning, because only Palette can
+# evaluate its template.
 pack:
   content:
     images:
