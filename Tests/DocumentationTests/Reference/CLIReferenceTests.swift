@@ -48,7 +48,8 @@ import Testing
     }
 
     var facts: [String] {
-      var facts = (isOptional ? [] : ["required"]) + (isRepeating ? ["repeatable"] : [])
+      var facts = isOptional ? [] : ["required"]
+      if isRepeating, abstract?.contains("repeated") != true { facts.append("repeatable") }
       if let defaultValue, !defaultValue.isEmpty, kind != "flag" {
         facts.append("default: `\(defaultValue)`")
       }

@@ -140,13 +140,16 @@ import Testing
     let current = values.filter { value in
       !values.contains { $0 != value && $0.lowercased() == value }
     }
-    // A lowercase value, such as "all", can also be an ordinary word of the description.
-    let distinct = current.filter { $0.first?.isUppercase == true }
+    // A lowercase value, such as "all", can also be an ordinary word. It is a value where punctuation follows.
+    text.replace(/(\w+)([,.]| \(|)/) { match in
+      let (all, word, rest) = match.output
+      let isValue =
+        current.contains(String(word)) && (word.first?.isUppercase == true || !rest.isEmpty)
+      return isValue ? "`\(word)`\(rest)" : String(all)
+    }
     text = ReferencePage.markdown(
-      text.replacing(/\w+/) {
-        distinct.contains(String($0.output)) ? "`\($0.output)`" : String($0.output)
-      })
-    guard distinct != current else { return text }
+      text.replacing(/named (metallb|config|password)/) { "named `\($0.output.1)`" })
+    guard current.contains(where: { !text.contains("`\($0)`") }) else { return text }
     return "\(text) Allowed values: \(current.map { "`\($0)`" }.joined(separator: ", "))."
   }
 }

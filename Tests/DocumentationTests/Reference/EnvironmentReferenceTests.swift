@@ -106,11 +106,12 @@ import Testing
         ]
       ),
       (
-        "TLS", "These variables apply to the metrics and webhook servers.",
+        "TLS",
+        "These variables apply to the metrics and webhook servers. On OpenShift, the cluster's TLS security profile takes precedence.",
         [
           (
             "TLS_MIN_VERSION", nil,
-            "Minimum TLS version: `VersionTLS12` or `VersionTLS13`. `VersionTLS10` and `VersionTLS11` are accepted, but this implementation treats them as `VersionTLS12`."
+            "Minimum TLS version: `VersionTLS12` or `VersionTLS13`. If the variable is not set, the servers require TLS 1.3. `VersionTLS10` and `VersionTLS11` are accepted, but this implementation treats them as `VersionTLS12`."
           ),
           (
             "TLS_CIPHER_SUITES", nil,

@@ -1,7 +1,6 @@
 import PrometheusMetrics
 import Testing
 
-/// The descriptions on the page are the metrics' own help texts.
 @Suite struct MetricReferenceTests {
   private struct Metric {
     var name: String
@@ -25,8 +24,7 @@ import Testing
       [
         gauge("k8s_client_config_loaded_bool"),
         gauge(
-          "k8s_client_config_stale_bool",
-          note: "The value is 1 while at least one configuration resource is invalid."),
+          "k8s_client_config_stale_bool"),
         counter("k8s_client_updates_total"), counter("k8s_client_update_errors_total"),
       ]
     ),
@@ -142,6 +140,27 @@ import Testing
     ),
   ]
 
+  /// Descriptions that replace help texts which must stay identical to upstream's. All other metrics
+  /// are described by their help text.
+  private static let clearerTexts = [
+    "metallb_k8s_client_config_stale_bool":
+      "1 while at least one configuration resource is invalid, and 0 otherwise.",
+    "metallb_k8s_client_updates_total":
+      "Number of Kubernetes object updates that the component has processed.",
+    "metallb_k8s_client_update_errors_total":
+      "Number of Kubernetes object updates that the component failed to process.",
+    "metallb_speaker_announced":
+      "Addresses that this node announces. A series does not guarantee that routers have accepted the route.",
+    "metallb_layer2_requests_received":
+      "Number of ARP and NDP requests received for an address that this node announces.",
+    "metallb_layer2_responses_sent":
+      "Number of ARP and NDP replies sent for an address that this node announces.",
+    "metallb_layer2_gratuitous_sent":
+      "Number of gratuitous ARP and unsolicited NDP packets sent for an address.",
+    "metallb_bgp_total_sent": "Number of BGP messages of all types sent.",
+    "metallb_bgp_total_received": "Number of BGP messages of all types received.",
+  ]
+
   private static let metrics = sections.flatMap(\.metrics)
 
   @Test func `Every metric in the source code is described, with its type`() throws {
@@ -172,14 +191,15 @@ import Testing
     var page = ReferencePage(title: "Metrics")
     page.add(
       """
-      MetalLB exports metrics in the Prometheus text format at `/metrics`, by default on port 9120. To collect them and to \
-      install the alerts and the dashboard, see [Monitoring](../operations/monitoring.md).
+      MetalLB exports metrics in the Prometheus text format over HTTPS at `/metrics`, by default on port 9120. \
+      To collect them and to install the alerts and the dashboard, see [Monitoring](../operations/monitoring.md).
       """)
     for section in Self.sections {
       page.add("## \(section.title)")
       page.add(section.introduction)
       for metric in section.metrics {
-        let help = ReferencePage.markdown(try #require(MetricHelp.texts[metric.name]))
+        let help = ReferencePage.markdown(
+          try #require(Self.clearerTexts[metric.name] ?? MetricHelp.texts[metric.name]))
         let labels = metric.labels.map { "`\($0)`" }.joined(separator: ", ")
         let facts =
           labels.isEmpty
