@@ -85,13 +85,13 @@ nav:
   - operations/troubleshooting.md
   - operations/security.md
 - Reference:
-  - reference/crds.md
-  - reference/annotations.md
-  - reference/metrics.md
-  - reference/events.md
-  - reference/cli.md
-  - reference/operator-environment.md
-  - reference/helm-values.md
+  - Custom resources: reference/crds.md
+  - Annotations: reference/annotations.md
+  - Metrics: reference/metrics.md
+  - Events and conditions: reference/events.md
+  - Command line: reference/cli.md
+  - Operator environment: reference/operator-environment.md
+  - Helm values: reference/helm-values.md
   - reference/differences.md
 - Development:
   - development/code-tour.md
