@@ -170,6 +170,10 @@ enum NodeScript {
     until ctr version >/dev/null 2>&1; do sleep 0.1; done
     if [ ! -e "$STATE/imported" ]; then
       for archive in $ARCHIVES; do ctr -n k8s.io images import "$archive" || exit 1; done
+      # Replace the placeholders for large files in the unpacked images. See ProgramArchive.
+      find "$STATE/containerd" -type l -lname "$LAB/image-files/*" | while read -r link; do
+        file=$(readlink "$link") && rm "$link" && ln "$file" "$link" || exit 1
+      done || exit 1
       touch "$STATE/imported"
     fi
     keep kubelet run_kubelet &

@@ -15,8 +15,6 @@ package struct ProgramArchive: Sendable {
     /// Small text files by path, which may be run.
     package var texts: [String: String] = [:]
     package var folders: [String] = []
-    /// Whether executables keep their symbol tables, which backtraces need. Debug information is always removed.
-    package var keepsSymbols = true
 
     package init(files: [String: String]) { self.files = files }
   }
@@ -45,16 +43,20 @@ package struct ProgramArchive: Sendable {
 
   /// Writes the archive.
   ///
+  /// Hashing and unpacking large files on every node would take most of the lab's startup time. The archive therefore contains
+  /// symbolic links in their place, which ``NodeScript`` replaces with hard links after the import.
+  ///
   /// - Parameters:
   ///   - folder: A temporary directory, which must not exist yet.
+  ///   - sharedFiles: The directory for the large files. It must be on the same file system as the nodes' disks.
   ///   - namespace: Where to run the commands that copy files, so that they are killed when the lab is removed.
-  package func write(to archive: String, folder: String, in namespace: LabNamespace) async throws {
+  package func write(to archive: String, folder: String, sharedFiles: String, in namespace: LabNamespace) async throws {
     let blobs = "\(folder)/layout/blobs/sha256"
     try LabFiles.makeDirectory(blobs)
     var layers: [Blob] = []
     for (index, layer) in self.layers.enumerated() {
       layers.append(
-        try await write(layer, folder: "\(folder)/\(index)", blobs: blobs, in: namespace))
+        try await write(layer, folder: "\(folder)/\(index)", blobs: blobs, sharedFiles: sharedFiles, in: namespace))
     }
     var manifests: [JSONValue] = []
     for image in images {
@@ -106,8 +108,8 @@ package struct ProgramArchive: Sendable {
     cp /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/" 2>/dev/null || true
     while IFS="$(printf '\t')" read -r path source; do
       mkdir -p "$root$(dirname "$path")"
-      # Without debug information it is a fraction, and every node unpacks it.
-      strip "$2" -o "$root$path" "$source" 2>/dev/null || cp "$source" "$root$path"
+      # Debug information can make up most of an executable.
+      strip -g -o "$root$path" "$source" 2>/dev/null || cp "$source" "$root$path"
       chmod "$(stat -L -c %a "$source")" "$root$path"
       { ldd "$source" 2>/dev/null || true; } | grep -oE '/[^ ]+' || true
     done >"$1/libraries"
@@ -117,12 +119,18 @@ package struct ProgramArchive: Sendable {
       *) [ ! -f "$library" ] || [ -e "$base/lib/program/${library##*/}" ] || cp -L "$library" "$root/lib/program/" ;;
       esac
     done
+    mkdir -p "$2"
+    find "$root" -type f -size +1M | while read -r file; do
+      shared=$(mktemp "$2/XXXXXXXX")
+      mv -f "$file" "$shared"
+      ln -s "$shared" "$file"
+    done
     tar -C "$root" --owner=0 --group=0 --numeric-owner -cf "$layer" .
     stat -c %s "$layer"
     sha256sum "$layer"
     """#
 
-  private func write(_ layer: Layer, folder: String, blobs: String, in namespace: LabNamespace)
+  private func write(_ layer: Layer, folder: String, blobs: String, sharedFiles: String, in namespace: LabNamespace)
     async throws -> Blob
   {
     let root = "\(folder)/root"
@@ -141,7 +149,7 @@ package struct ProgramArchive: Sendable {
     try LabFiles.makeDirectory(root)
     let output = try await namespace.run(
       [
-        "sh", "-c", Self.script, "sh", folder, layer.keepsSymbols ? "--strip-debug" : "--strip-all",
+        "sh", "-c", Self.script, "sh", folder, sharedFiles,
       ],
       input: layer.files.sorted { $0.key < $1.key }.map { "\($0.key)\t\($0.value)\n" }.joined())
     return try await move("\(folder)/layer", output: output, to: blobs)
