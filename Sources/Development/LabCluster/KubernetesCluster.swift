@@ -65,7 +65,9 @@ package final class KubernetesCluster: Sendable {
     var archives: [String] = []
     for (index, archive) in ([pause] + settings.images).enumerated() {
       archives.append("\(folder)/images-\(index).tar")
-      try await archive.write(to: archives[index], folder: "\(folder)/images-\(index)", sharedFiles: "\(folder)/image-files", in: host)
+      try await archive.write(
+        to: archives[index], folder: "\(folder)/images-\(index)",
+        sharedFiles: "\(folder)/image-files", in: host)
     }
     try lab.journal.append(.cgroup(lab.name))
     let environment = settings.programs.environment.merging([

@@ -50,13 +50,17 @@ package struct ProgramArchive: Sendable {
   ///   - folder: A temporary directory, which must not exist yet.
   ///   - sharedFiles: The directory for the large files. It must be on the same file system as the nodes' disks.
   ///   - namespace: Where to run the commands that copy files, so that they are killed when the lab is removed.
-  package func write(to archive: String, folder: String, sharedFiles: String, in namespace: LabNamespace) async throws {
+  package func write(
+    to archive: String, folder: String, sharedFiles: String, in namespace: LabNamespace
+  ) async throws {
     let blobs = "\(folder)/layout/blobs/sha256"
     try LabFiles.makeDirectory(blobs)
     var layers: [Blob] = []
     for (index, layer) in self.layers.enumerated() {
       layers.append(
-        try await write(layer, folder: "\(folder)/\(index)", blobs: blobs, sharedFiles: sharedFiles, in: namespace))
+        try await write(
+          layer, folder: "\(folder)/\(index)", blobs: blobs, sharedFiles: sharedFiles, in: namespace
+        ))
     }
     var manifests: [JSONValue] = []
     for image in images {
@@ -130,7 +134,9 @@ package struct ProgramArchive: Sendable {
     sha256sum "$layer"
     """#
 
-  private func write(_ layer: Layer, folder: String, blobs: String, sharedFiles: String, in namespace: LabNamespace)
+  private func write(
+    _ layer: Layer, folder: String, blobs: String, sharedFiles: String, in namespace: LabNamespace
+  )
     async throws -> Blob
   {
     let root = "\(folder)/root"

@@ -25,7 +25,9 @@ package enum ProgramImage {
     var base = ProgramArchive.Layer(files: ["/metallb": metallb])
     for name in commands + tools { base.links["/\(name)"] = "/metallb" }
     base.texts["/etc/passwd"] = "root:x:0:0:root:/:\nnobody:x:65534:65534:nobody:/:\n"
-    let server = ProgramArchive.Layer(files: ["/metallb-lab": try LabFiles.resolve("/proc/self/exe")])
+    let server = ProgramArchive.Layer(files: [
+      "/metallb-lab": try LabFiles.resolve("/proc/self/exe")
+    ])
     var archive = ProgramArchive(
       layers: [base, server],
       images: names.map { .init(name: $0, entrypoint: ["/metallb"]) }
