@@ -74,7 +74,7 @@ import ClusterConfiguration
     (NodeProvider.aws, "no EKS"), (.azure, "no AKS"), (.digitalOcean, "no DigitalOcean Kubernetes"),
     (.equinixMetal, "notes BGP"), (.googleCloud, "no GKE"), (.hetzner, "notes floating"),
     (.ovh, "notes vRack"), (.openStack, "notes spoofing"), (.proxmox, "yes"), (.vmware, "yes"),
-    (.vultr, "yes"), (.onPremises, "yes"), (.unlisted, "unknown very likely"),
+    (.vultr, "yes"), (.onPremises, "yes"), (.unlisted, "unknown unlikely"),
   ])
   func `Support is that of the documented table`(provider: NodeProvider, expected: String) {
     let (answer, text) =

@@ -17,9 +17,10 @@ import Testing
       let ok = Answer(status: 200, body: "ok", type: "text/plain; charset=utf-8")
       #expect(try await server.get("/healthz") == ok)
       #expect(try await server.get("/readyz").status == 503)
-      #expect(try await server.get("/readyz").body == "caches: not yet\nconfig: not yet")
+      #expect(
+        try await server.get("/readyz").body == "caches: not ready yet\nconfig: not ready yet")
       readiness.markReady("caches")
-      #expect(try await server.get("/readyz").body == "config: not yet")
+      #expect(try await server.get("/readyz").body == "config: not ready yet")
       readiness.markReady("config")
       #expect(try await server.get("/readyz") == ok)
       readiness.markFailing("sockets", "no interface")
