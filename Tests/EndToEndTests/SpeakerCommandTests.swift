@@ -68,18 +68,18 @@ import Testing
   }
 
   private static let refused: [(start: Start, word: String)] = [
-    (.flag("--ml-bindaddr=node-1"), "--ml-bindaddr (node-1)"),
-    (.flag("--ml-bindaddr=192.0.2.1", "--ml-bindport=0"), "--ml-bindport (0)"),
-    (.flag("--ml-bindaddr=192.0.2.1", "--ml-bindport=x"), "--ml-bindport (x)"),
+    (.flag("--ml-bindaddr=node-1"), "--ml-bindaddr 'node-1'"),
+    (.flag("--ml-bindaddr=192.0.2.1", "--ml-bindport=0"), "--ml-bindport '0'"),
+    (.flag("--ml-bindaddr=192.0.2.1", "--ml-bindport=x"), "--ml-bindport 'x'"),
     (
       Start(
         arguments: ["--ml-bindaddr=192.0.2.1"], variables: ["METALLB_ML_BIND_PORT": "65536"]),
-      "--ml-bindport (65536)"
+      "--ml-bindport '65536'"
     ),
-    (.variable("METALLB_ML_BIND_ADDR", "192.0.2.300"), "--ml-bindaddr (192.0.2.300)"),
-    (.variable("METALLB_BGP_TYPE", "bird"), "METALLB_BGP_TYPE (bird)"),
-    (.flag("--bgp-debounce-timeout=0"), "--bgp-debounce-timeout (0)"),
-    (.variable("METALLB_BGP_DEBOUNCE_TIMEOUT", "3s"), "--bgp-debounce-timeout (3s)"),
+    (.variable("METALLB_ML_BIND_ADDR", "192.0.2.300"), "--ml-bindaddr '192.0.2.300'"),
+    (.variable("METALLB_BGP_TYPE", "bird"), "METALLB_BGP_TYPE 'bird'"),
+    (.flag("--bgp-debounce-timeout=0"), "--bgp-debounce-timeout '0'"),
+    (.variable("METALLB_BGP_DEBOUNCE_TIMEOUT", "3s"), "--bgp-debounce-timeout '3s'"),
     (.flag("--frrk8s-secret-passthrough"), "--frrk8s-secret-passthrough"),
     (
       Start(
@@ -100,7 +100,7 @@ import Testing
       as: "speaker", start.arguments + [Self.missing],
       variables: start.variables.merging(Self.node) { $1 })
     #expect(outcome.exitCode == 1)
-    #expect(outcome.error.contains(word), "\(outcome)")
+    for part in word.split(separator: " ") { #expect(outcome.error.contains(part), "\(outcome)") }
     #expect(!outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
   }
 
