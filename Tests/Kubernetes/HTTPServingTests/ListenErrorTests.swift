@@ -21,11 +21,11 @@ import Testing
 
   @Test func `An address of another host is named`() async throws {
     let endpoint = HealthEndpoint(
-      address: ListenAddress(host: "192.0.2.1", port: 0), readiness: Readiness([]),
+      address: ListenAddress(host: "203.0.113.1", port: 0), readiness: Readiness([]),
       logger: Logger(label: "test"))
     let error = await #expect(throws: ListenError.self) { try await endpoint.run() }
     #expect(
       error?.description
-        == "cannot listen on 192.0.2.1 port 0: cannot assign requested address")
+        == "cannot listen on 203.0.113.1 port 0: cannot assign requested address")
   }
 }
