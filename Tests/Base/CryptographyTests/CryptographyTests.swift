@@ -132,7 +132,7 @@ import Testing
     #expect(throws: CryptographyError.self) { try PrivateKey(pem: Array(text.utf8)) }
   }
 
-  @Test func `Any bytes are read or refused`() throws {
+  @Test func `Any bytes are read or refused (long)`() throws {
     let key = try PrivateKey.p256()
     let certificate = try CertificateTemplate(
       .authority, Self.authorityName, dnsNames: ["one.example"], validity: 0..<86_400

@@ -122,7 +122,8 @@ struct SuccessionTests {
     }
   }
 
-  @Test func `The deletion may be seen before the objects, which come in any order`() throws {
+  @Test func `The deletion may be seen before the objects, which come in any order (long)`() throws
+  {
     let steps = Self.steps(try Self.conversion())
     var generator = SeededGenerator(seed: 7)
     for _ in 1...200 {

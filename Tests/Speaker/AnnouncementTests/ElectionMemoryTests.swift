@@ -34,7 +34,7 @@ import Testing
 
   /// What is remembered must never show: the rules without memory say the same, whatever happened before.
   @Test(arguments: 0..<40 as Range<UInt64>)
-  func `Says what an election among all says`(seed: UInt64) throws {
+  func `Says what an election among all says (long)`(seed: UInt64) throws {
     var generator = SeededGenerator(seed: seed)
     let names = (0..<12).map { "node\($0)" }
     let advertisements = [
@@ -115,7 +115,7 @@ import Testing
 
   /// Nodes come and go while Services are looked at in haste, and after that without.
   @Test(arguments: 0..<3 as Range<UInt64>)
-  func `A large cluster knows at once what is its own, and later whose the rest is`(
+  func `A large cluster knows at once what is its own, and later whose the rest is (long)`(
     seed: UInt64
   ) throws {
     var generator = SeededGenerator(seed: seed)

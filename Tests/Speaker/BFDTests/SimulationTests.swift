@@ -13,7 +13,7 @@ struct SimulationTests {
     settings.detectMultiplier = .random(in: 1...5, using: &generator)
   }
 
-  @Test func `Sessions come up within two seconds and stay up, whatever both ends want`() {
+  @Test func `Sessions come up within two seconds and stay up, whatever both ends want (long)`() {
     for seed in 0..<1_000 as Range<UInt64> {
       var simulation = Simulation(seed: seed) { Self.randomize(&$0, &$1) }
       simulation.run(for: .seconds(2)) { $0.isUp }
@@ -90,7 +90,7 @@ struct SimulationTests {
     }
   }
 
-  @Test func `Ends that speak different kinds meet`() {
+  @Test func `Ends that speak different kinds meet (long)`() {
     for seed in 0..<1_000 as Range<UInt64> {
       var kinds: [SessionKind] = [.singleHop, .multihop]
       var simulation = Simulation(seed: seed) { settings, _ in settings.kind = kinds.removeFirst() }

@@ -264,7 +264,9 @@ struct AnnouncingTests {
 
   /// Thousands of random changes, with peers that come, go and read slowly, end with each peer knowing exactly what it should.
   @Test(arguments: 0..<20 as Range<UInt64>)
-  func `A peer ends up with what the sources want, whatever happened on the way`(seed: UInt64) {
+  func `A peer ends up with what the sources want, whatever happened on the way (long)`(
+    seed: UInt64
+  ) {
     var generator = SeededGenerator(seed: seed)
     var session = TestSession()
     session.establish()

@@ -102,7 +102,7 @@ struct PeeringSimulationTests {
   }
 
   /// `METALLB_SIMULATIONS` lives, 100 by default; the seed is in the failure's message.
-  @Test func `Random lives end well`() {
+  @Test func `Random lives end well (long)`() {
     let environment = ProcessInfo.processInfo.environment
     let count = environment["METALLB_SIMULATIONS"].flatMap { UInt64($0) } ?? 100
     let first =

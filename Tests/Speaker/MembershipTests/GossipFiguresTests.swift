@@ -25,7 +25,7 @@ import Testing
   }
 
   @Test(arguments: [SimulatedProfile.lan, .fast], counts)
-  func `Costs little and notices a death`(profile: SimulatedProfile, count: Int) throws {
+  func `Costs little and notices a death (long)`(profile: SimulatedProfile, count: Int) throws {
     var simulation = try Self.cluster(profile, count)
     try simulation.run(
       until: { simulation in

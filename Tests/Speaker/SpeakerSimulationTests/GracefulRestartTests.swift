@@ -41,7 +41,7 @@ import Testing
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>, [2, 3, 5])
-  func `A rolling restart moves nothing, and leaves no address without an answer`(
+  func `A rolling restart moves nothing, and leaves no address without an answer (long)`(
     seed: UInt64, nodes: Int
   ) throws {
     var simulation = try cluster(nodes, seed: seed)
@@ -60,7 +60,7 @@ import Testing
 
   /// A kubelet starts it again at once, and the next time after 10 s. Gossip has given it up then.
   @Test(arguments: 0..<10 as Range<UInt64>, [(2, 3), (3, 3), (5, 3), (3, 13), (3, 22), (5, 13)])
-  func `A speaker that crashes keeps its addresses, and others answer for it soon`(
+  func `A speaker that crashes keeps its addresses, and others answer for it soon (long)`(
     seed: UInt64, row: (nodes: Int, seconds: Int)
   ) throws {
     var simulation = try cluster(row.nodes, seed: seed)
@@ -76,7 +76,7 @@ import Testing
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>, [2, 3, 5])
-  func `The addresses of a node without power answer within a second`(
+  func `The addresses of a node without power answer within a second (long)`(
     seed: UInt64, nodes: Int
   ) throws {
     var simulation = try cluster(nodes, seed: seed)

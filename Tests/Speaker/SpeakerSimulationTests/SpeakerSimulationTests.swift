@@ -111,7 +111,7 @@ import Testing
 
   /// The address of the node that is dead would come first for some addresses, and nobody but its API server knows that it is.
   @Test(arguments: SpeakerSimulation.PeerKnowledge.allCases, [false, true])
-  func `Two forged frames a second silence nobody`(
+  func `Two forged frames a second silence nobody (long)`(
     peerKnowledge: SpeakerSimulation.PeerKnowledge, borrowsHardwareAddress: Bool
   ) throws {
     for impersonated in 0..<4 {
@@ -211,7 +211,7 @@ import Testing
   }
 
   /// `METALLB_SIMULATIONS` lives; the seed is in the failure's message.
-  @Test func `Random lives end well`() async throws {
+  @Test func `Random lives end well (long)`() async throws {
     let count = SimulationSettings.count
     let first = SimulationSettings.firstSeed
     await withTaskGroup(of: Void.self) { group in
