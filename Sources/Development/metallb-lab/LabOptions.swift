@@ -107,7 +107,7 @@ struct LabOptions: ParsableArguments {
       )
     }
     writeToStandardError(
-      "Starting a \(nodes)-node Kubernetes cluster. This takes about 30 seconds.")
+      "Starting a \(nodes)-node Kubernetes cluster. This usually takes less than 30 seconds.")
     return options
   }
 
