@@ -138,7 +138,7 @@ enum Answerer: CaseIterable {
     case .kernel: "kernel"
     case .announcer: "announcer"
     case .announcerWithMetrics: "announcer, metrics"
-    case .announcerBesidePeer: "beside a BGP peer"
+    case .announcerBesidePeer: "announcer, BGP peer"
     }
   }
 }
@@ -183,7 +183,7 @@ func measure(_ answerer: Answerer, addresses count: Int, for time: Duration) asy
         if answerer == .announcerBesidePeer {
           let sessions = try await FlappingSession.with(
             1_000, from: (namespaces[0], "eth0"), to: (namespaces[1], "c0"), takeTurns)
-          print("\(sessions) sessions came and went:")
+          print("\(sessions) BGP sessions were opened and closed:")
         } else {
           try await takeTurns()
         }
@@ -202,7 +202,7 @@ func measure(_ answerer: Answerer, addresses count: Int, for time: Duration) asy
 }
 
 let seconds = CommandLine.arguments.dropFirst().first.flatMap { Int($0) } ?? 3
-print("answers             addresses  answers/s  CPU/answer  p50       p99")
+print("responder           addresses  replies/s  CPU/reply   p50       p99")
 for answerer in Answerer.allCases {
   for count in answerer == .kernel ? [1] : [1, 1_000, 10_000] {
     try await measure(answerer, addresses: count, for: .seconds(seconds))

@@ -139,7 +139,7 @@ for (busy, isRealTime) in [(0, false), (cores, false), (cores, true)] {
   let figures = try await measure(for: .seconds(seconds), busy: busy, isRealTime: isRealTime)
   print(
     "\(busy) busy loops\(isRealTime ? ", real-time priority" : ""): \(figures.packets) packets, "
-      + "latest \(milliseconds(figures.worstLateness)) late, \(figures.downs) false downs, "
-      + "silence noticed after \(milliseconds(figures.worstDetection))")
+      + "maximum delay \(milliseconds(figures.worstLateness)), \(figures.downs) false positives, "
+      + "maximum detection time \(milliseconds(figures.worstDetection))")
   fflush(nil)
 }

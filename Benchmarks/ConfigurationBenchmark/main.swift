@@ -36,9 +36,9 @@ for backend in [ConfigurationSources.Backend.native, .frr] {
       ).denial
   }
   guard problems.isEmpty, denial == nil else {
-    print("not valid: \(problems.first?.description ?? denial ?? "")")
+    print("invalid configuration: \(problems.first?.description ?? denial ?? "")")
     continue
   }
   print(
-    "\(count) objects, \(backend): from scratch \(scratch), again \(again), admission \(admission)")
+    "\(count) objects, \(backend): initial validation \(scratch), revalidation \(again), admission \(admission)")
 }

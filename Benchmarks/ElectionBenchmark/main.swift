@@ -91,8 +91,8 @@ for nodes in arguments.first.map({ [$0] }) ?? [2_000, 5_000] {
       reviews.append(clock.measure { speaker.review() })
     }
     print(
-      "\(nodes) nodes, \(count) addresses, \(isBalanced ? "balanced" : "by hash"): first look \(first),",
-      "after a death \(deaths.sorted()[deaths.count / 2]), review \(reviews.sorted()[reviews.count / 2]),",
-      "\(speaker.ownership.announcedAddresses.count) addresses here")
+      "\(nodes) nodes, \(count) addresses, \(isBalanced ? "balanced" : "hashed"): initial election \(first),",
+      "after a node failure \(deaths.sorted()[deaths.count / 2]), periodic review \(reviews.sorted()[reviews.count / 2]),",
+      "\(speaker.ownership.announcedAddresses.count) addresses announced by this node")
   }
 }

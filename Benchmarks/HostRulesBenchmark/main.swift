@@ -38,7 +38,7 @@ func send(from client: TestNamespace) async throws -> Duration {
         connect(socket, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
       }
     }
-    guard status == 0 else { throw TestProcess.Failure(description: "no way to 10.0.2.2") }
+    guard status == 0 else { throw TestProcess.Failure(description: "cannot reach 10.0.2.2") }
     let payload = [UInt8](repeating: 0, count: 100)
     return ContinuousClock().measure {
       for _ in 0..<packets { _ = Glibc.send(socket, payload, payload.count, 0) }
@@ -81,7 +81,7 @@ try await TestNamespace.with(3) { namespaces in
   let now = ContinuousClock.now
   for number in 0..<count { rules.note(service(number), of: name(number), now: now) }
   let whole = table.transaction(rules.change(now: now))
-  print("whole table, \(count) addresses: \(try await commit(whole, in: node).inMilliseconds)")
+  print("write the full table with \(count) addresses: \(try await commit(whole, in: node).inMilliseconds)")
 
   var changes: [Duration] = []
   for number in count..<count + 100 {
@@ -92,7 +92,7 @@ try await TestNamespace.with(3) { namespaces in
     changes.append(planned + (try await commit(transaction, in: node)))
   }
   changes.sort()
-  print("one more address: p50 \(changes[50].inMilliseconds), p99 \(changes[98].inMilliseconds)")
+  print("add one address: p50 \(changes[50].inMilliseconds), p99 \(changes[98].inMilliseconds)")
 
   var differences: [Double] = []
   for _ in 0..<runs {
@@ -102,12 +102,12 @@ try await TestNamespace.with(3) { namespaces in
     let with = try await send(from: client)
     differences.append((with / without - 1) * 100)
     print(
-      "\(packets) packets: \(without.inMilliseconds) without, \(with.inMilliseconds) with the table"
+      "\(packets) packets: \(without.inMilliseconds) without host rules, \(with.inMilliseconds) with host rules"
     )
   }
   differences.sort()
   let texts = [differences[0], differences[runs / 2], differences[runs - 1]].map {
     "\(($0 * 10).rounded() / 10) %"
   }
-  print("difference: \(texts[1]), from \(texts[0]) to \(texts[2])")
+  print("overhead: median \(texts[1]), range \(texts[0]) to \(texts[2])")
 }

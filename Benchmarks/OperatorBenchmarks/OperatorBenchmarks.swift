@@ -30,7 +30,7 @@ let benchmarks = { @Sendable () -> Void in
   }
 
   Benchmark(
-    "put a deleted DaemonSet back",
+    "recreate a deleted DaemonSet",
     configuration: .init(metrics: [.repair], maxIterations: 50)
   ) { benchmark, load in
     for _ in benchmark.scaledIterations {
@@ -53,6 +53,6 @@ extension BenchmarkMetric {
   }
   /// From the answer to the deletion until the new object is seen.
   static var repair: Self {
-    .custom("Deleted to back (μs)", polarity: .prefersSmaller, useScalingFactor: false)
+    .custom("Time to recreate (μs)", polarity: .prefersSmaller, useScalingFactor: false)
   }
 }

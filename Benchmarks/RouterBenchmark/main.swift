@@ -29,11 +29,11 @@ func measure(_ incident: Incident, _ protection: Protection, _ router: Benchmark
 
 let arguments = CommandLine.arguments.dropFirst()
 let routers = arguments.isEmpty ? ["frr", "bird", "gobgp"] : Array(arguments)
-print("| Router | The node | \(Protection.all.map(\.title).joined(separator: " | ")) |")
+print("| Router | Node event | \(Protection.all.map(\.title).joined(separator: " | ")) |")
 print("|---|---|\(Protection.all.map { _ in "---|" }.joined())")
 for name in routers {
   guard let router = BenchmarkRouter(name) else {
-    print("unknown router \(name): frr, bird or gobgp, each with =FOLDER for another release")
+    print("unknown router \(name): use frr, bird or gobgp; append =DIRECTORY to run another release")
     exit(2)
   }
   let version = try await router.version()

@@ -26,7 +26,7 @@ struct BacklogFigures: Sendable {
     }
     let served = Set(try await cluster.services.flatMap(\.ingressIPs)).count
     guard served == count else {
-      throw ProgramFailure(description: "\(count) Services have \(served) addresses")
+      throw ProgramFailure(description: "expected \(count) distinct Service addresses, found \(served)")
     }
     try await Self.write(address: nil, cluster)
   }
@@ -61,7 +61,7 @@ struct LatencyFigures: Sendable {
           BenchmarkCluster.service(name))
         while true {
           guard let event = try await events.next() else {
-            throw ProgramFailure(description: "\(implementation): \(name) gets no address")
+            throw ProgramFailure(description: "\(implementation): \(name) was not assigned an address")
           }
           guard case .modified(let object) = event,
             object[path: ["metadata", "name"]]?.stringValue == name,

@@ -27,7 +27,7 @@ struct ChangedObjects {
     while names.count < count {
       // A quiet watch has a bookmark every minute.
       guard .now < deadline else {
-        throw ProgramFailure(description: "\(names.count) of \(count) objects were written")
+        throw ProgramFailure(description: "timed out after \(names.count) of \(count) writes")
       }
       switch try await events.next() {
       case .added(let object), .modified(let object):

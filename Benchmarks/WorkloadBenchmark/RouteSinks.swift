@@ -122,7 +122,7 @@ final class RouteSinks: Sendable {
         count = recv(sessions[index].socket, buffer.baseAddress, buffer.count, 0)
         guard count > 0 else {
           count = 0
-          throw ProgramFailure(description: "the speaker ended a session")
+          throw ProgramFailure(description: "the speaker closed a BGP session")
         }
       }
       sessions[index].stream.append(bytes)
@@ -133,7 +133,7 @@ final class RouteSinks: Sendable {
           sessions[index].isEstablished = true
         case .update: sessions[index].note(Array(message.body))
         case .notification:
-          throw ProgramFailure(description: "the speaker refuses: \(Array(message.body))")
+          throw ProgramFailure(description: "the speaker rejected the session: \(Array(message.body))")
         case .routeRefresh: break
         }
       }
@@ -155,7 +155,7 @@ final class RouteSinks: Sendable {
 
   private static func send(_ bytes: [UInt8], to socket: Int32) throws {
     guard Glibc.send(socket, bytes, bytes.count, Int32(MSG_NOSIGNAL)) == bytes.count else {
-      throw ProgramFailure(description: "the speaker ended a session")
+      throw ProgramFailure(description: "the speaker closed a BGP session")
     }
   }
 

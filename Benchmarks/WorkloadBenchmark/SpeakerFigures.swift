@@ -58,7 +58,7 @@ private struct AddressListener: ~Copyable {
 
   init(interface name: String) throws {
     let index = try NetworkInterface.all().first { $0.name == name }?.index
-    guard let index else { throw ProgramFailure(description: "there is no interface \(name)") }
+    guard let index else { throw ProgramFailure(description: "interface \(name) not found") }
     socket = try PacketSocket(interface: index, filter: .everything(etherType: 0x0806))
   }
 

@@ -128,7 +128,7 @@ do {
     try await onClusters(counts(or: 10_000)) { try await measureRouting(.native, $0, $1) }
   case "frr-services":
     try await onClusters(counts(or: 1000)) { try await measureRouting(.frr, $0, $1) }
-  default: throw ProgramFailure(description: "no such measurement: see hack/bench help")
+  default: throw ProgramFailure(description: "unknown benchmark: see hack/bench help")
   }
   try FileManager.default.removeItem(atPath: folder)
 } catch {

@@ -73,7 +73,7 @@ package struct OccupiedAddresses: Sendable, Hashable {
         warnings.append(
           ConfigurationWarning(
             object: pool, reason: .occupiedAddresses,
-            "the pool overlaps \(name) at \(range.first): use different addresses, because external clients cannot reach these"
+            "the pool overlaps \(name) at \(range.first): external clients cannot reach addresses in that network, so use a different range"
           ))
       }
     }

@@ -87,7 +87,7 @@ struct PeerRules {
     }
     return ConfigurationFault(
       .conflictingPeers, field: field,
-      "\(other.source) connects to the same router from at least one of the same nodes, but a router accepts only one session per node: \(remedy)"
+      "\(other.source) connects to the same router and selects some of the same nodes, but a router accepts only one session per node: \(remedy)"
     )
   }
 
@@ -102,13 +102,13 @@ struct PeerRules {
       if other.routerID != peer.routerID, meet(peer, other, &nodes) {
         return ConfigurationFault(
           .conflictingPeers, field: "spec.routerID",
-          "\(other.source) uses a different router ID on at least one of the same nodes, but FRR supports only one router ID per node: use the same routerID"
+          "\(other.source) uses a different router ID and selects some of the same nodes, but FRR supports only one router ID per node: use the same routerID"
         )
       }
       if other.myASN != peer.myASN, other.vrf == peer.vrf, meet(peer, other, &nodes) {
         return ConfigurationFault(
           .conflictingPeers, field: "spec.myASN",
-          "\(other.source) uses local ASN \(other.myASN) on at least one of the same nodes, but FRR supports only one ASN per VRF: use the same myASN, and set localASN to present a different ASN to a peer"
+          "\(other.source) uses local ASN \(other.myASN) and selects some of the same nodes, but FRR supports only one ASN per VRF: use the same myASN, and set localASN to present a different ASN to a peer"
         )
       }
     }

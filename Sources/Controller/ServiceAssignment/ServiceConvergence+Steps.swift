@@ -34,7 +34,7 @@ extension ServiceConvergence {
       let entries = pass.view.foreignEntries.map { "\"\($0)\"" }.joined(separator: ", ")
       tell(
         .foreignIngress,
-        "status.loadBalancer.ingress also contains \(entries), which MetalLB neither manages nor announces because no pool matches; if no other load balancer controller is in use, clean up the status with: \(cleaning(key, assignment.addresses))",
+        "status.loadBalancer.ingress also contains \(entries). MetalLB does not manage or announce addresses outside its pools. If no other load balancer controller is in use, clean up the status with: \(cleaning(key, assignment.addresses))",
         &pass)
     }
     var decision = ServiceDecision(outcome: outcome, events: pass.events, evicted: pass.evicted)

@@ -61,7 +61,7 @@ extension WithholdReason: CustomStringConvertible {
     case .sharedIPWithServiceSelector:
       ReasonRow(
         "sharedIPWithServiceSelector",
-        "the Service shares its address and is selected by the serviceSelectors of an L2Advertisement, so different nodes could announce the same address: advertise the pool without serviceSelectors"
+        "the Service shares its address, but its L2Advertisement uses serviceSelectors, which could cause two nodes to announce the address: advertise the pool without serviceSelectors"
       )
     case .noMatchingAdvertisement:
       ReasonRow(

@@ -49,7 +49,7 @@ extension SessionFailure: CustomStringConvertible {
     case .rejected:
       "the peer accepts connections and closes them immediately: it has no neighbor configured for this node's address, is backing off after an error, or still holds the previous session"
     case .rejectedSince(let message):
-      "the peer has closed every connection since it sent \(message): the session is still shut down on the peer, or this node was removed from its neighbors"
+      "the peer is closing all connections after sending \(message): either the session is still shut down on the peer, or this node is no longer configured as a neighbor"
     case .noOpen:
       "the peer accepted the connection but sent no OPEN message: packets are being dropped, or spec.extensions.ttlSecurityHops is set but TTL security is not enabled on the peer"
     case .noAnswer:

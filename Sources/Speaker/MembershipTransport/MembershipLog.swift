@@ -122,10 +122,11 @@ struct MembershipLog {
     switch failure {
     // The speaker there does not run, or has not started yet.
     case .closed, .timedOut:
-      logger.debug("cannot join a speaker: no response", metadata: facts)
+      logger.debug(
+        "cannot join the memberlist cluster through a speaker: no response", metadata: facts)
     case .refused, .unreadable, .unexpectedMessage, .incompatible:
       write(
-        .warning, "cannot join a speaker; check that both speakers use the same memberlist key",
+        .warning, "cannot join the memberlist cluster; check that all speakers use the same key",
         facts,
         key: "join \(address)", now: now)
     }

@@ -190,7 +190,7 @@ package final class FaultProxy: Sendable {
       case 429: ("TooManyRequests", "Too many requests, please try again later.")
       case 503: ("ServiceUnavailable", "the server is currently unable to handle the request")
       case 504: ("Timeout", "Timeout: request did not complete within the allotted timeout")
-      default: ("InternalError", "Internal error occurred: fault on request")
+      default: ("InternalError", "Internal error occurred: injected fault")
       }
     return [
       "kind": "Status", "apiVersion": "v1", "metadata": .object([:]), "status": "Failure",

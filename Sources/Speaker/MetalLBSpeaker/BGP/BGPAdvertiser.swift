@@ -122,7 +122,7 @@ struct BGPAdvertiser: Advertiser {
     return sessions.peers.flatMap { peer in
       [
         problems[peer.name]?.map {
-          "\($0), so the router cannot initiate the session and only the speaker can: stop that process and restart the speaker, or remove spec.extensions.acceptConnections"
+          "\($0), so the speaker cannot accept connections from the router: stop that process and restart the speaker, or remove spec.extensions.acceptConnections"
         },
         paths?.problem(of: peer.name, isLasting: true).map {
           "\($0), so BFD is not monitoring the path to the router: stop that process, or remove spec.bfdProfile"
