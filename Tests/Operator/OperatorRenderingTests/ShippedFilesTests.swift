@@ -41,7 +41,7 @@ import Testing
   @Test func `The newest entry of the changelog is this version's`() throws {
     let text = try String(
       contentsOf: Self.folder.appending(path: "../CHANGELOG.md"), encoding: .utf8)
-    let heading = text.split(separator: "\n").first { $0.hasPrefix("## ") && $0 != "## Unreleased" }
+    let heading = text.split(separator: "\n").first { $0.hasPrefix("## ") }
     #expect(heading?.hasPrefix("## \(ProductVersion.current) - ") == true)
   }
 
