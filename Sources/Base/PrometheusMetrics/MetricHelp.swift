@@ -49,7 +49,7 @@ package enum MetricHelp {
     "metallb_layer2_failover_seconds":
       "Upper bound of the failover time in seconds, from the last contact with the previous node to this node's first announcement",
     "metallb_layer2_unanswered_total":
-      "Number of ARP and NDP probes for an IP announced by another node that got no reply, by IP",
+      "Number of unanswered ARP and NDP probes for IPs that another node announces, by IP",
     "metallb_speaker_services":
       "Number of LoadBalancer Services in the cluster as observed by this speaker, by state",
   ]

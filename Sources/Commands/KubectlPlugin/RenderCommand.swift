@@ -65,7 +65,7 @@ struct RenderOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "Values file for the upstream MetalLB Helm chart, or for a pack that wraps the chart.",
+      "Values file for the upstream MetalLB Helm chart, or for a vendor pack that wraps the chart.",
       valueName: "file"))
   var values: String?
 

@@ -56,7 +56,7 @@ struct ControllerCommand: AsyncParsableCommand {
     name: .customLong("webhook-mode"),
     help: .init(
       """
-      Whether to serve the admission and conversion webhooks. With onlywebhook, the process \
+      Whether to serve the admission and conversion webhooks. If set to 'onlywebhook', the process \
       serves webhooks and does not assign addresses.
       """,
       valueName: "mode"))

@@ -25,7 +25,7 @@ struct GossipArguments: ParsableArguments {
     name: .customLong("ml-secret-key-path"),
     help: .init(
       """
-      Directory that contains the gossip encryption key in the file secretkey. Additional keys \
+      Directory that contains the gossip encryption key in a file named 'secretkey'. Additional keys \
       (secretkey.1, secretkey.2, ...) are used only for decryption during key rotation. \
       Defaults to $METALLB_ML_SECRET_KEY_PATH.
       """,
@@ -36,8 +36,8 @@ struct GossipArguments: ParsableArguments {
     name: .customLong("ml-profile"),
     help: .init(
       """
-      Failure detection profile: Upstream or Fast. Upstream uses the default memberlist timing. \
-      Fast detects a failed node in about a second and sends more gossip traffic. Defaults to \
+      Failure detection profile: 'Upstream' or 'Fast'. 'Upstream' uses the default memberlist timing. \
+      'Fast' detects a failed node in about a second and sends more gossip traffic. Defaults to \
       $METALLB_ML_PROFILE. If empty, speakers use the default timing and also probe \
       unresponsive nodes directly, provided that all speakers support it.
       """,

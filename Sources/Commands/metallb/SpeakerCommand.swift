@@ -66,7 +66,7 @@ struct SpeakerCommand: AsyncParsableCommand {
     name: .customLong("ml-labels"),
     help: .init(
       """
-      Label selector that matches all speaker Pods. Gossip requires it. Defaults to \
+      Label selector that matches all speaker Pods. Required for gossip. Defaults to \
       $METALLB_ML_LABELS.
       """,
       valueName: "selector"))

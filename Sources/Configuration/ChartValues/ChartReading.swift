@@ -118,7 +118,7 @@ struct ChartReading {
       ChartProblem(
         .withoutEffect, path: images[owner]?.path ?? "",
         """
-        \(images[owner]?.tag ?? "") is an upstream release, and this version's image is used \
+        \(images[owner]?.tag ?? "") is an upstream release tag, so this version's image is used \
         instead; to run the upstream image, also set the repository
         """)
     }

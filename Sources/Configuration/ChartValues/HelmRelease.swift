@@ -233,7 +233,8 @@ struct HelmRelease {
     guard !path.isEmpty, !path.contains("[") else {
       throw ChartProblem(
         .invalid, path: "\(place): \(path)",
-        "the path must not be empty or contain a list index; set the whole list in the values")
+        "the path must not be empty or contain a list index; specify the whole list in the values instead"
+      )
     }
     values[path: path.helmKeys] = value
   }

@@ -35,7 +35,7 @@ enum UpstreamChart {
       .none(default: "Fail", "the failure policy is not configurable")),
     .init("prometheusOperator", .none(default: [:], "use prometheus.serviceMonitor instead")),
     .init(
-      "existingConfigMap", .none(default: "", "the ConfigMap must be named config")),
+      "existingConfigMap", .none(default: "", "the ConfigMap must be named 'config'")),
     .init(
       "configInline",
       .read { reading, value, _ throws(ValueFault) in try reading.addConfigMap(value) }),

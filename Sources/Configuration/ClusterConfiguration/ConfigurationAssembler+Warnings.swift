@@ -25,7 +25,7 @@ extension ConfigurationAssembler {
         {
           return ConfigurationWarning(
             object: configured.source, reason: .poolNotAdvertised,
-            "this pool is advertised only by \(entry): create an L2Advertisement or a BGPAdvertisement before you delete that definition"
+            "this pool is advertised only by \(entry): create an L2Advertisement or a BGPAdvertisement before you delete the legacy definition"
           )
         }
         if let legacy = pool.legacy?.pool, legacy.protocol == .bgp, !isSilent, !hasPeers {

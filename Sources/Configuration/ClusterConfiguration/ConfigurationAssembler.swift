@@ -108,7 +108,7 @@ package struct ConfigurationAssembler: Sendable {
         object: ConfigurationObject(configMap),
         fault: ConfigurationFault(
           .configMapGone, field: "",
-          "the ConfigMap was deleted, but no resource replaces its entries for \(entries): apply the resources that metallb convert generates, or restore the ConfigMap; to discard the entries, restore it with the configuration {}"
+          "the ConfigMap was deleted, but no resource replaces its entries for \(entries): apply the output of 'metallb convert', or restore the ConfigMap; to discard the entries, restore the ConfigMap with an empty configuration ({})"
         ), consequence: .lastValidVersion, concernsPools: !pools.departed.isEmpty)
     ]
   }

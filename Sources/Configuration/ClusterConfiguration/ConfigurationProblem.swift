@@ -144,8 +144,8 @@ extension ConfigurationProblem: CustomStringConvertible {
       switch self.consequence {
       case .lastValidVersion: "the last valid version remains in effect"
       case .excluded: "this definition is ignored"
-      case .exceptPool(let pool): "it is not applied to pool \"\(pool)\""
-      case .exceptSharedNodes: "it is ignored on nodes that both peers select"
+      case .exceptPool(let pool): "this definition is not applied to pool \"\(pool)\""
+      case .exceptSharedNodes: "this definition is ignored on nodes that both peers select"
       }
     return "\(object): \(fault) (\(consequence))"
   }

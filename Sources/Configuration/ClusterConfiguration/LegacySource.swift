@@ -120,7 +120,7 @@ extension LegacyProblem {
   fileprivate static let missingConfigMap = LegacyProblem(
     .missingKey,
     message:
-      "the ConfigMap that the operator generated was deleted: start the operator to recreate it, or delete the MetalLB resource as well"
+      "the ConfigMap that the operator generated was deleted: start the operator so that it recreates the ConfigMap, or delete the MetalLB resource as well"
   )
   fileprivate static let missingDataKey = LegacyProblem(
     .missingKey, path: "data",

@@ -57,7 +57,7 @@ package enum NodeProvider: String, Sendable, Hashable, CaseIterable {
   }
 
   private static func emulated(insteadUse alternative: String) -> String {
-    "the provider's network resolves only addresses that the provider assigned and does not accept BGP routes, so neither layer 2 nor BGP mode works: use \(alternative) instead"
+    "the provider's network does not accept BGP routes and resolves only provider-assigned addresses, so neither layer 2 nor BGP mode works: use \(alternative) instead"
   }
 
   /// Reads `spec.providerID`, whose scheme names the provider; without one, labels that only one provider sets decide.

@@ -72,7 +72,7 @@ private struct LegacyReader {
       problems.append(
         mapping.problem(
           .conflictingKeys, "communities",
-          "communities is the former name of bgp-communities, and both are set: move all entries to bgp-communities"
+          "both 'bgp-communities' and its former name 'communities' are set: move all entries to 'bgp-communities'"
         ))
     }
     let isNamedLikeEarlyFiles =

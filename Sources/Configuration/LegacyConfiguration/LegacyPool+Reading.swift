@@ -60,7 +60,7 @@ extension LegacyPool {
     guard addresses == nil || blocks == nil else {
       throw mapping.problem(
         .conflictingKeys, "cidr",
-        "cidr is the former name of addresses, and both are set: move all entries to addresses")
+        "both 'addresses' and its former name 'cidr' are set: move all entries to 'addresses'")
     }
     guard let list = addresses ?? blocks, !list.isEmpty else {
       throw mapping.problem(
@@ -76,7 +76,7 @@ extension LegacyPool {
     if mapping.contains("advertisements") && mapping.contains("bgp-advertisements") {
       throw mapping.problem(
         .conflictingKeys, "advertisements",
-        "advertisements is the former name of bgp-advertisements, and both are set: move all entries to bgp-advertisements"
+        "both 'bgp-advertisements' and its former name 'advertisements' are set: move all entries to 'bgp-advertisements'"
       )
     }
     var entries: [LegacyAdvertisement] = []

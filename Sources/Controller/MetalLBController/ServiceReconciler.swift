@@ -303,7 +303,7 @@ final class ServiceReconciler: Sendable {
         ])
     case .kept(let addresses):
       logger.warning(
-        "the Service's address is not in any valid pool; keeping the address while a pool is invalid",
+        "the Service's address is not in any valid pool; keeping the address as long as any pool is invalid",
         metadata: ["service": name, "ip": .list(addresses)])
     case .failed(let failure):
       guard !decision.events.isEmpty else { break }

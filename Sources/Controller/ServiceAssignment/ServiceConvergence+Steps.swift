@@ -76,7 +76,7 @@ extension ServiceConvergence {
     else { return }
     tell(
       .addressOfNode,
-      "\(address) belongs to node \"\(node)\": no other node will announce it, and the Service captures traffic to the node on the Service's ports; request a different address unless this is intended",
+      "\(address) belongs to node \"\(node)\": no other node will announce it, and traffic to the node on the Service's ports goes to the Service instead; request a different address unless this is intended",
       &pass)
   }
 

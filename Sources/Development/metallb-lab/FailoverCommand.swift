@@ -7,7 +7,7 @@ struct FailoverCommand: AsyncParsableCommand {
     commandName: "failover",
     abstract: "Measure layer 2 failover times when a node crashes or a speaker stops or pauses.",
     discussion: """
-      The command causes each failure repeatedly and measures the result from a packet capture on the client host.
+      The command triggers each failure repeatedly and measures the result from a packet capture on the client host.
 
       By default, it measures these causes:
         crash          The node loses power.
@@ -27,7 +27,7 @@ struct FailoverCommand: AsyncParsableCommand {
 
   @OptionGroup var lab: LabOptions
 
-  @Option(help: .init("The number of times to repeat each cause.", valueName: "count"))
+  @Option(help: .init("The number of times to trigger each type of failure.", valueName: "count"))
   var rounds = 50
 
   @Option(help: .init("Measure only this cause.", valueName: "name"))

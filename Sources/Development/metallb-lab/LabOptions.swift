@@ -49,7 +49,7 @@ struct LabOptions: ParsableArguments {
   @Option(
     help: .init(
       """
-      A directory that contains upstream MetalLB's controller and speaker binaries. They are imported as images that are tagged \
+      A directory that contains upstream MetalLB's controller and speaker binaries. They are imported as images and tagged \
       with the name of the directory, such as localhost/speaker:v0.16.1.
       """, valueName: "directory"))
   var upstream: String?

@@ -94,7 +94,7 @@ package struct MetricsEndpoint: Service {
     case .denied: return .text(.forbidden, "Forbidden")
     case .failed(let error):
       logger.warning(
-        "cannot check with the API server whether the client is authorized to read metrics",
+        "cannot query the API server to authorize a metrics request",
         error: error)
       return .text(.internalServerError, "Authorization failed")
     }

@@ -237,7 +237,7 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
     let text =
       names.isEmpty
       ? ""
-      : "not permitted to update \(names.joined(separator: ", ")), so the API server does not trust the webhook's CA: add the name to the resourceNames of the RBAC role. With kustomize, use the manifest's directory as the base instead of the file, so that the roles are updated as well"
+      : "not permitted to update \(names.joined(separator: ", ")), so the API server does not trust the webhook's CA: add the name to the resourceNames of the RBAC role. With Kustomize, use the directory that contains the manifest as the base, not the manifest file, so that the roles are updated as well"
     let isNews = state.withLock { state in
       defer { state.complaint = text }
       return state.complaint != text

@@ -139,7 +139,7 @@ extension AddressPoolReconciler.Answer {
       self.init(
         isAccepted: false, reason: AddressPoolReason.configMapNotOwned.rawValue,
         message: """
-          MetalLB is configured by ConfigMap \(name) from a Helm chart, so AddressPools have no \
+          the configuration comes from ConfigMap \(name), which a Helm chart created, so AddressPools have no \
           effect; apply the output of "metallb convert --from-cluster", then delete the \
           ConfigMap
           """)

@@ -78,7 +78,7 @@ struct PlatformVerdict: Sendable, Hashable {
       status: .supported, reason: .priorityClassRefused,
       message: """
         the \(components.joined(separator: " and ")) Pods run without a priority class or CPU \
-        request and may be starved of CPU on a busy node, because their default priority class \
+        request, so they may be starved of CPU on a busy node; their default priority class \
         was rejected in this namespace (\(refusals[components[0]] ?? "")); allow the class with \
         a ResourceQuota, then set \(fields.joined(separator: " and "))
         """)
@@ -148,8 +148,8 @@ struct PlatformVerdict: Sendable, Hashable {
         .unsupported, .strictARPRequired,
         """
         kube-proxy runs in IPVS mode without strict ARP, so every node replies to ARP \
-        requests for every Service address; in ConfigMap kube-system/kube-proxy, set mode to \
-        nftables or set ipvs.strictARP to true, then restart kube-proxy
+        requests for every Service address; in ConfigMap kube-system/kube-proxy, set 'mode' to \
+        'nftables' or set ipvs.strictARP to true, then restart kube-proxy
         """)
     }
     return findings

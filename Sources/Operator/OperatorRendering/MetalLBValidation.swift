@@ -38,7 +38,8 @@ package enum MetalLBValidation {
       return MetalLBProblem(
         field: "\(field)[\(index)].tolerationSeconds",
         message:
-          "can be set only when effect is NoExecute, but effect is \"\(toleration.effect ?? "")\"")
+          "can be set only when the toleration's effect is NoExecute, but the effect is \"\(toleration.effect ?? "")\""
+      )
     }
   }
 

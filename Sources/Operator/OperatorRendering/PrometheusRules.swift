@@ -144,16 +144,16 @@ enum PrometheusRules {
       expression: "max by (state) (metallb_speaker_services{state=\"unannounced\"}) > 0",
       duration: "5m", summary: "{{ $value }} Services are not announced by any node",
       description: """
-        These Services have an address, but clients cannot reach it. To list them with the \
-        cause, run: kubectl metallb status --problems
+        These Services have an address, but clients cannot reach it. To list the Services and the \
+        causes, run: kubectl metallb status --problems
         """),
     Rule(
       name: "MetalLBServiceWaiting",
       expression: "max by (state) (metallb_speaker_services{state=\"waiting\"}) > 0",
       duration: "5m", summary: "{{ $value }} Services are waiting for an address",
       description: """
-        The controller has not assigned an address to these Services. To list them with the \
-        cause, run: kubectl metallb status --problems
+        The controller has not assigned an address to these Services. To list the Services and the \
+        causes, run: kubectl metallb status --problems
         """),
     Rule(
       name: "MetalLBControllerAbsent",

@@ -29,7 +29,7 @@ extension DeclinedAggregate {
     let reason =
       switch reason {
       case .localPolicy:
-        "with externalTrafficPolicy Local, routers would also send traffic for \(prefix) to nodes that have no endpoint"
+        "because externalTrafficPolicy is Local, routers would also send traffic for \(prefix) to nodes that have no endpoint"
       case .holdsNodes:
         "\(prefix) contains node addresses, which routers could no longer reach directly"
       }

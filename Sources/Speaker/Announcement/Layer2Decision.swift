@@ -70,7 +70,7 @@ extension WithholdReason: CustomStringConvertible {
     case .noCandidate:
       ReasonRow(
         "noCandidate",
-        "none of the nodes selected by an L2Advertisement is available (with externalTrafficPolicy Local, a node also needs a ready endpoint)"
+        "none of the nodes selected by an L2Advertisement is available (if externalTrafficPolicy is Local, a node also needs a ready endpoint)"
       )
     case .addressOfNode(let node):
       ReasonRow(
@@ -80,7 +80,7 @@ extension WithholdReason: CustomStringConvertible {
     case .otherNodeLeads(let leader):
       ReasonRow("notOwner", "node \"\(leader)\" announces the address")
     case .ownerUnsettled:
-      ReasonRow("ownerUnsettled", "the election of the announcing node is in progress")
+      ReasonRow("ownerUnsettled", "the announcing node is still being elected")
     case .notServedYet:
       ReasonRow(
         "kubeProxyPending", "kube-proxy on the node has not programmed rules for the Service yet")

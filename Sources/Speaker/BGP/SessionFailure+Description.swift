@@ -47,7 +47,7 @@ extension SessionFailure: CustomStringConvertible {
     switch self {
     case .notConnected(let error): error.description
     case .rejected:
-      "the peer accepts connections and closes them immediately: it has no neighbor configured for this node's address, is backing off after an error, or still holds the previous session"
+      "the peer accepts connections but closes them immediately: it has no neighbor configured for this node's address, is backing off after an error, or still holds the previous session"
     case .rejectedSince(let message):
       "the peer is closing all connections after sending \(message): either the session is still shut down on the peer, or this node is no longer configured as a neighbor"
     case .noOpen:

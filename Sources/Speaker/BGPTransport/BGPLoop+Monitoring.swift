@@ -63,7 +63,7 @@ extension BGPLoop {
     do {
       target = try SocketAddress(ipAddress: "\(station.address)", port: Int(station.port))
     } catch {
-      return log.note("cannot send routes to the BMP station", error)
+      return log.note("cannot send routes to the BMP collector", error)
     }
     ClientBootstrap(group: eventLoop)
       .connectTimeout(.seconds(5))
@@ -88,7 +88,7 @@ extension BGPLoop {
     }
     monitoring?.channel = channel
     monitoring?.failures = 0
-    log.note("connected to the BMP station")
+    log.note("connected to the BMP collector")
     var bytes: [UInt8] = []
     let version = station.version.isEmpty ? "" : " \(station.version)"
     MonitoringMessage.initiation(
@@ -105,7 +105,7 @@ extension BGPLoop {
   private func retryStation(_ error: (any Error)?) {
     guard var monitoring, !isClosed else { return }
     if monitoring.failures == 0 {
-      log.note("cannot reach the BMP station; retrying", error)
+      log.note("cannot reach the BMP collector; retrying", error)
     }
     monitoring.failures += 1
     monitoring.channel = nil
@@ -180,7 +180,7 @@ extension BGPLoop {
   private func sendToStation(_ bytes: [UInt8]) {
     guard let channel = monitoring?.channel else { return }
     guard (monitoring?.unsentBytes ?? 0) < Self.monitoringLimit else {
-      log.note("the BMP station is reading too slowly; reconnecting")
+      log.note("the BMP collector is reading too slowly; reconnecting")
       return channel.close(promise: nil)
     }
     monitoring?.unsentBytes += bytes.count

@@ -106,7 +106,8 @@ struct MembershipLog {
     switch verdict {
     case .speakerAway:
       logger.info("a speaker is down, but its node is still reachable", metadata: facts)
-    case .speakerGone: logger.info("a speaker did not return in time", metadata: facts)
+    case .speakerGone:
+      logger.info("a speaker did not come back before the timeout", metadata: facts)
     case .dead:
       logger.warning(
         "a node is considered dead because it does not respond to probes", metadata: facts)
@@ -123,7 +124,8 @@ struct MembershipLog {
     // The speaker there does not run, or has not started yet.
     case .closed, .timedOut:
       logger.debug(
-        "cannot join the memberlist cluster through a speaker: no response", metadata: facts)
+        "cannot join the memberlist cluster: the contacted speaker did not respond", metadata: facts
+      )
     case .refused, .unreadable, .unexpectedMessage, .incompatible:
       write(
         .warning, "cannot join the memberlist cluster; check that all speakers use the same key",

@@ -74,7 +74,7 @@ final class ConfigurationCheck: Sendable {
     for warning in due {
       logger.warning(
         warning.reason == .portTaken
-          ? "a port that a BGPPeer requires is in use by another process"
+          ? "another process is using a port required by a BGPPeer"
           : "an advertisement lists interfaces that this node cannot announce on",
         metadata: [LogKey.problem: "\(warning)"])
       guard [.noInterface, .portTaken].contains(warning.reason) else { continue }

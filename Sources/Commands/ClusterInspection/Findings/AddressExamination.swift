@@ -85,7 +85,8 @@ package struct AddressExamination: Sendable {
     guard let pool else {
       return Check(
         .address, .warning, .addressNotInPool,
-        "no valid pool contains \(list); the assignment is kept while a pool is invalid")
+        "no valid pool contains \(list); the Service keeps its assignment as long as any pool is invalid"
+      )
     }
     // The address may be one that the Service is about to lose or to change.
     if case .failed(let failure) = decision.outcome {

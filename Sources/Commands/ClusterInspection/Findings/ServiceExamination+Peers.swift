@@ -165,7 +165,7 @@ extension ServiceExamination {
     let family = address.addresses.first?.family == .ipv6 ? "ipv6" : "ipv4"
     return Check(
       .router, .unknown, .onlyTheRouterKnows,
-      "to verify that the router installed the route, run on the router: show bgp \(family) unicast \(address.addresses.first.map { "\($0)" } ?? "")"
+      "to verify that the route is installed, run this command on the router: show bgp \(family) unicast \(address.addresses.first.map { "\($0)" } ?? "")"
     )
   }
 }

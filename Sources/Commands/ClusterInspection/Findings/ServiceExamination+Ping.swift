@@ -9,7 +9,7 @@ extension ServiceExamination {
     guard metalLB.spec?.extensions?.hostRules == "Enabled" else {
       return Check(
         .ping, .ok,
-        "ping and closed ports get no reply; to change this, set spec.extensions.hostRules in the MetalLB resource"
+        "the address does not reply to ping or to connections to closed ports; to change this, set spec.extensions.hostRules in the MetalLB resource"
       )
     }
     let obstacles = ConfigurationState.hostRulesObstacles(in: cluster.states.items)

@@ -36,7 +36,7 @@ extension ServiceExamination {
         .serviceClass, .failed, .otherClass,
         "spec.loadBalancerClass is \(own.isEmpty ? "not set" : own), but MetalLB handles only Services \(served.isEmpty ? "without a class" : "of class \(served)")",
         fix: ["the class is immutable, so recreate the Service \(wish)"],
-        headline: "MetalLB does not handle its load balancer class")
+        headline: "its load balancer class is not handled by MetalLB")
     }
     return Check(
       .serviceClass, .ok,

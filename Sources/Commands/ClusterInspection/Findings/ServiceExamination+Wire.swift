@@ -130,14 +130,15 @@ extension ServiceExamination {
     case .upstream:
       return Check(
         .answer, .unknown, .nobodyToAsk,
-        "\(WireProof.Silence.upstream.text); to test manually, run on another host: \(example)")
+        "\(WireProof.Silence.upstream.text); to test manually, run this command on another host: \(example)"
+      )
     case .busy, .noAnswer, .notServed, .undelivered:
       return Check(
         .answer, .unknown, .speakerSilent, "no speaker ran the probe: \(wire.silence?.text ?? "")")
     case .nobody, nil:
       return Check(
         .answer, .unknown, .nobodyToAsk,
-        "no other speaker can run the probe; to test manually, run on another host: \(example)"
+        "no other speaker can run the probe; to test manually, run this command on another host: \(example)"
       )
     }
   }
@@ -311,7 +312,7 @@ extension ServiceExamination {
     (wire.answers[owner]?.filters ?? []).map { filter in
       let what =
         filter.address.map { "has a rule that drops packets to \($0)" }
-        ?? "drops packets by default, as configured by Docker, for example"
+        ?? "drops packets by default (Docker, for example, sets this policy)"
       return
         "on \(owner), nftables chain \"\(filter.chain)\" \(what); inspect it with: nft list chain \(filter.chain)"
     }

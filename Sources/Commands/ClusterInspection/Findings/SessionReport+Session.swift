@@ -130,7 +130,8 @@ extension SessionReport.Session {
     switch (error.code, error.subcode) {
     case (2?, 2?):
       lastError = "the router rejected local ASN \(localAS) (Bad Peer AS, 2/2)"
-      fix = "make spec.myASN of \(object) match the remote AS that the router has for this neighbor"
+      fix =
+        "make spec.myASN of \(object) match the remote AS configured on the router for this neighbor"
     case (2?, 3?):
       lastError = "the router rejected the router ID (Bad BGP Identifier, 2/3)"
       fix = "set spec.routerID of \(object) to a unique IPv4 address"

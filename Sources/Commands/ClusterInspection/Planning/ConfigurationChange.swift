@@ -149,7 +149,7 @@ extension ConfigurationChangeError: CustomStringConvertible {
     case .otherNamespace(let kind, let name, let namespace):
       "\(kind) \(name) is in namespace \(namespace), where it has no effect; move it to the namespace in which MetalLB is installed"
     case .otherName(let name):
-      "MetalLB \(name) has no effect: metadata.name must be \"\(MetalLB.singletonName)\""
+      "MetalLB resource \(name) has no effect: metadata.name must be \"\(MetalLB.singletonName)\""
     }
   }
 }

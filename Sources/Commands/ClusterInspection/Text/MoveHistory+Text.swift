@@ -67,7 +67,7 @@ extension ServiceL2Status.Previous {
       case .drain: "because that node was drained"
       case .configuration: "because the configuration or the endpoints changed"
       case .rebalance: "because the addresses were rebalanced"
-      case .start: "because the current node rejoined"
+      case .start: "because the new node rejoined"
       case nil: "(\(cause))"
       }
     let gap = gapMilliseconds.flatMap { milliseconds in

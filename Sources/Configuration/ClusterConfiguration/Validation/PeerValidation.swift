@@ -104,7 +104,7 @@ extension ConfiguredPeer {
     case let word:
       throw ConfigurationFault(
         .invalidASN, field: "spec.dynamicASN",
-        "unsupported value \"\(word)\": must be internal or external")
+        "unsupported value \"\(word)\": must be 'internal' or 'external'")
     }
   }
 
@@ -113,7 +113,7 @@ extension ConfiguredPeer {
     case ("", ""):
       throw ConfigurationFault(
         .invalidPeerAddress, field: "spec.peerAddress",
-        "invalid BGPPeer address: no address is specified: set peerAddress, or set interface for an unnumbered session"
+        "invalid BGPPeer address: no address is specified: set peerAddress, or set the interface field for an unnumbered session"
       )
     case ("", let interface): return .interface(interface)
     case (let text, ""):
@@ -138,12 +138,12 @@ extension ConfiguredPeer {
     if case .interface(let name) = endpoint, !name.isInterfaceName {
       throw ConfigurationFault(
         .invalidPeerAddress, field: "spec.interface",
-        "\"\(name)\" is not a valid interface name: use a name from the output of ip link")
+        "\"\(name)\" is not a valid interface name: use a name from the output of 'ip link'")
     }
     if !vrf.isEmpty, !vrf.isInterfaceName {
       throw ConfigurationFault(
         .invalidPeerAddress, field: "spec.vrf",
-        "\"\(vrf)\" is not a valid VRF name: use a name from the output of ip link")
+        "\"\(vrf)\" is not a valid VRF name: use a name from the output of 'ip link'")
     }
     if case .address(let address) = endpoint, let sourceAddress,
       sourceAddress.family != address.family
@@ -199,7 +199,7 @@ extension ConfiguredPeer {
     guard let password = try BGPPassword(reading: secret.value("password"), field: field) else {
       throw ConfigurationFault(
         .invalidSecret, field: field,
-        "the password key of Secret \"\(name)\" is missing or empty: add the password under that key"
+        "the 'password' key of Secret \"\(name)\" is missing or empty: add the password under that key"
       )
     }
     return (password, name)

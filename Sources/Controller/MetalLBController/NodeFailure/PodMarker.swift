@@ -113,7 +113,8 @@ final class PodMarker: ServiceLifecycle.Service {
       for node in state.signs.note(slices, dead: before.missed) {
         vote.noteLife(of: node, now: now)
         logger.info(
-          "a node that speakers reported as failed is still alive", metadata: ["node": "\(node)"])
+          "a node is still alive although speakers reported it as failed",
+          metadata: ["node": "\(node)"])
       }
       let decision = vote.decide(now: now)
       (state.vote, state.decision) = (vote, decision)

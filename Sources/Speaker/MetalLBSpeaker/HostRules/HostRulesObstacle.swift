@@ -18,9 +18,9 @@ extension HostRulesObstacle: CustomStringConvertible {
   var description: String {
     switch self {
     case .ipvs:
-      "kube-proxy is running in IPVS mode, where host rules would reject every connection: set mode to nftables in ConfigMap kube-system/kube-proxy and restart kube-proxy"
+      "kube-proxy is running in IPVS mode, where host rules would reject every connection: set 'mode' to 'nftables' in ConfigMap kube-system/kube-proxy and restart kube-proxy"
     case .unknownProxy:
-      "kube-proxy does not report nftables or iptables mode on port 10249 of the node, and host rules could reject connections that another service proxy handles"
+      "cannot confirm on the node's port 10249 that kube-proxy runs in nftables or iptables mode; with a different service proxy, host rules could reject valid connections"
     case .noRight: "the speaker is not permitted to modify nftables: add the NET_ADMIN capability"
     case .pingOnly:
       "addresses respond to ping, but rejecting connections to closed ports requires Linux 5.9 or later"

@@ -39,7 +39,7 @@ final class Layer2News: Sendable {
     tellYielded(change.outcome, of: key)
     if change.missesAnswers {
       news.logger.warning(
-        "proxy replies for a restarting speaker are not being delivered, possibly because of dynamic ARP inspection; for the next 10 minutes, addresses will move when a speaker restarts. If your switches inspect ARP, set onRestart: Move on the L2Advertisement",
+        "replies sent on behalf of a restarting speaker are not being delivered, possibly because of dynamic ARP inspection; for the next 10 minutes, addresses will move when a speaker restarts. If your switches inspect ARP, set onRestart to 'Move' in the L2Advertisement",
         metadata: [LogKey.service: "\(key)"])
     }
   }
