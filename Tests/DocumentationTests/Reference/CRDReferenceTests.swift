@@ -140,12 +140,11 @@ import Testing
     let current = values.filter { value in
       !values.contains { $0 != value && $0.lowercased() == value }
     }
-    // A lowercase value, such as "all", can also be an ordinary word. It is a value where punctuation follows.
-    text.replace(/(\w+)([,.]| \(|)/) { match in
-      let (all, word, rest) = match.output
-      let isValue =
-        current.contains(String(word)) && (word.first?.isUppercase == true || !rest.isEmpty)
-      return isValue ? "`\(word)`\(rest)" : String(all)
+    // Descriptions quote literal values and field names. CamelCase values are also recognized without quotes.
+    text.replace(/"([^"\s]+)"|\w+/) { match in
+      let (all, quoted) = match.output
+      let isValue = current.contains(String(all)) && all.first?.isUppercase == true
+      return quoted != nil || isValue ? "`\(quoted ?? all)`" : String(all)
     }
     text = ReferencePage.markdown(
       text.replacing(/named (metallb|config|password)/) { "named `\($0.output.1)`" })
