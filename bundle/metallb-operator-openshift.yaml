@@ -33,7 +33,7 @@ spec:
         type: object
         description: >-
           AddressPool defines a range of addresses for LoadBalancer Services together with the protocol that announces
-          them. The operator writes all AddressPools to the ConfigMap named config. For new installations, use
+          them. The operator writes all AddressPools to the ConfigMap named "config". For new installations, use
           IPAddressPool with an L2Advertisement or a BGPAdvertisement, which offer more options.
         required: [spec]
         properties:
@@ -53,7 +53,7 @@ spec:
               protocol:
                 type: string
                 description: >-
-                  Protocol that announces the addresses: layer2 (ARP and NDP) or bgp.
+                  Protocol that announces the addresses: "layer2" (ARP and NDP) or "bgp".
                 enum: [layer2, bgp]
               addresses:
                 type: array
@@ -71,8 +71,8 @@ spec:
               bgpAdvertisements:
                 type: array
                 description: >-
-                  BGP attributes of the routes, for a pool whose protocol is bgp. Each entry produces one route for each
-                  assigned address. If omitted, each address is advertised as a host route without communities.
+                  BGP attributes of the routes, for a pool whose protocol is "bgp". Each entry produces one route for
+                  each assigned address. If omitted, each address is advertised as a host route without communities.
                 items:
                   type: object
                   properties:
@@ -115,8 +115,8 @@ spec:
               conditions:
                 type: array
                 description: >-
-                  Conditions of the pool. Accepted is True if the pool is part of the configuration. If it is False, the
-                  message explains why.
+                  Conditions of the pool. The Accepted condition is True if the pool is part of the configuration. If
+                  the condition is False, the message explains why.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -164,7 +164,7 @@ spec:
         type: object
         description: >-
           AddressPool defines a range of addresses for LoadBalancer Services together with the protocol that announces
-          them. The operator writes all AddressPools to the ConfigMap named config. For new installations, use
+          them. The operator writes all AddressPools to the ConfigMap named "config". For new installations, use
           IPAddressPool with an L2Advertisement or a BGPAdvertisement, which offer more options.
         required: [spec]
         properties:
@@ -187,7 +187,7 @@ spec:
               protocol:
                 type: string
                 description: >-
-                  Protocol that announces the addresses: layer2 (ARP and NDP) or bgp.
+                  Protocol that announces the addresses: "layer2" (ARP and NDP) or "bgp".
                 enum: [layer2, bgp]
               addresses:
                 type: array
@@ -205,8 +205,8 @@ spec:
               bgpAdvertisements:
                 type: array
                 description: >-
-                  BGP attributes of the routes, for a pool whose protocol is bgp. Each entry produces one route for each
-                  assigned address. If omitted, each address is advertised as a host route without communities.
+                  BGP attributes of the routes, for a pool whose protocol is "bgp". Each entry produces one route for
+                  each assigned address. If omitted, each address is advertised as a host route without communities.
                 items:
                   type: object
                   properties:
@@ -249,8 +249,8 @@ spec:
               conditions:
                 type: array
                 description: >-
-                  Conditions of the pool. Accepted is True if the pool is part of the configuration. If it is False, the
-                  message explains why.
+                  Conditions of the pool. The Accepted condition is True if the pool is part of the configuration. If
+                  the condition is False, the message explains why.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -360,9 +360,9 @@ spec:
               detectMultiplier:
                 type: integer
                 description: >-
-                  Number of consecutive control packets that the peer can miss before it declares the session down, from
-                  2 to 255. Defaults to 3. The peer's detection time is this number multiplied by the negotiated
-                  transmit interval.
+                  Number of consecutive missed control packets, from 2 to 255, after which the peer declares the session
+                  down. Defaults to 3. The peer's detection time is this number multiplied by the negotiated transmit
+                  interval.
                 format: int32
                 minimum: 2
                 maximum: 255
@@ -524,7 +524,7 @@ spec:
                           operator:
                             type: string
                             description: >-
-                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
                             description: >-
@@ -563,7 +563,7 @@ spec:
                           operator:
                             type: string
                             description: >-
-                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
                             description: >-
@@ -608,7 +608,7 @@ spec:
                           operator:
                             type: string
                             description: >-
-                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
                             description: >-
@@ -642,10 +642,10 @@ spec:
                   linkBandwidth:
                     type: string
                     description: >-
-                      Set to Endpoints to attach a link bandwidth extended community that is proportional to the number
-                      of ready endpoints on the node, so that routers can use weighted ECMP. Applies only to Services
-                      with externalTrafficPolicy set to Local. Cannot be combined with route aggregation. Not supported
-                      by the frr-k8s backends.
+                      If set to "Endpoints", each route carries a link bandwidth extended community, so that routers can
+                      use weighted ECMP. The bandwidth is proportional to the number of ready endpoints on the node.
+                      Applies only to Services with externalTrafficPolicy set to "Local". Cannot be combined with route
+                      aggregation. Not supported by the frr-k8s backends.
                     enum: [Endpoints]
                   maxNextHops:
                     type: integer
@@ -659,8 +659,8 @@ spec:
                     type: array
                     description: >-
                       Node states that move traffic away from a node, provided that another eligible node can advertise
-                      the Service. Cordoned means that the node is unschedulable. OutOfService means that it has the
-                      node.kubernetes.io/out-of-service taint. The other values are Node conditions that require
+                      the Service. "Cordoned" means that the node is unschedulable. "OutOfService" means that the node
+                      has the node.kubernetes.io/out-of-service taint. The other values are Node conditions and require
                       Kubernetes 1.37 or later. If omitted, none of these states has an effect.
                     items:
                       type: string
@@ -754,9 +754,9 @@ spec:
               dynamicASN:
                 type: string
                 description: >-
-                  Accepts the ASN that the router sends instead of requiring a specific number. With internal, the
-                  router must have the same ASN as the node. With external, it must have a different ASN. Set either
-                  peerASN or dynamicASN.
+                  Accepts the ASN that the router sends instead of requiring a specific number. If set to "internal",
+                  the router must have the same ASN as the node. If set to "external", it must have a different ASN. Set
+                  either peerASN or dynamicASN.
                 enum: [internal, external]
               localASN:
                 type: integer
@@ -769,12 +769,14 @@ spec:
               peerAddress:
                 type: string
                 description: >-
-                  IPv4 or IPv6 address of the router. Host names are not supported. Set either peerAddress or interface.
+                  IPv4 or IPv6 address of the router. Host names are not supported. Set either "peerAddress" or
+                  "interface".
               interface:
                 type: string
                 description: >-
                   Name of the node's network interface for an unnumbered BGP session, such as eth1. The speaker
-                  discovers the router's IPv6 link-local address on this interface. Set either peerAddress or interface.
+                  discovers the router's IPv6 link-local address on this interface. Set either "peerAddress" or
+                  "interface".
               sourceAddress:
                 type: string
                 description: >-
@@ -789,15 +791,15 @@ spec:
               holdTime:
                 type: string
                 description: >-
-                  BGP hold time to propose, as a duration such as 90s. The session is closed if no message arrives
-                  within the lower of the two proposed hold times. Must be 0s, which disables the timer, or from 3s to
-                  65535s. Defaults to three times keepaliveTime. If both are omitted, the native backend uses 90s, and
-                  the FRR backends use FRR's default.
+                  BGP hold time to propose, as a duration such as 90s. The session uses the lower of this value and the
+                  router's hold time, and closes if no message arrives within that time. Must be from 3s to 65535s, or
+                  0s to disable the timer. Defaults to three times keepaliveTime. If both holdTime and keepaliveTime are
+                  omitted, the native backend uses 90s, and the FRR backends use FRR's default.
               keepaliveTime:
                 type: string
                 description: >-
                   Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults
-                  to one third of the hold time, which is also the longest interval that the native backend uses.
+                  to one third of the hold time. The native backend never uses an interval longer than that.
               connectTime:
                 type: string
                 description: >-
@@ -845,7 +847,7 @@ spec:
                           operator:
                             type: string
                             description: >-
-                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
                             description: >-
@@ -862,9 +864,9 @@ spec:
               passwordSecret:
                 type: object
                 description: >-
-                  Secret that contains the password for TCP MD5 authentication in the key named password. The Secret
-                  must have the type kubernetes.io/basic-auth and be in MetalLB's namespace. Cannot be combined with
-                  password.
+                  Secret whose "password" key contains the password for TCP MD5 authentication. The Secret must have the
+                  type kubernetes.io/basic-auth and be in MetalLB's namespace. Cannot be combined with the "password"
+                  field.
                 nullable: true
                 x-kubernetes-map-type: atomic
                 properties:
@@ -883,8 +885,8 @@ spec:
                 type: boolean
                 description: >-
                   Whether to use BGP graceful restart (RFC 4724), which lets the router keep a node's routes while its
-                  speaker restarts. Defaults to true with the native backend, which requests a restart time of 15
-                  seconds, and to false with the FRR backends. The value cannot be changed after it is set.
+                  speaker restarts. Defaults to true with the native backend and to false with the FRR backends. The
+                  native backend requests a restart time of 15 seconds. The value cannot be changed after it is set.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: enableGracefulRestart cannot be changed after it is set; delete and re-create the BGPPeer
@@ -896,8 +898,8 @@ spec:
               vrf:
                 type: string
                 description: >-
-                  Name of the Linux VRF device on the node to establish the session in. If omitted, the session uses the
-                  default VRF.
+                  Name of the node's Linux VRF device in which the session is established. If omitted, the session uses
+                  the default VRF.
               disableMP:
                 type: boolean
                 description: >-
@@ -927,8 +929,8 @@ spec:
                     type: boolean
                     description: >-
                       Whether the speakers also accept connections that the router initiates. A speaker listens on TCP
-                      port 179 only while one of its peers has this setting. Defaults to false. Supported by the native
-                      backend only.
+                      port 179 only while this field is true for at least one of its BGPPeers. Defaults to false.
+                      Supported by the native backend only.
           status:
             type: object
             description: Reserved for future use. MetalLB does not write a status for this kind.
@@ -1002,15 +1004,15 @@ spec:
               holdTime:
                 type: string
                 description: >-
-                  BGP hold time to propose, as a duration such as 90s. The session is closed if no message arrives
-                  within the lower of the two proposed hold times. Must be 0s, which disables the timer, or from 3s to
-                  65535s. Defaults to three times keepaliveTime. If both are omitted, the native backend uses 90s, and
-                  the FRR backends use FRR's default.
+                  BGP hold time to propose, as a duration such as 90s. The session uses the lower of this value and the
+                  router's hold time, and closes if no message arrives within that time. Must be from 3s to 65535s, or
+                  0s to disable the timer. Defaults to three times keepaliveTime. If both holdTime and keepaliveTime are
+                  omitted, the native backend uses 90s, and the FRR backends use FRR's default.
               keepaliveTime:
                 type: string
                 description: >-
                   Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults
-                  to one third of the hold time, which is also the longest interval that the native backend uses.
+                  to one third of the hold time. The native backend never uses an interval longer than that.
               routerID:
                 type: string
                 description: >-
@@ -1045,7 +1047,7 @@ spec:
                           operator:
                             type: string
                             description: >-
-                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
                             description: >-
@@ -1115,7 +1117,7 @@ spec:
         type: object
         description: >-
           BGPSessionState reports the state of one BGP session between a node and a router. It is created automatically.
-          Do not edit it.
+          Do not edit this resource.
         properties:
           apiVersion:
             type: string
@@ -1141,8 +1143,8 @@ spec:
               bfdStatus:
                 type: string
                 description: >-
-                  State of the BFD session: up or down (Up or Down if frr-k8s reports it). The value is N/A if the
-                  session does not use BFD.
+                  State of the BFD session: "up" or "down" (capitalized if reported by frr-k8s). The value is "N/A" if
+                  the session does not use BFD.
               node:
                 type: string
                 description: Name of the node that the session belongs to. This field is immutable.
@@ -1183,14 +1185,14 @@ spec:
                   refusedSince:
                     type: string
                     description: >-
-                      Time since which all attempts to establish the session have failed. Omitted if the session is not
-                      failing.
+                      Time when attempts to establish the session began to fail continuously. Omitted if the session is
+                      not failing.
                     format: date-time
                   pendingSettings:
                     type: array
                     description: >-
-                      Names of the changed settings that take effect when the session is next established, such as
-                      password.
+                      Names of the settings, such as "password", that have changed but do not take effect until the
+                      session is reestablished.
                     items:
                       type: string
 ---
@@ -1233,14 +1235,14 @@ spec:
             properties:
               communities:
                 type: array
-                description: Names and the community values that they stand for.
+                description: List of names, each with the community value that it represents.
                 items:
                   type: object
                   properties:
                     name:
                       type: string
                       description: >-
-                        Name to use in a BGPAdvertisement, such as no-advertise. Must be unique across all Community
+                        Name to use in a BGPAdvertisement, such as "no-advertise". Must be unique across all Community
                         resources.
                     value:
                       type: string
@@ -1282,8 +1284,8 @@ spec:
       openAPIV3Schema:
         type: object
         description: >-
-          ConfigurationState reports whether the controller or one speaker considers the configuration valid. MetalLB
-          creates one for the controller and one for each speaker. Do not edit it.
+          ConfigurationState reports whether the controller or a speaker considers the configuration valid. There is one
+          ConfigurationState for the controller and one for each speaker. Do not edit this resource.
         properties:
           apiVersion:
             type: string
@@ -1300,9 +1302,9 @@ spec:
               result:
                 type: string
                 description: >-
-                  Valid if the component applied the whole configuration, Invalid if it rejected at least one resource,
-                  or Unknown if it has not validated the configuration yet. The rest of the configuration stays in
-                  effect when a resource is rejected.
+                  Validation result: "Valid" if the component applied the whole configuration, "Invalid" if it rejected
+                  at least one resource, or "Unknown" if it has not validated the configuration yet. The rest of the
+                  configuration stays in effect when a resource is rejected.
                 enum: [Valid, Invalid, Unknown]
               errorSummary:
                 type: string
@@ -1354,8 +1356,8 @@ spec:
                   quarantined:
                     type: array
                     description: >-
-                      Addresses that the controller temporarily does not assign, because another host on the network
-                      uses them. Reported by the controller only.
+                      Addresses that are temporarily excluded from assignment because another host on the network uses
+                      them. Reported by the controller only.
                     items:
                       type: object
                       required: [address, hardwareAddress, until]
@@ -1373,8 +1375,8 @@ spec:
                   deadNodes:
                     type: array
                     description: >-
-                      Names of the nodes that this speaker considers failed. Reported by speakers only, and only if
-                      spec.extensions.nodeFailure of the MetalLB resource is Fast.
+                      Names of the nodes that this speaker has detected as failed. Reported by speakers only, and only
+                      if spec.extensions.nodeFailure is set to "Fast" in the MetalLB resource.
                     items:
                       type: string
 ---
@@ -1401,8 +1403,8 @@ spec:
         type: object
         description: >-
           FRRConfiguration defines part of the FRR configuration of the selected nodes. The frr-k8s daemon on each node
-          merges all FRRConfigurations that select the node. With the frr-k8s backends, each speaker maintains one for
-          its node, and you can add your own.
+          merges all FRRConfigurations that select the node. With the frr-k8s backends, each speaker maintains an
+          FRRConfiguration for its node, and you can add your own.
         properties:
           apiVersion:
             type: string
@@ -1447,7 +1449,7 @@ spec:
                           type: array
                           description: >-
                             Prefixes that the router instance originates, in CIDR notation. A neighbor receives a prefix
-                            only if its toAdvertise field allows the prefix.
+                            only if the neighbor's toAdvertise field allows it.
                           items:
                             type: string
                         imports:
@@ -1476,9 +1478,9 @@ spec:
                               dynamicASN:
                                 type: string
                                 description: >-
-                                  Accepts the ASN that the neighbor sends instead of requiring a specific number. With
-                                  internal, the neighbor must have the local ASN. With external, it must have a
-                                  different ASN. Set either asn or dynamicASN.
+                                  Accepts the ASN that the neighbor sends instead of requiring a specific number. If set
+                                  to "internal", the neighbor must have the local ASN. If set to "external", it must
+                                  have a different ASN. Set either asn or dynamicASN.
                                 enum: [internal, external]
                               localASN:
                                 type: integer
@@ -1490,12 +1492,12 @@ spec:
                                 maximum: 4294967295
                               address:
                                 type: string
-                                description: IP address of the neighbor. Set either address or interface.
+                                description: IP address of the neighbor. Set either "address" or "interface".
                               interface:
                                 type: string
                                 description: >-
-                                  Name of the node's network interface for an unnumbered BGP session. Set either address
-                                  or interface.
+                                  Name of the node's network interface for an unnumbered BGP session. Set either
+                                  "address" or "interface".
                               sourceaddress:
                                 type: string
                                 description: >-
@@ -1513,9 +1515,9 @@ spec:
                               passwordSecret:
                                 type: object
                                 description: >-
-                                  Secret that contains the password for TCP MD5 authentication in the key named
-                                  password. The Secret must have the type kubernetes.io/basic-auth and be in the
-                                  namespace of frr-k8s. Cannot be combined with password.
+                                  Secret whose "password" key contains the password for TCP MD5 authentication. The
+                                  Secret must have the type kubernetes.io/basic-auth and be in the namespace of frr-k8s.
+                                  Cannot be combined with the "password" field.
                                 x-kubernetes-map-type: atomic
                                 properties:
                                   name:
@@ -1580,15 +1582,15 @@ spec:
                                       prefixes:
                                         type: array
                                         description: >-
-                                          Prefixes to advertise if mode is filtered, in CIDR notation. Each must also be
-                                          listed in the prefixes of the router instance.
+                                          Prefixes to advertise if mode is "filtered", in CIDR notation. Each prefix
+                                          must also be listed in the "prefixes" field of the router instance.
                                         items:
                                           type: string
                                       mode:
                                         type: string
                                         description: >-
-                                          Set to all to advertise all prefixes of the router instance, or to filtered to
-                                          advertise only the listed prefixes. Defaults to filtered.
+                                          Which prefixes to advertise: "all" (every prefix of the router instance) or
+                                          "filtered" (only the listed prefixes). Defaults to "filtered".
                                         enum: [all, filtered]
                                   withLocalPref:
                                     type: array
@@ -1605,8 +1607,8 @@ spec:
                                         prefixes:
                                           type: array
                                           description: >-
-                                            Prefixes that get this local preference, in CIDR notation. Each must be
-                                            allowed for the neighbor.
+                                            Prefixes that get this local preference, in CIDR notation. Each prefix must
+                                            also be allowed by toAdvertise.allowed.
                                           minItems: 1
                                           items:
                                             type: string
@@ -1624,8 +1626,8 @@ spec:
                                         prefixes:
                                           type: array
                                           description: >-
-                                            Prefixes that get this community, in CIDR notation. Each must be allowed for
-                                            the neighbor.
+                                            Prefixes that get this community, in CIDR notation. Each prefix must also be
+                                            allowed by toAdvertise.allowed.
                                           minItems: 1
                                           items:
                                             type: string
@@ -1642,37 +1644,37 @@ spec:
                                       prefixes:
                                         type: array
                                         description: >-
-                                          Prefix filters that a route must match if mode is filtered. A route must match
-                                          at least one filter.
+                                          Prefix filters to apply if mode is "filtered". A route is accepted if it
+                                          matches at least one filter.
                                         items:
                                           type: object
                                           properties:
                                             prefix:
                                               type: string
                                               description: >-
-                                                Prefix to match, in CIDR notation. Without le and ge, only this exact
-                                                prefix matches.
+                                                Prefix to match, in CIDR notation. If both "le" and "ge" are omitted,
+                                                only this exact prefix matches.
                                             le:
                                               type: integer
                                               description: >-
-                                                Matches routes within the prefix whose prefix length is less than or
-                                                equal to this value, from 1 to 128.
+                                                Maximum prefix length that a route within the prefix can have and still
+                                                match, from 1 to 128.
                                               format: int32
                                               minimum: 1
                                               maximum: 128
                                             ge:
                                               type: integer
                                               description: >-
-                                                Matches routes within the prefix whose prefix length is greater than or
-                                                equal to this value, from 1 to 128.
+                                                Minimum prefix length that a route within the prefix must have to match,
+                                                from 1 to 128.
                                               format: int32
                                               minimum: 1
                                               maximum: 128
                                       mode:
                                         type: string
                                         description: >-
-                                          Set to all to accept all routes, or to filtered to accept only routes that
-                                          match the listed prefixes. Defaults to filtered.
+                                          Which routes to accept: "all" (every route) or "filtered" (only routes that
+                                          match the listed prefixes). Defaults to "filtered".
                                         enum: [all, filtered]
                   bfdProfiles:
                     type: array
@@ -1703,9 +1705,9 @@ spec:
                         detectMultiplier:
                           type: integer
                           description: >-
-                            Number of consecutive control packets that the peer can miss before it declares the session
-                            down, from 2 to 255. Defaults to 3. The peer's detection time is this number multiplied by
-                            the negotiated transmit interval.
+                            Number of consecutive missed control packets, from 2 to 255, after which the peer declares
+                            the session down. Defaults to 3. The peer's detection time is this number multiplied by the
+                            negotiated transmit interval.
                           format: int32
                           minimum: 2
                           maximum: 255
@@ -1744,8 +1746,8 @@ spec:
                   priority:
                     type: integer
                     description: >-
-                      Order in which the text is appended if several FRRConfigurations select a node. Text with a higher
-                      priority is appended later.
+                      Determines the order in which raw text is appended if several FRRConfigurations select the same
+                      node. Text with a higher priority is appended later.
                   rawConfig:
                     type: string
                     description: Text to append, in the syntax of frr.conf.
@@ -1776,7 +1778,7 @@ spec:
                         operator:
                           type: string
                           description: >-
-                            How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                            How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
                         values:
                           type: array
                           description: >-
@@ -1830,7 +1832,7 @@ spec:
               logLevel:
                 type: string
                 description: >-
-                  Log level of the frr-k8s daemons: all, debug, info, warn, error, or none.
+                  Log level of the frr-k8s daemons: "all", "debug", "info", "warn", "error", or "none".
           status:
             type: object
             description: Reserved for future use. MetalLB does not write a status for this kind.
@@ -1857,8 +1859,8 @@ spec:
       openAPIV3Schema:
         type: object
         description: >-
-          FRRNodeState reports the state of FRR on the node with the same name. The frr-k8s daemon creates it. Do not
-          edit it.
+          FRRNodeState reports the state of FRR on one node and has the same name as that node. It is created by the
+          frr-k8s daemon. Do not edit this resource.
         properties:
           apiVersion:
             type: string
@@ -1883,11 +1885,11 @@ spec:
                 type: string
                 description: >-
                   Result of the last attempt to merge the node's FRRConfigurations into an FRR configuration. The value
-                  is success or an error message.
+                  is "success" or an error message.
               lastReloadResult:
                 type: string
                 description: >-
-                  Result of the last attempt to load the configuration into FRR. The value is success or an error
+                  Result of the last attempt to load the configuration into FRR. The value is "success" or an error
                   message.
 ---
 apiVersion: apiextensions.k8s.io/v1
@@ -1962,8 +1964,8 @@ spec:
                 type: object
                 description: >-
                   Restricts the pool to certain namespaces or Services and sets its priority among matching pools. A
-                  Service must satisfy both the namespace and the Service restrictions. MetalLB tries matching pools
-                  that have this field before pools that do not. If omitted, any Service can use the pool.
+                  Service must satisfy both the namespace and the Service restrictions. Among the pools that match a
+                  Service, those that set this field are tried first. If omitted, any Service can use the pool.
                 nullable: true
                 properties:
                   priority:
@@ -1983,7 +1985,7 @@ spec:
                     type: array
                     description: >-
                       Label selectors for the namespaces whose Services can use the pool, in addition to those listed in
-                      namespaces. A namespace must match at least one selector.
+                      the "namespaces" field. A namespace must match at least one selector.
                     items:
                       type: object
                       x-kubernetes-map-type: atomic
@@ -2009,7 +2011,7 @@ spec:
                               operator:
                                 type: string
                                 description: >-
-                                  How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                  How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
                               values:
                                 type: array
                                 description: >-
@@ -2048,7 +2050,7 @@ spec:
                               operator:
                                 type: string
                                 description: >-
-                                  How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                  How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
                               values:
                                 type: array
                                 description: >-
@@ -2172,7 +2174,7 @@ spec:
                           operator:
                             type: string
                             description: >-
-                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
                             description: >-
@@ -2211,7 +2213,7 @@ spec:
                           operator:
                             type: string
                             description: >-
-                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
                             description: >-
@@ -2257,7 +2259,7 @@ spec:
                           operator:
                             type: string
                             description: >-
-                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
                             description: >-
@@ -2269,16 +2271,16 @@ spec:
               preferredNodeSelectors:
                 type: array
                 description: >-
-                  Preferences for the node that announces an address. The weights of all entries that match a node are
-                  added up, and eligible nodes with the highest total are chosen first. Other eligible nodes remain
-                  available for failover.
+                  Preferences for the node that announces an address. A node's score is the sum of the weights of the
+                  entries that match it. Eligible nodes with the highest score are chosen first. Other eligible nodes
+                  remain available for failover.
                 items:
                   type: object
                   required: [weight, preference]
                   properties:
                     weight:
                       type: integer
-                      description: Weight that is added to the total of each matching node, from 1 to 100.
+                      description: Weight to add to the score of each matching node, from 1 to 100.
                       format: int32
                       minimum: 1
                       maximum: 100
@@ -2309,7 +2311,7 @@ spec:
                               operator:
                                 type: string
                                 description: >-
-                                  How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                  How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
                               values:
                                 type: array
                                 description: >-
@@ -2326,16 +2328,16 @@ spec:
                   duplicateAddressDetection:
                     type: string
                     description: >-
-                      Whether to check that no other host on the network uses a newly assigned address before announcing
-                      it: Enabled (the default) or Disabled. The check takes about 0.3 seconds and does not delay
-                      failover.
+                      Whether to check for other hosts that use a newly assigned address before the address is
+                      announced: "Enabled" (the default) or "Disabled". The check takes about 0.3 seconds and does not
+                      delay failover.
                     enum: [Enabled, Disabled]
                   gratuitousRefreshSeconds:
                     type: integer
                     description: >-
                       Interval at which to repeat gratuitous ARP and unsolicited NDP messages for each address, in
                       seconds, from 10 to 86400. If omitted, spec.speakerGratuitousARPInterval of the MetalLB resource
-                      applies, and by default the messages are not repeated periodically.
+                      applies. If neither field is set, the messages are not repeated periodically.
                     format: int32
                     minimum: 10
                     maximum: 86400
@@ -2343,8 +2345,8 @@ spec:
                     type: array
                     description: >-
                       Node states that move addresses to another node, provided that another eligible node exists.
-                      Cordoned means that the node is unschedulable. OutOfService means that it has the
-                      node.kubernetes.io/out-of-service taint. The other values are Node conditions that require
+                      "Cordoned" means that the node is unschedulable. "OutOfService" means that the node has the
+                      node.kubernetes.io/out-of-service taint. The other values are Node conditions and require
                       Kubernetes 1.37 or later. If omitted, none of these states has an effect.
                     items:
                       type: string
@@ -2352,26 +2354,26 @@ spec:
                   ownership:
                     type: string
                     description: >-
-                      How addresses are distributed among nodes. With Upstream, the default, a hash determines the node,
-                      so a node that recovers takes its addresses back. With Balanced, a new address goes to the node
-                      that has the fewest addresses, and stays there until the node fails or is drained, or until you
-                      run "metallb rebalance". Balanced takes effect only when all speakers support it. The lowercase
-                      spellings are deprecated but still accepted.
+                      How addresses are distributed among nodes. With "Upstream", the default, a hash determines the
+                      node, so a node that recovers takes its addresses back. With "Balanced", a new address goes to the
+                      node that has the fewest addresses, and stays there until the node fails or is drained, or until
+                      you run "metallb rebalance". "Balanced" takes effect only when all speakers support it. The
+                      lowercase forms of these values are deprecated but still accepted.
                     enum: [Upstream, Balanced, upstream, balanced]
                   onRestart:
                     type: string
                     description: >-
-                      What happens to a node's addresses while its speaker restarts. With Keep, the default, the
+                      What happens to a node's addresses while its speaker restarts. With "Keep", the default, the
                       addresses stay on the node and another node responds to ARP and NDP requests on its behalf, so
-                      connections stay open. With Move, the addresses fail over to another node. Use Move if your
+                      connections stay open. With "Move", the addresses fail over to another node. Use "Move" if your
                       switches use dynamic ARP inspection.
                     enum: [Keep, Move]
                   addressResolution:
                     type: string
                     description: >-
-                      Whether nodes respond to ARP and NDP requests for the addresses: Enabled (the default) or
-                      Disabled. Use Disabled together with floatingIPHook in cloud networks that do not learn addresses
-                      from ARP.
+                      Whether nodes respond to ARP and NDP requests for the addresses: "Enabled" (the default) or
+                      "Disabled". Use "Disabled" together with floatingIPHook in cloud networks that do not learn
+                      addresses from ARP.
                     enum: [Enabled, Disabled]
                   floatingIPHook:
                     type: object
@@ -2417,7 +2419,8 @@ spec:
                           description: Name of the node that the address is being moved to.
                         previousNode:
                           type: string
-                          description: Name of the previous node that the endpoint accepted for this address.
+                          description: >-
+                            Name of the node that previously held this address, as last accepted by the endpoint.
                         number:
                           type: integer
                           description: >-
@@ -2427,8 +2430,8 @@ spec:
                         state:
                           type: string
                           description: >-
-                            Calling while MetalLB is still trying to call the endpoint, or Accepted after the endpoint
-                            has accepted the move.
+                            State of the call: "Calling" while the controller is still trying to call the endpoint, or
+                            "Accepted" after the endpoint has accepted the move.
                           enum: [Calling, Accepted]
                         message:
                           type: string
@@ -2469,9 +2472,9 @@ spec:
       openAPIV3Schema:
         type: object
         description: >-
-          MetalLB instructs the operator to deploy the controller and the speakers. The resource must be named metallb
-          and be in the operator's namespace. Deleting it removes these components, but keeps the pools, peers, and
-          advertisements.
+          The MetalLB resource instructs the operator to deploy the controller and the speakers. It must be named
+          "metallb" and be in the operator's namespace. Deleting it removes these components, but keeps the pools,
+          peers, and advertisements.
         properties:
           apiVersion:
             type: string
@@ -2507,14 +2510,16 @@ spec:
                   properties:
                     key:
                       type: string
-                      description: Taint key to tolerate. An empty key with the Exists operator matches all taints.
+                      description: >-
+                        Taint key to tolerate. If the key is empty and the operator is "Exists", the toleration matches
+                        all taints.
                     operator:
                       type: string
                       description: >-
-                        How the taint's value is compared: Equal (the default) or Exists, which matches any value.
+                        How the taint's value is compared: "Equal" (the default) or "Exists", which matches any value.
                     value:
                       type: string
-                      description: Taint value to tolerate. Must be empty if the operator is Exists.
+                      description: Taint value to tolerate. Must be empty if the operator is "Exists".
                     effect:
                       type: string
                       description: >-
@@ -2529,8 +2534,8 @@ spec:
               logLevel:
                 type: string
                 description: >-
-                  Log level of the controller and the speakers: all, debug, info, warn, error, or none. Defaults to
-                  info.
+                  Log level of the controller and the speakers: "all", "debug", "info", "warn", "error", or "none".
+                  Defaults to "info".
                 enum: [all, debug, info, warn, error, none]
               controllerNodeSelector:
                 type: object
@@ -2548,14 +2553,16 @@ spec:
                   properties:
                     key:
                       type: string
-                      description: Taint key to tolerate. An empty key with the Exists operator matches all taints.
+                      description: >-
+                        Taint key to tolerate. If the key is empty and the operator is "Exists", the toleration matches
+                        all taints.
                     operator:
                       type: string
                       description: >-
-                        How the taint's value is compared: Equal (the default) or Exists, which matches any value.
+                        How the taint's value is compared: "Equal" (the default) or "Exists", which matches any value.
                     value:
                       type: string
-                      description: Taint value to tolerate. Must be empty if the operator is Exists.
+                      description: Taint value to tolerate. Must be empty if the operator is "Exists".
                     effect:
                       type: string
                       description: >-
@@ -2576,7 +2583,7 @@ spec:
                     type: string
                     description: >-
                       Name of the PriorityClass for the controller Pods. Defaults to system-cluster-critical if the
-                      namespace allows that class. Set an empty string to use no class.
+                      namespace allows that class. To use no PriorityClass, set this field to an empty string.
                   runtimeClassName:
                     type: string
                     description: >-
@@ -2626,8 +2633,8 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the label is compared with values: In, NotIn, Exists, DoesNotExist,
-                                              Gt, or Lt.
+                                              How the label is compared with the "values" field: In, NotIn, Exists,
+                                              DoesNotExist, Gt, or Lt.
                                           values:
                                             type: array
                                             description: >-
@@ -2651,7 +2658,7 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the field is compared with values: In or NotIn.
+                                              How the node field is compared with the "values" field: In or NotIn.
                                           values:
                                             type: array
                                             description: >-
@@ -2691,8 +2698,8 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the label is compared with values: In, NotIn, Exists, DoesNotExist,
-                                              Gt, or Lt.
+                                              How the label is compared with the "values" field: In, NotIn, Exists,
+                                              DoesNotExist, Gt, or Lt.
                                           values:
                                             type: array
                                             description: >-
@@ -2716,7 +2723,7 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the field is compared with values: In or NotIn.
+                                              How the node field is compared with the "values" field: In or NotIn.
                                           values:
                                             type: array
                                             description: >-
@@ -2773,8 +2780,8 @@ spec:
                                               operator:
                                                 type: string
                                                 description: >-
-                                                  How the label is compared with values: In, NotIn, Exists, or
-                                                  DoesNotExist.
+                                                  How the label is compared with the "values" field: In, NotIn, Exists,
+                                                  or DoesNotExist.
                                               values:
                                                 type: array
                                                 description: >-
@@ -2792,7 +2799,7 @@ spec:
                                       type: object
                                       description: >-
                                         Label selector for the namespaces of the other Pods, in addition to those listed
-                                        in namespaces. An empty selector matches all namespaces.
+                                        in the "namespaces" field. An empty selector matches all namespaces.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
@@ -2810,8 +2817,8 @@ spec:
                                               operator:
                                                 type: string
                                                 description: >-
-                                                  How the label is compared with values: In, NotIn, Exists, or
-                                                  DoesNotExist.
+                                                  How the label is compared with the "values" field: In, NotIn, Exists,
+                                                  or DoesNotExist.
                                               values:
                                                 type: array
                                                 description: >-
@@ -2835,8 +2842,8 @@ spec:
                                     matchLabelKeys:
                                       type: array
                                       description: >-
-                                        Label keys for which the other Pods must have the same value as the Pod being
-                                        scheduled.
+                                        Keys of labels whose values must be the same on the other Pods as on the Pod
+                                        being scheduled.
                                       x-kubernetes-list-type: atomic
                                       items: {type: string}
                                     mismatchLabelKeys:
@@ -2881,7 +2888,8 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                              How the label is compared with the "values" field: In, NotIn, Exists, or
+                                              DoesNotExist.
                                           values:
                                             type: array
                                             description: >-
@@ -2899,7 +2907,7 @@ spec:
                                   type: object
                                   description: >-
                                     Label selector for the namespaces of the other Pods, in addition to those listed in
-                                    namespaces. An empty selector matches all namespaces.
+                                    the "namespaces" field. An empty selector matches all namespaces.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
@@ -2917,7 +2925,8 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                              How the label is compared with the "values" field: In, NotIn, Exists, or
+                                              DoesNotExist.
                                           values:
                                             type: array
                                             description: >-
@@ -2941,7 +2950,7 @@ spec:
                                 matchLabelKeys:
                                   type: array
                                   description: >-
-                                    Label keys for which the other Pods must have the same value as the Pod being
+                                    Keys of labels whose values must be the same on the other Pods as on the Pod being
                                     scheduled.
                                   x-kubernetes-list-type: atomic
                                   items: {type: string}
@@ -3002,8 +3011,8 @@ spec:
                                               operator:
                                                 type: string
                                                 description: >-
-                                                  How the label is compared with values: In, NotIn, Exists, or
-                                                  DoesNotExist.
+                                                  How the label is compared with the "values" field: In, NotIn, Exists,
+                                                  or DoesNotExist.
                                               values:
                                                 type: array
                                                 description: >-
@@ -3021,7 +3030,7 @@ spec:
                                       type: object
                                       description: >-
                                         Label selector for the namespaces of the other Pods, in addition to those listed
-                                        in namespaces. An empty selector matches all namespaces.
+                                        in the "namespaces" field. An empty selector matches all namespaces.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
@@ -3039,8 +3048,8 @@ spec:
                                               operator:
                                                 type: string
                                                 description: >-
-                                                  How the label is compared with values: In, NotIn, Exists, or
-                                                  DoesNotExist.
+                                                  How the label is compared with the "values" field: In, NotIn, Exists,
+                                                  or DoesNotExist.
                                               values:
                                                 type: array
                                                 description: >-
@@ -3064,8 +3073,8 @@ spec:
                                     matchLabelKeys:
                                       type: array
                                       description: >-
-                                        Label keys for which the other Pods must have the same value as the Pod being
-                                        scheduled.
+                                        Keys of labels whose values must be the same on the other Pods as on the Pod
+                                        being scheduled.
                                       x-kubernetes-list-type: atomic
                                       items: {type: string}
                                     mismatchLabelKeys:
@@ -3110,7 +3119,8 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                              How the label is compared with the "values" field: In, NotIn, Exists, or
+                                              DoesNotExist.
                                           values:
                                             type: array
                                             description: >-
@@ -3128,7 +3138,7 @@ spec:
                                   type: object
                                   description: >-
                                     Label selector for the namespaces of the other Pods, in addition to those listed in
-                                    namespaces. An empty selector matches all namespaces.
+                                    the "namespaces" field. An empty selector matches all namespaces.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
@@ -3146,7 +3156,8 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                              How the label is compared with the "values" field: In, NotIn, Exists, or
+                                              DoesNotExist.
                                           values:
                                             type: array
                                             description: >-
@@ -3170,7 +3181,7 @@ spec:
                                 matchLabelKeys:
                                   type: array
                                   description: >-
-                                    Label keys for which the other Pods must have the same value as the Pod being
+                                    Keys of labels whose values must be the same on the other Pods as on the Pod being
                                     scheduled.
                                   x-kubernetes-list-type: atomic
                                   items: {type: string}
@@ -3191,8 +3202,8 @@ spec:
                     type: object
                     description: >-
                       CPU and memory requests and limits for the controller container, in the same format as in a Pod.
-                      If omitted, the container has no limits, and requests 100m of CPU if the Pod has a system-critical
-                      priority class.
+                      If omitted, the container has no limits. In that case, it requests 100m of CPU if the Pod has a
+                      system-critical priority class.
                     nullable: true
                     properties:
                       claims:
@@ -3243,7 +3254,7 @@ spec:
                     type: string
                     description: >-
                       Name of the PriorityClass for the speaker Pods. Defaults to system-node-critical if the namespace
-                      allows that class. Set an empty string to use no class.
+                      allows that class. To use no PriorityClass, set this field to an empty string.
                   runtimeClassName:
                     type: string
                     description: >-
@@ -3292,8 +3303,8 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the label is compared with values: In, NotIn, Exists, DoesNotExist,
-                                              Gt, or Lt.
+                                              How the label is compared with the "values" field: In, NotIn, Exists,
+                                              DoesNotExist, Gt, or Lt.
                                           values:
                                             type: array
                                             description: >-
@@ -3317,7 +3328,7 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the field is compared with values: In or NotIn.
+                                              How the node field is compared with the "values" field: In or NotIn.
                                           values:
                                             type: array
                                             description: >-
@@ -3357,8 +3368,8 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the label is compared with values: In, NotIn, Exists, DoesNotExist,
-                                              Gt, or Lt.
+                                              How the label is compared with the "values" field: In, NotIn, Exists,
+                                              DoesNotExist, Gt, or Lt.
                                           values:
                                             type: array
                                             description: >-
@@ -3382,7 +3393,7 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the field is compared with values: In or NotIn.
+                                              How the node field is compared with the "values" field: In or NotIn.
                                           values:
                                             type: array
                                             description: >-
@@ -3439,8 +3450,8 @@ spec:
                                               operator:
                                                 type: string
                                                 description: >-
-                                                  How the label is compared with values: In, NotIn, Exists, or
-                                                  DoesNotExist.
+                                                  How the label is compared with the "values" field: In, NotIn, Exists,
+                                                  or DoesNotExist.
                                               values:
                                                 type: array
                                                 description: >-
@@ -3458,7 +3469,7 @@ spec:
                                       type: object
                                       description: >-
                                         Label selector for the namespaces of the other Pods, in addition to those listed
-                                        in namespaces. An empty selector matches all namespaces.
+                                        in the "namespaces" field. An empty selector matches all namespaces.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
@@ -3476,8 +3487,8 @@ spec:
                                               operator:
                                                 type: string
                                                 description: >-
-                                                  How the label is compared with values: In, NotIn, Exists, or
-                                                  DoesNotExist.
+                                                  How the label is compared with the "values" field: In, NotIn, Exists,
+                                                  or DoesNotExist.
                                               values:
                                                 type: array
                                                 description: >-
@@ -3501,8 +3512,8 @@ spec:
                                     matchLabelKeys:
                                       type: array
                                       description: >-
-                                        Label keys for which the other Pods must have the same value as the Pod being
-                                        scheduled.
+                                        Keys of labels whose values must be the same on the other Pods as on the Pod
+                                        being scheduled.
                                       x-kubernetes-list-type: atomic
                                       items: {type: string}
                                     mismatchLabelKeys:
@@ -3547,7 +3558,8 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                              How the label is compared with the "values" field: In, NotIn, Exists, or
+                                              DoesNotExist.
                                           values:
                                             type: array
                                             description: >-
@@ -3565,7 +3577,7 @@ spec:
                                   type: object
                                   description: >-
                                     Label selector for the namespaces of the other Pods, in addition to those listed in
-                                    namespaces. An empty selector matches all namespaces.
+                                    the "namespaces" field. An empty selector matches all namespaces.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
@@ -3583,7 +3595,8 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                              How the label is compared with the "values" field: In, NotIn, Exists, or
+                                              DoesNotExist.
                                           values:
                                             type: array
                                             description: >-
@@ -3607,7 +3620,7 @@ spec:
                                 matchLabelKeys:
                                   type: array
                                   description: >-
-                                    Label keys for which the other Pods must have the same value as the Pod being
+                                    Keys of labels whose values must be the same on the other Pods as on the Pod being
                                     scheduled.
                                   x-kubernetes-list-type: atomic
                                   items: {type: string}
@@ -3668,8 +3681,8 @@ spec:
                                               operator:
                                                 type: string
                                                 description: >-
-                                                  How the label is compared with values: In, NotIn, Exists, or
-                                                  DoesNotExist.
+                                                  How the label is compared with the "values" field: In, NotIn, Exists,
+                                                  or DoesNotExist.
                                               values:
                                                 type: array
                                                 description: >-
@@ -3687,7 +3700,7 @@ spec:
                                       type: object
                                       description: >-
                                         Label selector for the namespaces of the other Pods, in addition to those listed
-                                        in namespaces. An empty selector matches all namespaces.
+                                        in the "namespaces" field. An empty selector matches all namespaces.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
@@ -3705,8 +3718,8 @@ spec:
                                               operator:
                                                 type: string
                                                 description: >-
-                                                  How the label is compared with values: In, NotIn, Exists, or
-                                                  DoesNotExist.
+                                                  How the label is compared with the "values" field: In, NotIn, Exists,
+                                                  or DoesNotExist.
                                               values:
                                                 type: array
                                                 description: >-
@@ -3730,8 +3743,8 @@ spec:
                                     matchLabelKeys:
                                       type: array
                                       description: >-
-                                        Label keys for which the other Pods must have the same value as the Pod being
-                                        scheduled.
+                                        Keys of labels whose values must be the same on the other Pods as on the Pod
+                                        being scheduled.
                                       x-kubernetes-list-type: atomic
                                       items: {type: string}
                                     mismatchLabelKeys:
@@ -3776,7 +3789,8 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                              How the label is compared with the "values" field: In, NotIn, Exists, or
+                                              DoesNotExist.
                                           values:
                                             type: array
                                             description: >-
@@ -3794,7 +3808,7 @@ spec:
                                   type: object
                                   description: >-
                                     Label selector for the namespaces of the other Pods, in addition to those listed in
-                                    namespaces. An empty selector matches all namespaces.
+                                    the "namespaces" field. An empty selector matches all namespaces.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
@@ -3812,7 +3826,8 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                              How the label is compared with the "values" field: In, NotIn, Exists, or
+                                              DoesNotExist.
                                           values:
                                             type: array
                                             description: >-
@@ -3836,7 +3851,7 @@ spec:
                                 matchLabelKeys:
                                   type: array
                                   description: >-
-                                    Label keys for which the other Pods must have the same value as the Pod being
+                                    Keys of labels whose values must be the same on the other Pods as on the Pod being
                                     scheduled.
                                   x-kubernetes-list-type: atomic
                                   items: {type: string}
@@ -3857,8 +3872,8 @@ spec:
                     type: object
                     description: >-
                       CPU and memory requests and limits for the speaker container, in the same format as in a Pod. If
-                      omitted, the container has no limits, and requests 100m of CPU if the Pod has a system-critical
-                      priority class.
+                      omitted, the container has no limits. In that case, it requests 100m of CPU if the Pod has a
+                      system-critical priority class.
                     nullable: true
                     properties:
                       claims:
@@ -3910,10 +3925,10 @@ spec:
               bgpBackend:
                 type: string
                 description: >-
-                  BGP implementation to use: native (built into the speaker), frr (FRR in the speaker Pod), frr-k8s
-                  (deployed by the operator), or frr-k8s-external (deployed separately). If omitted, existing speakers
-                  keep their backend. New installations use native, or frr-k8s-external if the operator runs with
-                  DEPLOY_FRRK8S_FROM_CNO set to true.
+                  BGP implementation to use: "native" (built into the speaker), "frr" (FRR in the speaker Pod),
+                  "frr-k8s" (deployed by the operator), or "frr-k8s-external" (deployed separately). If omitted,
+                  existing speakers keep their backend. New installations use "native", or "frr-k8s-external" if the
+                  operator runs with DEPLOY_FRRK8S_FROM_CNO set to true.
               speakerGratuitousARPInterval:
                 type: string
                 description: >-
@@ -3928,21 +3943,21 @@ spec:
                   alwaysBlock:
                     type: array
                     description: >-
-                      CIDR blocks for which frr-k8s never accepts routes from a peer, such as the Pod and Service
-                      networks. Applies only if bgpBackend is frr-k8s.
+                      CIDR blocks to protect, such as the Pod and Service networks. The frr-k8s daemons never accept
+                      routes to these blocks from a peer. Applies only if bgpBackend is "frr-k8s".
                     items:
                       type: string
                   namespace:
                     type: string
                     description: >-
-                      Namespace that frr-k8s runs in if bgpBackend is frr-k8s-external. Required for that backend,
+                      Namespace that frr-k8s runs in if bgpBackend is "frr-k8s-external". Required for that backend,
                       unless the operator has the FRRK8S_EXTERNAL_NAMESPACE environment variable.
                   secretPassthrough:
                     type: boolean
                     description: >-
                       Whether to pass the passwordSecret reference of a BGPPeer to frr-k8s instead of the password
                       itself. The Secret must then exist in the namespace of frr-k8s. Applies only if bgpBackend is
-                      frr-k8s-external. Defaults to false.
+                      "frr-k8s-external". Defaults to false.
               extensions:
                 type: object
                 description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
@@ -3952,16 +3967,16 @@ spec:
                     type: string
                     description: >-
                       How quickly speakers detect a failed node. If omitted, detection takes about 1 second when all
-                      speakers support fast detection, and about 6 seconds otherwise. With Upstream, it always takes
-                      about 6 seconds. With Fast, it takes about 1 second even alongside upstream MetalLB speakers, at
-                      the cost of about four times as much gossip traffic. The lowercase spellings are deprecated but
-                      still accepted.
+                      speakers support fast detection, and about 6 seconds otherwise. With "Upstream", it always takes
+                      about 6 seconds. With "Fast", it takes about 1 second even alongside upstream MetalLB speakers, at
+                      the cost of about four times as much gossip traffic. The lowercase forms of these values are
+                      deprecated but still accepted.
                     enum: [Upstream, Fast, upstream, fast]
                   bmpCollector:
                     type: object
                     description: >-
-                      BGP Monitoring Protocol (BMP, RFC 7854) collector that the speakers report their sessions and
-                      advertised routes to. Supported by the native backend only.
+                      BGP Monitoring Protocol (BMP, RFC 7854) collector to which the speakers report their sessions and
+                      advertised routes. Supported by the native backend only.
                     nullable: true
                     required: [address, port]
                     properties:
@@ -3976,24 +3991,26 @@ spec:
                   bfdScheduling:
                     type: string
                     description: >-
-                      CPU scheduling policy of the speaker's BFD thread: Normal (the default) or Realtime. Realtime runs
-                      BFD ahead of ordinary processes, which prevents false failures with short BFD intervals on busy
-                      nodes, and adds the SYS_NICE capability to the speakers. Supported by the native backend only. The
-                      lowercase spellings are deprecated but still accepted.
+                      CPU scheduling policy of the speaker's BFD thread: "Normal" (the default) or "Realtime". With
+                      "Realtime", BFD takes priority over ordinary processes, which prevents false failure detections on
+                      busy nodes with short BFD intervals. "Realtime" also adds the SYS_NICE capability to the speakers.
+                      Supported by the native backend only. The lowercase forms of these values are deprecated but still
+                      accepted.
                     enum: [Normal, Realtime, normal, realtime]
                   nodeFailure:
                     type: string
                     description: >-
-                      Set to Fast to remove the Pods of a failed node from Services within about 2 seconds, instead of
-                      the 40 to 50 seconds that Kubernetes takes. When a majority of the speakers report the node as
-                      failed, the controller sets the Ready condition of these Pods to False. Database operators that
-                      watch Pod readiness can then also fail over sooner. Requires Kubernetes 1.30 or later and at least
-                      three nodes. The lowercase spelling is deprecated but still accepted.
+                      If set to "Fast", the Pods of a failed node are removed from Service endpoints within about 2
+                      seconds, instead of the 40 to 50 seconds that Kubernetes takes. When a majority of the speakers
+                      report the node as failed, the controller sets the Ready condition of these Pods to False.
+                      Database operators that watch Pod readiness can then also fail over sooner. Requires Kubernetes
+                      1.30 or later and at least three nodes. The lowercase value "fast" is deprecated but still
+                      accepted.
                     enum: [Fast, fast]
                   hostRules:
                     type: string
                     description: >-
-                      Whether announced addresses behave like host addresses: Enabled or Disabled (the default). If
+                      Whether announced addresses behave like host addresses: "Enabled" or "Disabled" (the default). If
                       enabled, an address responds to ping while one of its Services is working, and rejects connections
                       to ports that no Service uses. Each speaker then maintains the nftables table "inet metallb" and
                       has the NET_ADMIN capability. Requires kube-proxy in nftables or iptables mode.
@@ -4078,8 +4095,8 @@ spec:
       openAPIV3Schema:
         type: object
         description: >-
-          ServiceBGPStatus reports the BGP peers that one node advertises a Service to. Speakers create it in MetalLB's
-          namespace. Do not edit it.
+          ServiceBGPStatus lists the BGP peers to which one node advertises a Service. Speakers create it in MetalLB's
+          namespace. Do not edit this resource.
         properties:
           apiVersion:
             type: string
@@ -4153,7 +4170,7 @@ spec:
         type: object
         description: >-
           ServiceL2Status reports the node that announces a Service in layer 2 mode. Speakers create it in MetalLB's
-          namespace. Do not edit it.
+          namespace. Do not edit this resource.
         properties:
           apiVersion:
             type: string
@@ -4248,15 +4265,15 @@ spec:
                       gapMilliseconds:
                         type: integer
                         description: >-
-                          Upper bound on the time during which no node announced the Service, in milliseconds, measured
-                          from the last contact with the previous node.
+                          Upper bound on how long the Service went unannounced, in milliseconds. It is measured from the
+                          last contact with the previous node.
                         format: int64
                   addresses:
                     type: array
                     description: >-
-                      Addresses of the Service that this node owns. Reported only with Balanced ownership and for
-                      Services that have several addresses per IP family. If omitted, the node owns all addresses of the
-                      Service.
+                      Addresses of the Service that this node owns. Reported only if ownership is "Balanced", and only
+                      for Services that have several addresses per IP family. If omitted, the node owns all addresses of
+                      the Service.
                     items:
                       type: object
                       required: [address, term]

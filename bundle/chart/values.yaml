@@ -25,4 +25,4 @@ networkpolicies:
   defaultDeny: true
 
 # This chart also accepts the values of the upstream MetalLB chart (controller, speaker, prometheus, tls, frrk8s and others).
-# README.md lists which of them are supported. The installation notes list any values that you set that have no effect.
+# README.md lists which of them are supported. If you set a value that has no effect, the installation notes list it.

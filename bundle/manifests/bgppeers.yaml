@@ -76,9 +76,9 @@ spec:
               dynamicASN:
                 type: string
                 description: >-
-                  Accepts the ASN that the router sends instead of requiring a specific number. With internal, the
-                  router must have the same ASN as the node. With external, it must have a different ASN. Set either
-                  peerASN or dynamicASN.
+                  Accepts the ASN that the router sends instead of requiring a specific number. If set to "internal",
+                  the router must have the same ASN as the node. If set to "external", it must have a different ASN. Set
+                  either peerASN or dynamicASN.
                 enum: [internal, external]
               localASN:
                 type: integer
@@ -91,12 +91,14 @@ spec:
               peerAddress:
                 type: string
                 description: >-
-                  IPv4 or IPv6 address of the router. Host names are not supported. Set either peerAddress or interface.
+                  IPv4 or IPv6 address of the router. Host names are not supported. Set either "peerAddress" or
+                  "interface".
               interface:
                 type: string
                 description: >-
                   Name of the node's network interface for an unnumbered BGP session, such as eth1. The speaker
-                  discovers the router's IPv6 link-local address on this interface. Set either peerAddress or interface.
+                  discovers the router's IPv6 link-local address on this interface. Set either "peerAddress" or
+                  "interface".
               sourceAddress:
                 type: string
                 description: >-
@@ -111,15 +113,15 @@ spec:
               holdTime:
                 type: string
                 description: >-
-                  BGP hold time to propose, as a duration such as 90s. The session is closed if no message arrives
-                  within the lower of the two proposed hold times. Must be 0s, which disables the timer, or from 3s to
-                  65535s. Defaults to three times keepaliveTime. If both are omitted, the native backend uses 90s, and
-                  the FRR backends use FRR's default.
+                  BGP hold time to propose, as a duration such as 90s. The session uses the lower of this value and the
+                  router's hold time, and closes if no message arrives within that time. Must be from 3s to 65535s, or
+                  0s to disable the timer. Defaults to three times keepaliveTime. If both holdTime and keepaliveTime are
+                  omitted, the native backend uses 90s, and the FRR backends use FRR's default.
               keepaliveTime:
                 type: string
                 description: >-
                   Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults
-                  to one third of the hold time, which is also the longest interval that the native backend uses.
+                  to one third of the hold time. The native backend never uses an interval longer than that.
               connectTime:
                 type: string
                 description: >-
@@ -167,7 +169,7 @@ spec:
                           operator:
                             type: string
                             description: >-
-                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
                             description: >-
@@ -184,9 +186,9 @@ spec:
               passwordSecret:
                 type: object
                 description: >-
-                  Secret that contains the password for TCP MD5 authentication in the key named password. The Secret
-                  must have the type kubernetes.io/basic-auth and be in MetalLB's namespace. Cannot be combined with
-                  password.
+                  Secret whose "password" key contains the password for TCP MD5 authentication. The Secret must have the
+                  type kubernetes.io/basic-auth and be in MetalLB's namespace. Cannot be combined with the "password"
+                  field.
                 nullable: true
                 x-kubernetes-map-type: atomic
                 properties:
@@ -205,8 +207,8 @@ spec:
                 type: boolean
                 description: >-
                   Whether to use BGP graceful restart (RFC 4724), which lets the router keep a node's routes while its
-                  speaker restarts. Defaults to true with the native backend, which requests a restart time of 15
-                  seconds, and to false with the FRR backends. The value cannot be changed after it is set.
+                  speaker restarts. Defaults to true with the native backend and to false with the FRR backends. The
+                  native backend requests a restart time of 15 seconds. The value cannot be changed after it is set.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: enableGracefulRestart cannot be changed after it is set; delete and re-create the BGPPeer
@@ -218,8 +220,8 @@ spec:
               vrf:
                 type: string
                 description: >-
-                  Name of the Linux VRF device on the node to establish the session in. If omitted, the session uses the
-                  default VRF.
+                  Name of the node's Linux VRF device in which the session is established. If omitted, the session uses
+                  the default VRF.
               disableMP:
                 type: boolean
                 description: >-
@@ -249,8 +251,8 @@ spec:
                     type: boolean
                     description: >-
                       Whether the speakers also accept connections that the router initiates. A speaker listens on TCP
-                      port 179 only while one of its peers has this setting. Defaults to false. Supported by the native
-                      backend only.
+                      port 179 only while this field is true for at least one of its BGPPeers. Defaults to false.
+                      Supported by the native backend only.
           status:
             type: object
             description: Reserved for future use. MetalLB does not write a status for this kind.
@@ -324,15 +326,15 @@ spec:
               holdTime:
                 type: string
                 description: >-
-                  BGP hold time to propose, as a duration such as 90s. The session is closed if no message arrives
-                  within the lower of the two proposed hold times. Must be 0s, which disables the timer, or from 3s to
-                  65535s. Defaults to three times keepaliveTime. If both are omitted, the native backend uses 90s, and
-                  the FRR backends use FRR's default.
+                  BGP hold time to propose, as a duration such as 90s. The session uses the lower of this value and the
+                  router's hold time, and closes if no message arrives within that time. Must be from 3s to 65535s, or
+                  0s to disable the timer. Defaults to three times keepaliveTime. If both holdTime and keepaliveTime are
+                  omitted, the native backend uses 90s, and the FRR backends use FRR's default.
               keepaliveTime:
                 type: string
                 description: >-
                   Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults
-                  to one third of the hold time, which is also the longest interval that the native backend uses.
+                  to one third of the hold time. The native backend never uses an interval longer than that.
               routerID:
                 type: string
                 description: >-
@@ -367,7 +369,7 @@ spec:
                           operator:
                             type: string
                             description: >-
-                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
                             description: >-

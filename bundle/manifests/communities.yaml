@@ -37,14 +37,14 @@ spec:
             properties:
               communities:
                 type: array
-                description: Names and the community values that they stand for.
+                description: List of names, each with the community value that it represents.
                 items:
                   type: object
                   properties:
                     name:
                       type: string
                       description: >-
-                        Name to use in a BGPAdvertisement, such as no-advertise. Must be unique across all Community
+                        Name to use in a BGPAdvertisement, such as "no-advertise". Must be unique across all Community
                         resources.
                     value:
                       type: string

@@ -21,8 +21,8 @@ spec:
         type: object
         description: >-
           FRRConfiguration defines part of the FRR configuration of the selected nodes. The frr-k8s daemon on each node
-          merges all FRRConfigurations that select the node. With the frr-k8s backends, each speaker maintains one for
-          its node, and you can add your own.
+          merges all FRRConfigurations that select the node. With the frr-k8s backends, each speaker maintains an
+          FRRConfiguration for its node, and you can add your own.
         properties:
           apiVersion:
             type: string
@@ -67,7 +67,7 @@ spec:
                           type: array
                           description: >-
                             Prefixes that the router instance originates, in CIDR notation. A neighbor receives a prefix
-                            only if its toAdvertise field allows the prefix.
+                            only if the neighbor's toAdvertise field allows it.
                           items:
                             type: string
                         imports:
@@ -96,9 +96,9 @@ spec:
                               dynamicASN:
                                 type: string
                                 description: >-
-                                  Accepts the ASN that the neighbor sends instead of requiring a specific number. With
-                                  internal, the neighbor must have the local ASN. With external, it must have a
-                                  different ASN. Set either asn or dynamicASN.
+                                  Accepts the ASN that the neighbor sends instead of requiring a specific number. If set
+                                  to "internal", the neighbor must have the local ASN. If set to "external", it must
+                                  have a different ASN. Set either asn or dynamicASN.
                                 enum: [internal, external]
                               localASN:
                                 type: integer
@@ -110,12 +110,12 @@ spec:
                                 maximum: 4294967295
                               address:
                                 type: string
-                                description: IP address of the neighbor. Set either address or interface.
+                                description: IP address of the neighbor. Set either "address" or "interface".
                               interface:
                                 type: string
                                 description: >-
-                                  Name of the node's network interface for an unnumbered BGP session. Set either address
-                                  or interface.
+                                  Name of the node's network interface for an unnumbered BGP session. Set either
+                                  "address" or "interface".
                               sourceaddress:
                                 type: string
                                 description: >-
@@ -133,9 +133,9 @@ spec:
                               passwordSecret:
                                 type: object
                                 description: >-
-                                  Secret that contains the password for TCP MD5 authentication in the key named
-                                  password. The Secret must have the type kubernetes.io/basic-auth and be in the
-                                  namespace of frr-k8s. Cannot be combined with password.
+                                  Secret whose "password" key contains the password for TCP MD5 authentication. The
+                                  Secret must have the type kubernetes.io/basic-auth and be in the namespace of frr-k8s.
+                                  Cannot be combined with the "password" field.
                                 x-kubernetes-map-type: atomic
                                 properties:
                                   name:
@@ -200,15 +200,15 @@ spec:
                                       prefixes:
                                         type: array
                                         description: >-
-                                          Prefixes to advertise if mode is filtered, in CIDR notation. Each must also be
-                                          listed in the prefixes of the router instance.
+                                          Prefixes to advertise if mode is "filtered", in CIDR notation. Each prefix
+                                          must also be listed in the "prefixes" field of the router instance.
                                         items:
                                           type: string
                                       mode:
                                         type: string
                                         description: >-
-                                          Set to all to advertise all prefixes of the router instance, or to filtered to
-                                          advertise only the listed prefixes. Defaults to filtered.
+                                          Which prefixes to advertise: "all" (every prefix of the router instance) or
+                                          "filtered" (only the listed prefixes). Defaults to "filtered".
                                         enum: [all, filtered]
                                   withLocalPref:
                                     type: array
@@ -225,8 +225,8 @@ spec:
                                         prefixes:
                                           type: array
                                           description: >-
-                                            Prefixes that get this local preference, in CIDR notation. Each must be
-                                            allowed for the neighbor.
+                                            Prefixes that get this local preference, in CIDR notation. Each prefix must
+                                            also be allowed by toAdvertise.allowed.
                                           minItems: 1
                                           items:
                                             type: string
@@ -244,8 +244,8 @@ spec:
                                         prefixes:
                                           type: array
                                           description: >-
-                                            Prefixes that get this community, in CIDR notation. Each must be allowed for
-                                            the neighbor.
+                                            Prefixes that get this community, in CIDR notation. Each prefix must also be
+                                            allowed by toAdvertise.allowed.
                                           minItems: 1
                                           items:
                                             type: string
@@ -262,37 +262,37 @@ spec:
                                       prefixes:
                                         type: array
                                         description: >-
-                                          Prefix filters that a route must match if mode is filtered. A route must match
-                                          at least one filter.
+                                          Prefix filters to apply if mode is "filtered". A route is accepted if it
+                                          matches at least one filter.
                                         items:
                                           type: object
                                           properties:
                                             prefix:
                                               type: string
                                               description: >-
-                                                Prefix to match, in CIDR notation. Without le and ge, only this exact
-                                                prefix matches.
+                                                Prefix to match, in CIDR notation. If both "le" and "ge" are omitted,
+                                                only this exact prefix matches.
                                             le:
                                               type: integer
                                               description: >-
-                                                Matches routes within the prefix whose prefix length is less than or
-                                                equal to this value, from 1 to 128.
+                                                Maximum prefix length that a route within the prefix can have and still
+                                                match, from 1 to 128.
                                               format: int32
                                               minimum: 1
                                               maximum: 128
                                             ge:
                                               type: integer
                                               description: >-
-                                                Matches routes within the prefix whose prefix length is greater than or
-                                                equal to this value, from 1 to 128.
+                                                Minimum prefix length that a route within the prefix must have to match,
+                                                from 1 to 128.
                                               format: int32
                                               minimum: 1
                                               maximum: 128
                                       mode:
                                         type: string
                                         description: >-
-                                          Set to all to accept all routes, or to filtered to accept only routes that
-                                          match the listed prefixes. Defaults to filtered.
+                                          Which routes to accept: "all" (every route) or "filtered" (only routes that
+                                          match the listed prefixes). Defaults to "filtered".
                                         enum: [all, filtered]
                   bfdProfiles:
                     type: array
@@ -323,9 +323,9 @@ spec:
                         detectMultiplier:
                           type: integer
                           description: >-
-                            Number of consecutive control packets that the peer can miss before it declares the session
-                            down, from 2 to 255. Defaults to 3. The peer's detection time is this number multiplied by
-                            the negotiated transmit interval.
+                            Number of consecutive missed control packets, from 2 to 255, after which the peer declares
+                            the session down. Defaults to 3. The peer's detection time is this number multiplied by the
+                            negotiated transmit interval.
                           format: int32
                           minimum: 2
                           maximum: 255
@@ -364,8 +364,8 @@ spec:
                   priority:
                     type: integer
                     description: >-
-                      Order in which the text is appended if several FRRConfigurations select a node. Text with a higher
-                      priority is appended later.
+                      Determines the order in which raw text is appended if several FRRConfigurations select the same
+                      node. Text with a higher priority is appended later.
                   rawConfig:
                     type: string
                     description: Text to append, in the syntax of frr.conf.
@@ -396,7 +396,7 @@ spec:
                         operator:
                           type: string
                           description: >-
-                            How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                            How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
                         values:
                           type: array
                           description: >-

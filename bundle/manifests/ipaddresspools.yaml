@@ -70,8 +70,8 @@ spec:
                 type: object
                 description: >-
                   Restricts the pool to certain namespaces or Services and sets its priority among matching pools. A
-                  Service must satisfy both the namespace and the Service restrictions. MetalLB tries matching pools
-                  that have this field before pools that do not. If omitted, any Service can use the pool.
+                  Service must satisfy both the namespace and the Service restrictions. Among the pools that match a
+                  Service, those that set this field are tried first. If omitted, any Service can use the pool.
                 nullable: true
                 properties:
                   priority:
@@ -91,7 +91,7 @@ spec:
                     type: array
                     description: >-
                       Label selectors for the namespaces whose Services can use the pool, in addition to those listed in
-                      namespaces. A namespace must match at least one selector.
+                      the "namespaces" field. A namespace must match at least one selector.
                     items:
                       type: object
                       x-kubernetes-map-type: atomic
@@ -117,7 +117,7 @@ spec:
                               operator:
                                 type: string
                                 description: >-
-                                  How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                  How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
                               values:
                                 type: array
                                 description: >-
@@ -156,7 +156,7 @@ spec:
                               operator:
                                 type: string
                                 description: >-
-                                  How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                  How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
                               values:
                                 type: array
                                 description: >-

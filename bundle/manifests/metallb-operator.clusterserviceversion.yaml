@@ -234,11 +234,11 @@ spec:
       version: v1beta1
       kind: AddressPool
       displayName: Address Pool
-      description: AddressPool defines a range of addresses for LoadBalancer Services together with the protocol that announces them. The operator writes all AddressPools to the ConfigMap named config. For new installations, use IPAddressPool with an L2Advertisement or a BGPAdvertisement, which offer more options.
+      description: AddressPool defines a range of addresses for LoadBalancer Services together with the protocol that announces them. The operator writes all AddressPools to the ConfigMap named "config". For new installations, use IPAddressPool with an L2Advertisement or a BGPAdvertisement, which offer more options.
       specDescriptors:
       - path: protocol
         displayName: Protocol
-        description: 'Protocol that announces the addresses: layer2 (ARP and NDP) or bgp.'
+        description: 'Protocol that announces the addresses: "layer2" (ARP and NDP) or "bgp".'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:layer2
         - urn:alm:descriptor:com.tectonic.ui:select:bgp
@@ -252,7 +252,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: bgpAdvertisements
         displayName: BGP Advertisements
-        description: BGP attributes of the routes, for a pool whose protocol is bgp. Each entry produces one route for each assigned address. If omitted, each address is advertised as a host route without communities.
+        description: BGP attributes of the routes, for a pool whose protocol is "bgp". Each entry produces one route for each assigned address. If omitted, each address is advertised as a host route without communities.
       - path: bgpAdvertisements[0].aggregationLength
         displayName: Aggregation Length
         description: Prefix length of the advertised IPv4 routes, from 1 to 32. Defaults to 32, which advertises one route per address. With 24, for example, 192.0.2.10 is advertised as 192.0.2.0/24. The resulting prefix must not be larger than the pool's CIDR block.
@@ -274,7 +274,7 @@ spec:
       statusDescriptors:
       - path: conditions
         displayName: Conditions
-        description: Conditions of the pool. Accepted is True if the pool is part of the configuration. If it is False, the message explains why.
+        description: Conditions of the pool. The Accepted condition is True if the pool is part of the configuration. If the condition is False, the message explains why.
         x-descriptors:
         - urn:alm:descriptor:io.kubernetes.conditions
       - path: conditions[0].type
@@ -313,7 +313,7 @@ spec:
       version: v1alpha1
       kind: AddressPool
       displayName: Address Pool
-      description: AddressPool defines a range of addresses for LoadBalancer Services together with the protocol that announces them. The operator writes all AddressPools to the ConfigMap named config. For new installations, use IPAddressPool with an L2Advertisement or a BGPAdvertisement, which offer more options.
+      description: AddressPool defines a range of addresses for LoadBalancer Services together with the protocol that announces them. The operator writes all AddressPools to the ConfigMap named "config". For new installations, use IPAddressPool with an L2Advertisement or a BGPAdvertisement, which offer more options.
       specDescriptors:
       - path: name
         displayName: Name
@@ -322,7 +322,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: protocol
         displayName: Protocol
-        description: 'Protocol that announces the addresses: layer2 (ARP and NDP) or bgp.'
+        description: 'Protocol that announces the addresses: "layer2" (ARP and NDP) or "bgp".'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:layer2
         - urn:alm:descriptor:com.tectonic.ui:select:bgp
@@ -336,7 +336,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: bgpAdvertisements
         displayName: BGP Advertisements
-        description: BGP attributes of the routes, for a pool whose protocol is bgp. Each entry produces one route for each assigned address. If omitted, each address is advertised as a host route without communities.
+        description: BGP attributes of the routes, for a pool whose protocol is "bgp". Each entry produces one route for each assigned address. If omitted, each address is advertised as a host route without communities.
       - path: bgpAdvertisements[0].aggregationLength
         displayName: Aggregation Length
         description: Prefix length of the advertised IPv4 routes, from 1 to 32. Defaults to 32, which advertises one route per address. With 24, for example, 192.0.2.10 is advertised as 192.0.2.0/24. The resulting prefix must not be larger than the pool's CIDR block.
@@ -358,7 +358,7 @@ spec:
       statusDescriptors:
       - path: conditions
         displayName: Conditions
-        description: Conditions of the pool. Accepted is True if the pool is part of the configuration. If it is False, the message explains why.
+        description: Conditions of the pool. The Accepted condition is True if the pool is part of the configuration. If the condition is False, the message explains why.
         x-descriptors:
         - urn:alm:descriptor:io.kubernetes.conditions
       - path: conditions[0].type
@@ -411,7 +411,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: detectMultiplier
         displayName: Detect Multiplier
-        description: Number of consecutive control packets that the peer can miss before it declares the session down, from 2 to 255. Defaults to 3. The peer's detection time is this number multiplied by the negotiated transmit interval.
+        description: Number of consecutive missed control packets, from 2 to 255, after which the peer declares the session down. Defaults to 3. The peer's detection time is this number multiplied by the negotiated transmit interval.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: echoInterval
@@ -477,7 +477,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: ipAddressPoolSelectors[0].matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: ipAddressPoolSelectors[0].matchExpressions[0].values
@@ -499,7 +499,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: nodeSelectors[0].matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: nodeSelectors[0].matchExpressions[0].values
@@ -524,7 +524,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: serviceSelectors[0].matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: serviceSelectors[0].matchExpressions[0].values
@@ -545,7 +545,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: extensions.linkBandwidth
         displayName: Link Bandwidth
-        description: Set to Endpoints to attach a link bandwidth extended community that is proportional to the number of ready endpoints on the node, so that routers can use weighted ECMP. Applies only to Services with externalTrafficPolicy set to Local. Cannot be combined with route aggregation. Not supported by the frr-k8s backends.
+        description: If set to "Endpoints", each route carries a link bandwidth extended community, so that routers can use weighted ECMP. The bandwidth is proportional to the number of ready endpoints on the node. Applies only to Services with externalTrafficPolicy set to "Local". Cannot be combined with route aggregation. Not supported by the frr-k8s backends.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Endpoints
       - path: extensions.maxNextHops
@@ -555,7 +555,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: extensions.drainOn
         displayName: Drain On
-        description: Node states that move traffic away from a node, provided that another eligible node can advertise the Service. Cordoned means that the node is unschedulable. OutOfService means that it has the node.kubernetes.io/out-of-service taint. The other values are Node conditions that require Kubernetes 1.37 or later. If omitted, none of these states has an effect.
+        description: Node states that move traffic away from a node, provided that another eligible node can advertise the Service. "Cordoned" means that the node is unschedulable. "OutOfService" means that the node has the node.kubernetes.io/out-of-service taint. The other values are Node conditions and require Kubernetes 1.37 or later. If omitted, none of these states has an effect.
       - path: extensions.extendedCommunities
         displayName: Extended Communities
         description: BGP extended communities to attach to the routes. Each entry is a route target, such as rt:64512:7, or a site of origin, such as soo:192.0.2.1:7. Not supported by the frr-k8s backends.
@@ -577,7 +577,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: dynamicASN
         displayName: Dynamic ASN
-        description: Accepts the ASN that the router sends instead of requiring a specific number. With internal, the router must have the same ASN as the node. With external, it must have a different ASN. Set either peerASN or dynamicASN.
+        description: Accepts the ASN that the router sends instead of requiring a specific number. If set to "internal", the router must have the same ASN as the node. If set to "external", it must have a different ASN. Set either peerASN or dynamicASN.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:internal
         - urn:alm:descriptor:com.tectonic.ui:select:external
@@ -588,12 +588,12 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: peerAddress
         displayName: Peer Address
-        description: IPv4 or IPv6 address of the router. Host names are not supported. Set either peerAddress or interface.
+        description: IPv4 or IPv6 address of the router. Host names are not supported. Set either "peerAddress" or "interface".
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: interface
         displayName: Interface
-        description: Name of the node's network interface for an unnumbered BGP session, such as eth1. The speaker discovers the router's IPv6 link-local address on this interface. Set either peerAddress or interface.
+        description: Name of the node's network interface for an unnumbered BGP session, such as eth1. The speaker discovers the router's IPv6 link-local address on this interface. Set either "peerAddress" or "interface".
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: sourceAddress
@@ -608,12 +608,12 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: holdTime
         displayName: Hold Time
-        description: BGP hold time to propose, as a duration such as 90s. The session is closed if no message arrives within the lower of the two proposed hold times. Must be 0s, which disables the timer, or from 3s to 65535s. Defaults to three times keepaliveTime. If both are omitted, the native backend uses 90s, and the FRR backends use FRR's default.
+        description: BGP hold time to propose, as a duration such as 90s. The session uses the lower of this value and the router's hold time, and closes if no message arrives within that time. Must be from 3s to 65535s, or 0s to disable the timer. Defaults to three times keepaliveTime. If both holdTime and keepaliveTime are omitted, the native backend uses 90s, and the FRR backends use FRR's default.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: keepaliveTime
         displayName: Keepalive Time
-        description: Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults to one third of the hold time, which is also the longest interval that the native backend uses.
+        description: Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults to one third of the hold time. The native backend never uses an interval longer than that.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: connectTime
@@ -642,7 +642,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: nodeSelectors[0].matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: nodeSelectors[0].matchExpressions[0].values
@@ -655,7 +655,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: passwordSecret
         displayName: Password Secret
-        description: Secret that contains the password for TCP MD5 authentication in the key named password. The Secret must have the type kubernetes.io/basic-auth and be in MetalLB's namespace. Cannot be combined with password.
+        description: Secret whose "password" key contains the password for TCP MD5 authentication. The Secret must have the type kubernetes.io/basic-auth and be in MetalLB's namespace. Cannot be combined with the "password" field.
       - path: passwordSecret.name
         displayName: Name
         description: Name of the Secret.
@@ -673,7 +673,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: enableGracefulRestart
         displayName: Enable Graceful Restart
-        description: Whether to use BGP graceful restart (RFC 4724), which lets the router keep a node's routes while its speaker restarts. Defaults to true with the native backend, which requests a restart time of 15 seconds, and to false with the FRR backends. The value cannot be changed after it is set.
+        description: Whether to use BGP graceful restart (RFC 4724), which lets the router keep a node's routes while its speaker restarts. Defaults to true with the native backend and to false with the FRR backends. The native backend requests a restart time of 15 seconds. The value cannot be changed after it is set.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: ebgpMultiHop
@@ -683,7 +683,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: vrf
         displayName: VRF
-        description: Name of the Linux VRF device on the node to establish the session in. If omitted, the session uses the default VRF.
+        description: Name of the node's Linux VRF device in which the session is established. If omitted, the session uses the default VRF.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: disableMP
@@ -706,7 +706,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: extensions.acceptConnections
         displayName: Accept Connections
-        description: Whether the speakers also accept connections that the router initiates. A speaker listens on TCP port 179 only while one of its peers has this setting. Defaults to false. Supported by the native backend only.
+        description: Whether the speakers also accept connections that the router initiates. A speaker listens on TCP port 179 only while this field is true for at least one of its BGPPeers. Defaults to false. Supported by the native backend only.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
     - name: bgppeers.metallb.io
@@ -742,12 +742,12 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: holdTime
         displayName: Hold Time
-        description: BGP hold time to propose, as a duration such as 90s. The session is closed if no message arrives within the lower of the two proposed hold times. Must be 0s, which disables the timer, or from 3s to 65535s. Defaults to three times keepaliveTime. If both are omitted, the native backend uses 90s, and the FRR backends use FRR's default.
+        description: BGP hold time to propose, as a duration such as 90s. The session uses the lower of this value and the router's hold time, and closes if no message arrives within that time. Must be from 3s to 65535s, or 0s to disable the timer. Defaults to three times keepaliveTime. If both holdTime and keepaliveTime are omitted, the native backend uses 90s, and the FRR backends use FRR's default.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: keepaliveTime
         displayName: Keepalive Time
-        description: Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults to one third of the hold time, which is also the longest interval that the native backend uses.
+        description: Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults to one third of the hold time. The native backend never uses an interval longer than that.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: routerID
@@ -771,7 +771,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: nodeSelectors[0].matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: nodeSelectors[0].matchExpressions[0].values
@@ -796,7 +796,7 @@ spec:
       version: v1beta1
       kind: BGPSessionState
       displayName: BGP Session State
-      description: BGPSessionState reports the state of one BGP session between a node and a router. It is created automatically. Do not edit it.
+      description: BGPSessionState reports the state of one BGP session between a node and a router. It is created automatically. Do not edit this resource.
       statusDescriptors:
       - path: bgpStatus
         displayName: BGP Status
@@ -805,7 +805,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bfdStatus
         displayName: BFD Status
-        description: 'State of the BFD session: up or down (Up or Down if frr-k8s reports it). The value is N/A if the session does not use BFD.'
+        description: 'State of the BFD session: "up" or "down" (capitalized if reported by frr-k8s). The value is "N/A" if the session does not use BFD.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: node
@@ -843,12 +843,12 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.refusedSince
         displayName: Refused Since
-        description: Time since which all attempts to establish the session have failed. Omitted if the session is not failing.
+        description: Time when attempts to establish the session began to fail continuously. Omitted if the session is not failing.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.pendingSettings
         displayName: Pending Settings
-        description: Names of the changed settings that take effect when the session is next established, such as password.
+        description: Names of the settings, such as "password", that have changed but do not take effect until the session is reestablished.
     - name: communities.metallb.io
       version: v1beta1
       kind: Community
@@ -857,10 +857,10 @@ spec:
       specDescriptors:
       - path: communities
         displayName: Communities
-        description: Names and the community values that they stand for.
+        description: List of names, each with the community value that it represents.
       - path: communities[0].name
         displayName: Name
-        description: Name to use in a BGPAdvertisement, such as no-advertise. Must be unique across all Community resources.
+        description: Name to use in a BGPAdvertisement, such as "no-advertise". Must be unique across all Community resources.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: communities[0].value
@@ -872,11 +872,11 @@ spec:
       version: v1beta1
       kind: ConfigurationState
       displayName: Configuration State
-      description: ConfigurationState reports whether the controller or one speaker considers the configuration valid. MetalLB creates one for the controller and one for each speaker. Do not edit it.
+      description: ConfigurationState reports whether the controller or a speaker considers the configuration valid. There is one ConfigurationState for the controller and one for each speaker. Do not edit this resource.
       statusDescriptors:
       - path: result
         displayName: Result
-        description: Valid if the component applied the whole configuration, Invalid if it rejected at least one resource, or Unknown if it has not validated the configuration yet. The rest of the configuration stays in effect when a resource is rejected.
+        description: 'Validation result: "Valid" if the component applied the whole configuration, "Invalid" if it rejected at least one resource, or "Unknown" if it has not validated the configuration yet. The rest of the configuration stays in effect when a resource is rejected.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Valid
         - urn:alm:descriptor:com.tectonic.ui:select:Invalid
@@ -928,7 +928,7 @@ spec:
         description: Status information that upstream MetalLB does not report.
       - path: extensions.quarantined
         displayName: Quarantined
-        description: Addresses that the controller temporarily does not assign, because another host on the network uses them. Reported by the controller only.
+        description: Addresses that are temporarily excluded from assignment because another host on the network uses them. Reported by the controller only.
       - path: extensions.quarantined[0].address
         displayName: Address
         description: Quarantined IP address.
@@ -946,12 +946,12 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.deadNodes
         displayName: Dead Nodes
-        description: Names of the nodes that this speaker considers failed. Reported by speakers only, and only if spec.extensions.nodeFailure of the MetalLB resource is Fast.
+        description: Names of the nodes that this speaker has detected as failed. Reported by speakers only, and only if spec.extensions.nodeFailure is set to "Fast" in the MetalLB resource.
     - name: frrconfigurations.frrk8s.metallb.io
       version: v1beta1
       kind: FRRConfiguration
       displayName: FRR Configuration
-      description: FRRConfiguration defines part of the FRR configuration of the selected nodes. The frr-k8s daemon on each node merges all FRRConfigurations that select the node. With the frr-k8s backends, each speaker maintains one for its node, and you can add your own.
+      description: FRRConfiguration defines part of the FRR configuration of the selected nodes. The frr-k8s daemon on each node merges all FRRConfigurations that select the node. With the frr-k8s backends, each speaker maintains an FRRConfiguration for its node, and you can add your own.
       specDescriptors:
       - path: bgp
         displayName: BGP
@@ -976,7 +976,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bgp.routers[0].prefixes
         displayName: Prefixes
-        description: Prefixes that the router instance originates, in CIDR notation. A neighbor receives a prefix only if its toAdvertise field allows the prefix.
+        description: Prefixes that the router instance originates, in CIDR notation. A neighbor receives a prefix only if the neighbor's toAdvertise field allows it.
       - path: bgp.routers[0].imports
         displayName: Imports
         description: VRFs whose routes are imported into this router instance.
@@ -995,7 +995,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: bgp.routers[0].neighbors[0].dynamicASN
         displayName: Dynamic ASN
-        description: Accepts the ASN that the neighbor sends instead of requiring a specific number. With internal, the neighbor must have the local ASN. With external, it must have a different ASN. Set either asn or dynamicASN.
+        description: Accepts the ASN that the neighbor sends instead of requiring a specific number. If set to "internal", the neighbor must have the local ASN. If set to "external", it must have a different ASN. Set either asn or dynamicASN.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:internal
         - urn:alm:descriptor:com.tectonic.ui:select:external
@@ -1006,12 +1006,12 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: bgp.routers[0].neighbors[0].address
         displayName: Address
-        description: IP address of the neighbor. Set either address or interface.
+        description: IP address of the neighbor. Set either "address" or "interface".
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bgp.routers[0].neighbors[0].interface
         displayName: Interface
-        description: Name of the node's network interface for an unnumbered BGP session. Set either address or interface.
+        description: Name of the node's network interface for an unnumbered BGP session. Set either "address" or "interface".
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bgp.routers[0].neighbors[0].sourceaddress
@@ -1031,7 +1031,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bgp.routers[0].neighbors[0].passwordSecret
         displayName: Password Secret
-        description: Secret that contains the password for TCP MD5 authentication in the key named password. The Secret must have the type kubernetes.io/basic-auth and be in the namespace of frr-k8s. Cannot be combined with password.
+        description: Secret whose "password" key contains the password for TCP MD5 authentication. The Secret must have the type kubernetes.io/basic-auth and be in the namespace of frr-k8s. Cannot be combined with the "password" field.
       - path: bgp.routers[0].neighbors[0].passwordSecret.name
         displayName: Name
         description: Name of the Secret.
@@ -1090,10 +1090,10 @@ spec:
         description: Selects which of the router instance's prefixes are advertised to the neighbor.
       - path: bgp.routers[0].neighbors[0].toAdvertise.allowed.prefixes
         displayName: Prefixes
-        description: Prefixes to advertise if mode is filtered, in CIDR notation. Each must also be listed in the prefixes of the router instance.
+        description: Prefixes to advertise if mode is "filtered", in CIDR notation. Each prefix must also be listed in the "prefixes" field of the router instance.
       - path: bgp.routers[0].neighbors[0].toAdvertise.allowed.mode
         displayName: Mode
-        description: Set to all to advertise all prefixes of the router instance, or to filtered to advertise only the listed prefixes. Defaults to filtered.
+        description: 'Which prefixes to advertise: "all" (every prefix of the router instance) or "filtered" (only the listed prefixes). Defaults to "filtered".'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:all
         - urn:alm:descriptor:com.tectonic.ui:select:filtered
@@ -1107,7 +1107,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: bgp.routers[0].neighbors[0].toAdvertise.withLocalPref[0].prefixes
         displayName: Prefixes
-        description: Prefixes that get this local preference, in CIDR notation. Each must be allowed for the neighbor.
+        description: Prefixes that get this local preference, in CIDR notation. Each prefix must also be allowed by toAdvertise.allowed.
       - path: bgp.routers[0].neighbors[0].toAdvertise.withCommunity
         displayName: With Community
         description: BGP communities to attach to advertised prefixes.
@@ -1118,7 +1118,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bgp.routers[0].neighbors[0].toAdvertise.withCommunity[0].prefixes
         displayName: Prefixes
-        description: Prefixes that get this community, in CIDR notation. Each must be allowed for the neighbor.
+        description: Prefixes that get this community, in CIDR notation. Each prefix must also be allowed by toAdvertise.allowed.
       - path: bgp.routers[0].neighbors[0].toReceive
         displayName: To Receive
         description: Routes to accept from the neighbor. If omitted, no routes are accepted.
@@ -1127,25 +1127,25 @@ spec:
         description: Selects which of the neighbor's routes are accepted.
       - path: bgp.routers[0].neighbors[0].toReceive.allowed.prefixes
         displayName: Prefixes
-        description: Prefix filters that a route must match if mode is filtered. A route must match at least one filter.
+        description: Prefix filters to apply if mode is "filtered". A route is accepted if it matches at least one filter.
       - path: bgp.routers[0].neighbors[0].toReceive.allowed.prefixes[0].prefix
         displayName: Prefix
-        description: Prefix to match, in CIDR notation. Without le and ge, only this exact prefix matches.
+        description: Prefix to match, in CIDR notation. If both "le" and "ge" are omitted, only this exact prefix matches.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bgp.routers[0].neighbors[0].toReceive.allowed.prefixes[0].le
         displayName: Le
-        description: Matches routes within the prefix whose prefix length is less than or equal to this value, from 1 to 128.
+        description: Maximum prefix length that a route within the prefix can have and still match, from 1 to 128.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: bgp.routers[0].neighbors[0].toReceive.allowed.prefixes[0].ge
         displayName: Ge
-        description: Matches routes within the prefix whose prefix length is greater than or equal to this value, from 1 to 128.
+        description: Minimum prefix length that a route within the prefix must have to match, from 1 to 128.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: bgp.routers[0].neighbors[0].toReceive.allowed.mode
         displayName: Mode
-        description: Set to all to accept all routes, or to filtered to accept only routes that match the listed prefixes. Defaults to filtered.
+        description: 'Which routes to accept: "all" (every route) or "filtered" (only routes that match the listed prefixes). Defaults to "filtered".'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:all
         - urn:alm:descriptor:com.tectonic.ui:select:filtered
@@ -1169,7 +1169,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: bgp.bfdProfiles[0].detectMultiplier
         displayName: Detect Multiplier
-        description: Number of consecutive control packets that the peer can miss before it declares the session down, from 2 to 255. Defaults to 3. The peer's detection time is this number multiplied by the negotiated transmit interval.
+        description: Number of consecutive missed control packets, from 2 to 255, after which the peer declares the session down. Defaults to 3. The peer's detection time is this number multiplied by the negotiated transmit interval.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: bgp.bfdProfiles[0].echoInterval
@@ -1197,7 +1197,7 @@ spec:
         description: Text in FRR's own configuration syntax to append to the generated configuration. An error in this text can prevent FRR from loading the configuration.
       - path: raw.priority
         displayName: Priority
-        description: Order in which the text is appended if several FRRConfigurations select a node. Text with a higher priority is appended later.
+        description: Determines the order in which raw text is appended if several FRRConfigurations select the same node. Text with a higher priority is appended later.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: raw.rawConfig
@@ -1221,7 +1221,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: nodeSelector.matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: nodeSelector.matchExpressions[0].values
@@ -1235,14 +1235,14 @@ spec:
       specDescriptors:
       - path: logLevel
         displayName: Log Level
-        description: 'Log level of the frr-k8s daemons: all, debug, info, warn, error, or none.'
+        description: 'Log level of the frr-k8s daemons: "all", "debug", "info", "warn", "error", or "none".'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
     - name: frrnodestates.frrk8s.metallb.io
       version: v1beta1
       kind: FRRNodeState
       displayName: FRR Node State
-      description: FRRNodeState reports the state of FRR on the node with the same name. The frr-k8s daemon creates it. Do not edit it.
+      description: FRRNodeState reports the state of FRR on one node and has the same name as that node. It is created by the frr-k8s daemon. Do not edit this resource.
       statusDescriptors:
       - path: runningConfig
         displayName: Running Config
@@ -1251,12 +1251,12 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: lastConversionResult
         displayName: Last Conversion Result
-        description: Result of the last attempt to merge the node's FRRConfigurations into an FRR configuration. The value is success or an error message.
+        description: Result of the last attempt to merge the node's FRRConfigurations into an FRR configuration. The value is "success" or an error message.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: lastReloadResult
         displayName: Last Reload Result
-        description: Result of the last attempt to load the configuration into FRR. The value is success or an error message.
+        description: Result of the last attempt to load the configuration into FRR. The value is "success" or an error message.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
     - name: ipaddresspools.metallb.io
@@ -1280,7 +1280,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: serviceAllocation
         displayName: Service Allocation
-        description: Restricts the pool to certain namespaces or Services and sets its priority among matching pools. A Service must satisfy both the namespace and the Service restrictions. MetalLB tries matching pools that have this field before pools that do not. If omitted, any Service can use the pool.
+        description: Restricts the pool to certain namespaces or Services and sets its priority among matching pools. A Service must satisfy both the namespace and the Service restrictions. Among the pools that match a Service, those that set this field are tried first. If omitted, any Service can use the pool.
       - path: serviceAllocation.priority
         displayName: Priority
         description: Priority of the pool if several pools with serviceAllocation match a Service. Lower numbers are tried first, and 1 is the highest priority. Pools with priority 0, the default, are tried last. Pools with equal priority are tried in name order.
@@ -1291,7 +1291,7 @@ spec:
         description: Names of the namespaces whose Services can use the pool. If both this field and namespaceSelectors are empty, all namespaces can use it.
       - path: serviceAllocation.namespaceSelectors
         displayName: Namespace Selectors
-        description: Label selectors for the namespaces whose Services can use the pool, in addition to those listed in namespaces. A namespace must match at least one selector.
+        description: Label selectors for the namespaces whose Services can use the pool, in addition to those listed in the "namespaces" field. A namespace must match at least one selector.
       - path: serviceAllocation.namespaceSelectors[0].matchLabels
         displayName: Match Labels
         description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
@@ -1305,7 +1305,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: serviceAllocation.namespaceSelectors[0].matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: serviceAllocation.namespaceSelectors[0].matchExpressions[0].values
@@ -1327,7 +1327,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: serviceAllocation.serviceSelectors[0].matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: serviceAllocation.serviceSelectors[0].matchExpressions[0].values
@@ -1379,7 +1379,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: ipAddressPoolSelectors[0].matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: ipAddressPoolSelectors[0].matchExpressions[0].values
@@ -1401,7 +1401,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: nodeSelectors[0].matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: nodeSelectors[0].matchExpressions[0].values
@@ -1426,7 +1426,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: serviceSelectors[0].matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: serviceSelectors[0].matchExpressions[0].values
@@ -1434,10 +1434,10 @@ spec:
         description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: preferredNodeSelectors
         displayName: Preferred Node Selectors
-        description: Preferences for the node that announces an address. The weights of all entries that match a node are added up, and eligible nodes with the highest total are chosen first. Other eligible nodes remain available for failover.
+        description: Preferences for the node that announces an address. A node's score is the sum of the weights of the entries that match it. Eligible nodes with the highest score are chosen first. Other eligible nodes remain available for failover.
       - path: preferredNodeSelectors[0].weight
         displayName: Weight
-        description: Weight that is added to the total of each matching node, from 1 to 100.
+        description: Weight to add to the score of each matching node, from 1 to 100.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: preferredNodeSelectors[0].preference
@@ -1456,7 +1456,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: preferredNodeSelectors[0].preference.matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: preferredNodeSelectors[0].preference.matchExpressions[0].values
@@ -1467,21 +1467,21 @@ spec:
         description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
       - path: extensions.duplicateAddressDetection
         displayName: Duplicate Address Detection
-        description: 'Whether to check that no other host on the network uses a newly assigned address before announcing it: Enabled (the default) or Disabled. The check takes about 0.3 seconds and does not delay failover.'
+        description: 'Whether to check for other hosts that use a newly assigned address before the address is announced: "Enabled" (the default) or "Disabled". The check takes about 0.3 seconds and does not delay failover.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Enabled
         - urn:alm:descriptor:com.tectonic.ui:select:Disabled
       - path: extensions.gratuitousRefreshSeconds
         displayName: Gratuitous Refresh Seconds
-        description: Interval at which to repeat gratuitous ARP and unsolicited NDP messages for each address, in seconds, from 10 to 86400. If omitted, spec.speakerGratuitousARPInterval of the MetalLB resource applies, and by default the messages are not repeated periodically.
+        description: Interval at which to repeat gratuitous ARP and unsolicited NDP messages for each address, in seconds, from 10 to 86400. If omitted, spec.speakerGratuitousARPInterval of the MetalLB resource applies. If neither field is set, the messages are not repeated periodically.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: extensions.drainOn
         displayName: Drain On
-        description: Node states that move addresses to another node, provided that another eligible node exists. Cordoned means that the node is unschedulable. OutOfService means that it has the node.kubernetes.io/out-of-service taint. The other values are Node conditions that require Kubernetes 1.37 or later. If omitted, none of these states has an effect.
+        description: Node states that move addresses to another node, provided that another eligible node exists. "Cordoned" means that the node is unschedulable. "OutOfService" means that the node has the node.kubernetes.io/out-of-service taint. The other values are Node conditions and require Kubernetes 1.37 or later. If omitted, none of these states has an effect.
       - path: extensions.ownership
         displayName: Ownership
-        description: How addresses are distributed among nodes. With Upstream, the default, a hash determines the node, so a node that recovers takes its addresses back. With Balanced, a new address goes to the node that has the fewest addresses, and stays there until the node fails or is drained, or until you run "metallb rebalance". Balanced takes effect only when all speakers support it. The lowercase spellings are deprecated but still accepted.
+        description: How addresses are distributed among nodes. With "Upstream", the default, a hash determines the node, so a node that recovers takes its addresses back. With "Balanced", a new address goes to the node that has the fewest addresses, and stays there until the node fails or is drained, or until you run "metallb rebalance". "Balanced" takes effect only when all speakers support it. The lowercase forms of these values are deprecated but still accepted.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Upstream
         - urn:alm:descriptor:com.tectonic.ui:select:Balanced
@@ -1489,13 +1489,13 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:select:balanced
       - path: extensions.onRestart
         displayName: On Restart
-        description: What happens to a node's addresses while its speaker restarts. With Keep, the default, the addresses stay on the node and another node responds to ARP and NDP requests on its behalf, so connections stay open. With Move, the addresses fail over to another node. Use Move if your switches use dynamic ARP inspection.
+        description: What happens to a node's addresses while its speaker restarts. With "Keep", the default, the addresses stay on the node and another node responds to ARP and NDP requests on its behalf, so connections stay open. With "Move", the addresses fail over to another node. Use "Move" if your switches use dynamic ARP inspection.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Keep
         - urn:alm:descriptor:com.tectonic.ui:select:Move
       - path: extensions.addressResolution
         displayName: Address Resolution
-        description: 'Whether nodes respond to ARP and NDP requests for the addresses: Enabled (the default) or Disabled. Use Disabled together with floatingIPHook in cloud networks that do not learn addresses from ARP.'
+        description: 'Whether nodes respond to ARP and NDP requests for the addresses: "Enabled" (the default) or "Disabled". Use "Disabled" together with floatingIPHook in cloud networks that do not learn addresses from ARP.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Enabled
         - urn:alm:descriptor:com.tectonic.ui:select:Disabled
@@ -1531,7 +1531,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.floatingIPs[0].previousNode
         displayName: Previous Node
-        description: Name of the previous node that the endpoint accepted for this address.
+        description: Name of the node that previously held this address, as last accepted by the endpoint.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.floatingIPs[0].number
@@ -1541,7 +1541,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: extensions.floatingIPs[0].state
         displayName: State
-        description: Calling while MetalLB is still trying to call the endpoint, or Accepted after the endpoint has accepted the move.
+        description: 'State of the call: "Calling" while the controller is still trying to call the endpoint, or "Accepted" after the endpoint has accepted the move.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Calling
         - urn:alm:descriptor:com.tectonic.ui:select:Accepted
@@ -1554,7 +1554,7 @@ spec:
       version: v1beta1
       kind: MetalLB
       displayName: MetalLB
-      description: MetalLB instructs the operator to deploy the controller and the speakers. The resource must be named metallb and be in the operator's namespace. Deleting it removes these components, but keeps the pools, peers, and advertisements.
+      description: The MetalLB resource instructs the operator to deploy the controller and the speakers. It must be named "metallb" and be in the operator's namespace. Deleting it removes these components, but keeps the pools, peers, and advertisements.
       resources:
       - kind: ConfigMap
         name: ""
@@ -1585,17 +1585,17 @@ spec:
         description: Additional tolerations for the speaker Pods. Speakers always tolerate the NoSchedule taints of control plane nodes.
       - path: speakerTolerations[0].key
         displayName: Key
-        description: Taint key to tolerate. An empty key with the Exists operator matches all taints.
+        description: Taint key to tolerate. If the key is empty and the operator is "Exists", the toleration matches all taints.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerTolerations[0].operator
         displayName: Operator
-        description: 'How the taint''s value is compared: Equal (the default) or Exists, which matches any value.'
+        description: 'How the taint''s value is compared: "Equal" (the default) or "Exists", which matches any value.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerTolerations[0].value
         displayName: Value
-        description: Taint value to tolerate. Must be empty if the operator is Exists.
+        description: Taint value to tolerate. Must be empty if the operator is "Exists".
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerTolerations[0].effect
@@ -1610,7 +1610,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: logLevel
         displayName: Log Level
-        description: 'Log level of the controller and the speakers: all, debug, info, warn, error, or none. Defaults to info.'
+        description: 'Log level of the controller and the speakers: "all", "debug", "info", "warn", "error", or "none". Defaults to "info".'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:all
         - urn:alm:descriptor:com.tectonic.ui:select:debug
@@ -1626,17 +1626,17 @@ spec:
         description: Tolerations for the controller Pods.
       - path: controllerTolerations[0].key
         displayName: Key
-        description: Taint key to tolerate. An empty key with the Exists operator matches all taints.
+        description: Taint key to tolerate. If the key is empty and the operator is "Exists", the toleration matches all taints.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerTolerations[0].operator
         displayName: Operator
-        description: 'How the taint''s value is compared: Equal (the default) or Exists, which matches any value.'
+        description: 'How the taint''s value is compared: "Equal" (the default) or "Exists", which matches any value.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerTolerations[0].value
         displayName: Value
-        description: Taint value to tolerate. Must be empty if the operator is Exists.
+        description: Taint value to tolerate. Must be empty if the operator is "Exists".
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerTolerations[0].effect
@@ -1654,7 +1654,7 @@ spec:
         description: Scheduling, resource, and annotation settings for the controller Pods.
       - path: controllerConfig.priorityClassName
         displayName: Priority Class Name
-        description: Name of the PriorityClass for the controller Pods. Defaults to system-cluster-critical if the namespace allows that class. Set an empty string to use no class.
+        description: Name of the PriorityClass for the controller Pods. Defaults to system-cluster-critical if the namespace allows that class. To use no PriorityClass, set this field to an empty string.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.runtimeClassName
@@ -1689,7 +1689,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, DoesNotExist, Gt, or Lt.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, DoesNotExist, Gt, or Lt.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchExpressions[0].values
@@ -1705,7 +1705,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchFields[0].operator
         displayName: Operator
-        description: 'How the field is compared with values: In or NotIn.'
+        description: 'How the node field is compared with the "values" field: In or NotIn.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchFields[0].values
@@ -1727,7 +1727,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, DoesNotExist, Gt, or Lt.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, DoesNotExist, Gt, or Lt.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions[0].values
@@ -1743,7 +1743,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields[0].operator
         displayName: Operator
-        description: 'How the field is compared with values: In or NotIn.'
+        description: 'How the node field is compared with the "values" field: In or NotIn.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields[0].values
@@ -1781,7 +1781,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].values
@@ -1792,7 +1792,7 @@ spec:
         description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector
         displayName: Namespace Selector
-        description: Label selector for the namespaces of the other Pods, in addition to those listed in namespaces. An empty selector matches all namespaces.
+        description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions
         displayName: Match Expressions
         description: Requirements on the labels of an object. All requirements must be met.
@@ -1803,7 +1803,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].values
@@ -1817,7 +1817,7 @@ spec:
         description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.matchLabelKeys
         displayName: Match Label Keys
-        description: Label keys for which the other Pods must have the same value as the Pod being scheduled.
+        description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
       - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.mismatchLabelKeys
         displayName: Mismatch Label Keys
         description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
@@ -1842,7 +1842,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].values
@@ -1853,7 +1853,7 @@ spec:
         description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector
         displayName: Namespace Selector
-        description: Label selector for the namespaces of the other Pods, in addition to those listed in namespaces. An empty selector matches all namespaces.
+        description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
       - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions
         displayName: Match Expressions
         description: Requirements on the labels of an object. All requirements must be met.
@@ -1864,7 +1864,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].values
@@ -1878,7 +1878,7 @@ spec:
         description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
       - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].matchLabelKeys
         displayName: Match Label Keys
-        description: Label keys for which the other Pods must have the same value as the Pod being scheduled.
+        description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
       - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].mismatchLabelKeys
         displayName: Mismatch Label Keys
         description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
@@ -1914,7 +1914,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].values
@@ -1925,7 +1925,7 @@ spec:
         description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector
         displayName: Namespace Selector
-        description: Label selector for the namespaces of the other Pods, in addition to those listed in namespaces. An empty selector matches all namespaces.
+        description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions
         displayName: Match Expressions
         description: Requirements on the labels of an object. All requirements must be met.
@@ -1936,7 +1936,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].values
@@ -1950,7 +1950,7 @@ spec:
         description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.matchLabelKeys
         displayName: Match Label Keys
-        description: Label keys for which the other Pods must have the same value as the Pod being scheduled.
+        description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
       - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.mismatchLabelKeys
         displayName: Mismatch Label Keys
         description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
@@ -1975,7 +1975,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].values
@@ -1986,7 +1986,7 @@ spec:
         description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector
         displayName: Namespace Selector
-        description: Label selector for the namespaces of the other Pods, in addition to those listed in namespaces. An empty selector matches all namespaces.
+        description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
       - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions
         displayName: Match Expressions
         description: Requirements on the labels of an object. All requirements must be met.
@@ -1997,7 +1997,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].values
@@ -2011,7 +2011,7 @@ spec:
         description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
       - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].matchLabelKeys
         displayName: Match Label Keys
-        description: Label keys for which the other Pods must have the same value as the Pod being scheduled.
+        description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
       - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].mismatchLabelKeys
         displayName: Mismatch Label Keys
         description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
@@ -2020,7 +2020,7 @@ spec:
         description: Annotations to add to the controller Pods.
       - path: controllerConfig.resources
         displayName: Resources
-        description: CPU and memory requests and limits for the controller container, in the same format as in a Pod. If omitted, the container has no limits, and requests 100m of CPU if the Pod has a system-critical priority class.
+        description: CPU and memory requests and limits for the controller container, in the same format as in a Pod. If omitted, the container has no limits. In that case, it requests 100m of CPU if the Pod has a system-critical priority class.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:resourceRequirements
       - path: controllerConfig.resources.claims
@@ -2047,7 +2047,7 @@ spec:
         description: Scheduling, resource, and annotation settings for the speaker Pods.
       - path: speakerConfig.priorityClassName
         displayName: Priority Class Name
-        description: Name of the PriorityClass for the speaker Pods. Defaults to system-node-critical if the namespace allows that class. Set an empty string to use no class.
+        description: Name of the PriorityClass for the speaker Pods. Defaults to system-node-critical if the namespace allows that class. To use no PriorityClass, set this field to an empty string.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.runtimeClassName
@@ -2082,7 +2082,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, DoesNotExist, Gt, or Lt.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, DoesNotExist, Gt, or Lt.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchExpressions[0].values
@@ -2098,7 +2098,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchFields[0].operator
         displayName: Operator
-        description: 'How the field is compared with values: In or NotIn.'
+        description: 'How the node field is compared with the "values" field: In or NotIn.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchFields[0].values
@@ -2120,7 +2120,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, DoesNotExist, Gt, or Lt.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, DoesNotExist, Gt, or Lt.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions[0].values
@@ -2136,7 +2136,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields[0].operator
         displayName: Operator
-        description: 'How the field is compared with values: In or NotIn.'
+        description: 'How the node field is compared with the "values" field: In or NotIn.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields[0].values
@@ -2174,7 +2174,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].values
@@ -2185,7 +2185,7 @@ spec:
         description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector
         displayName: Namespace Selector
-        description: Label selector for the namespaces of the other Pods, in addition to those listed in namespaces. An empty selector matches all namespaces.
+        description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions
         displayName: Match Expressions
         description: Requirements on the labels of an object. All requirements must be met.
@@ -2196,7 +2196,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].values
@@ -2210,7 +2210,7 @@ spec:
         description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.matchLabelKeys
         displayName: Match Label Keys
-        description: Label keys for which the other Pods must have the same value as the Pod being scheduled.
+        description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
       - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.mismatchLabelKeys
         displayName: Mismatch Label Keys
         description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
@@ -2235,7 +2235,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].values
@@ -2246,7 +2246,7 @@ spec:
         description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector
         displayName: Namespace Selector
-        description: Label selector for the namespaces of the other Pods, in addition to those listed in namespaces. An empty selector matches all namespaces.
+        description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
       - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions
         displayName: Match Expressions
         description: Requirements on the labels of an object. All requirements must be met.
@@ -2257,7 +2257,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].values
@@ -2271,7 +2271,7 @@ spec:
         description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
       - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].matchLabelKeys
         displayName: Match Label Keys
-        description: Label keys for which the other Pods must have the same value as the Pod being scheduled.
+        description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
       - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].mismatchLabelKeys
         displayName: Mismatch Label Keys
         description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
@@ -2307,7 +2307,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].values
@@ -2318,7 +2318,7 @@ spec:
         description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector
         displayName: Namespace Selector
-        description: Label selector for the namespaces of the other Pods, in addition to those listed in namespaces. An empty selector matches all namespaces.
+        description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions
         displayName: Match Expressions
         description: Requirements on the labels of an object. All requirements must be met.
@@ -2329,7 +2329,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].values
@@ -2343,7 +2343,7 @@ spec:
         description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.matchLabelKeys
         displayName: Match Label Keys
-        description: Label keys for which the other Pods must have the same value as the Pod being scheduled.
+        description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
       - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.mismatchLabelKeys
         displayName: Mismatch Label Keys
         description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
@@ -2368,7 +2368,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].values
@@ -2379,7 +2379,7 @@ spec:
         description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
       - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector
         displayName: Namespace Selector
-        description: Label selector for the namespaces of the other Pods, in addition to those listed in namespaces. An empty selector matches all namespaces.
+        description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
       - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions
         displayName: Match Expressions
         description: Requirements on the labels of an object. All requirements must be met.
@@ -2390,7 +2390,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].operator
         displayName: Operator
-        description: 'How the label is compared with values: In, NotIn, Exists, or DoesNotExist.'
+        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].values
@@ -2404,7 +2404,7 @@ spec:
         description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
       - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].matchLabelKeys
         displayName: Match Label Keys
-        description: Label keys for which the other Pods must have the same value as the Pod being scheduled.
+        description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
       - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].mismatchLabelKeys
         displayName: Mismatch Label Keys
         description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
@@ -2413,7 +2413,7 @@ spec:
         description: Annotations to add to the speaker Pods.
       - path: speakerConfig.resources
         displayName: Resources
-        description: CPU and memory requests and limits for the speaker container, in the same format as in a Pod. If omitted, the container has no limits, and requests 100m of CPU if the Pod has a system-critical priority class.
+        description: CPU and memory requests and limits for the speaker container, in the same format as in a Pod. If omitted, the container has no limits. In that case, it requests 100m of CPU if the Pod has a system-critical priority class.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:resourceRequirements
       - path: speakerConfig.resources.claims
@@ -2442,7 +2442,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bgpBackend
         displayName: BGP Backend
-        description: 'BGP implementation to use: native (built into the speaker), frr (FRR in the speaker Pod), frr-k8s (deployed by the operator), or frr-k8s-external (deployed separately). If omitted, existing speakers keep their backend. New installations use native, or frr-k8s-external if the operator runs with DEPLOY_FRRK8S_FROM_CNO set to true.'
+        description: 'BGP implementation to use: "native" (built into the speaker), "frr" (FRR in the speaker Pod), "frr-k8s" (deployed by the operator), or "frr-k8s-external" (deployed separately). If omitted, existing speakers keep their backend. New installations use "native", or "frr-k8s-external" if the operator runs with DEPLOY_FRRK8S_FROM_CNO set to true.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: speakerGratuitousARPInterval
@@ -2455,15 +2455,15 @@ spec:
         description: Settings for the frr-k8s and frr-k8s-external backends.
       - path: frrk8sConfig.alwaysBlock
         displayName: Always Block
-        description: CIDR blocks for which frr-k8s never accepts routes from a peer, such as the Pod and Service networks. Applies only if bgpBackend is frr-k8s.
+        description: CIDR blocks to protect, such as the Pod and Service networks. The frr-k8s daemons never accept routes to these blocks from a peer. Applies only if bgpBackend is "frr-k8s".
       - path: frrk8sConfig.namespace
         displayName: Namespace
-        description: Namespace that frr-k8s runs in if bgpBackend is frr-k8s-external. Required for that backend, unless the operator has the FRRK8S_EXTERNAL_NAMESPACE environment variable.
+        description: Namespace that frr-k8s runs in if bgpBackend is "frr-k8s-external". Required for that backend, unless the operator has the FRRK8S_EXTERNAL_NAMESPACE environment variable.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: frrk8sConfig.secretPassthrough
         displayName: Secret Passthrough
-        description: Whether to pass the passwordSecret reference of a BGPPeer to frr-k8s instead of the password itself. The Secret must then exist in the namespace of frr-k8s. Applies only if bgpBackend is frr-k8s-external. Defaults to false.
+        description: Whether to pass the passwordSecret reference of a BGPPeer to frr-k8s instead of the password itself. The Secret must then exist in the namespace of frr-k8s. Applies only if bgpBackend is "frr-k8s-external". Defaults to false.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: extensions
@@ -2471,7 +2471,7 @@ spec:
         description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
       - path: extensions.gossipProfile
         displayName: Gossip Profile
-        description: How quickly speakers detect a failed node. If omitted, detection takes about 1 second when all speakers support fast detection, and about 6 seconds otherwise. With Upstream, it always takes about 6 seconds. With Fast, it takes about 1 second even alongside upstream MetalLB speakers, at the cost of about four times as much gossip traffic. The lowercase spellings are deprecated but still accepted.
+        description: How quickly speakers detect a failed node. If omitted, detection takes about 1 second when all speakers support fast detection, and about 6 seconds otherwise. With "Upstream", it always takes about 6 seconds. With "Fast", it takes about 1 second even alongside upstream MetalLB speakers, at the cost of about four times as much gossip traffic. The lowercase forms of these values are deprecated but still accepted.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Upstream
         - urn:alm:descriptor:com.tectonic.ui:select:Fast
@@ -2479,7 +2479,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:select:fast
       - path: extensions.bmpCollector
         displayName: BMP Collector
-        description: BGP Monitoring Protocol (BMP, RFC 7854) collector that the speakers report their sessions and advertised routes to. Supported by the native backend only.
+        description: BGP Monitoring Protocol (BMP, RFC 7854) collector to which the speakers report their sessions and advertised routes. Supported by the native backend only.
       - path: extensions.bmpCollector.address
         displayName: Address
         description: IPv4 or IPv6 address of the collector. Host names are not supported.
@@ -2492,7 +2492,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: extensions.bfdScheduling
         displayName: BFD Scheduling
-        description: 'CPU scheduling policy of the speaker''s BFD thread: Normal (the default) or Realtime. Realtime runs BFD ahead of ordinary processes, which prevents false failures with short BFD intervals on busy nodes, and adds the SYS_NICE capability to the speakers. Supported by the native backend only. The lowercase spellings are deprecated but still accepted.'
+        description: 'CPU scheduling policy of the speaker''s BFD thread: "Normal" (the default) or "Realtime". With "Realtime", BFD takes priority over ordinary processes, which prevents false failure detections on busy nodes with short BFD intervals. "Realtime" also adds the SYS_NICE capability to the speakers. Supported by the native backend only. The lowercase forms of these values are deprecated but still accepted.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Normal
         - urn:alm:descriptor:com.tectonic.ui:select:Realtime
@@ -2500,13 +2500,13 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:select:realtime
       - path: extensions.nodeFailure
         displayName: Node Failure
-        description: Set to Fast to remove the Pods of a failed node from Services within about 2 seconds, instead of the 40 to 50 seconds that Kubernetes takes. When a majority of the speakers report the node as failed, the controller sets the Ready condition of these Pods to False. Database operators that watch Pod readiness can then also fail over sooner. Requires Kubernetes 1.30 or later and at least three nodes. The lowercase spelling is deprecated but still accepted.
+        description: If set to "Fast", the Pods of a failed node are removed from Service endpoints within about 2 seconds, instead of the 40 to 50 seconds that Kubernetes takes. When a majority of the speakers report the node as failed, the controller sets the Ready condition of these Pods to False. Database operators that watch Pod readiness can then also fail over sooner. Requires Kubernetes 1.30 or later and at least three nodes. The lowercase value "fast" is deprecated but still accepted.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Fast
         - urn:alm:descriptor:com.tectonic.ui:select:fast
       - path: extensions.hostRules
         displayName: Host Rules
-        description: 'Whether announced addresses behave like host addresses: Enabled or Disabled (the default). If enabled, an address responds to ping while one of its Services is working, and rejects connections to ports that no Service uses. Each speaker then maintains the nftables table "inet metallb" and has the NET_ADMIN capability. Requires kube-proxy in nftables or iptables mode.'
+        description: 'Whether announced addresses behave like host addresses: "Enabled" or "Disabled" (the default). If enabled, an address responds to ping while one of its Services is working, and rejects connections to ports that no Service uses. Each speaker then maintains the nftables table "inet metallb" and has the NET_ADMIN capability. Requires kube-proxy in nftables or iptables mode.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Enabled
         - urn:alm:descriptor:com.tectonic.ui:select:Disabled
@@ -2552,7 +2552,7 @@ spec:
       version: v1beta1
       kind: ServiceBGPStatus
       displayName: Service BGP Status
-      description: ServiceBGPStatus reports the BGP peers that one node advertises a Service to. Speakers create it in MetalLB's namespace. Do not edit it.
+      description: ServiceBGPStatus lists the BGP peers to which one node advertises a Service. Speakers create it in MetalLB's namespace. Do not edit this resource.
       statusDescriptors:
       - path: node
         displayName: Node
@@ -2576,7 +2576,7 @@ spec:
       version: v1beta1
       kind: ServiceL2Status
       displayName: Service L2 Status
-      description: ServiceL2Status reports the node that announces a Service in layer 2 mode. Speakers create it in MetalLB's namespace. Do not edit it.
+      description: ServiceL2Status reports the node that announces a Service in layer 2 mode. Speakers create it in MetalLB's namespace. Do not edit this resource.
       statusDescriptors:
       - path: node
         displayName: Node
@@ -2647,12 +2647,12 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.previous.gapMilliseconds
         displayName: Gap Milliseconds
-        description: Upper bound on the time during which no node announced the Service, in milliseconds, measured from the last contact with the previous node.
+        description: Upper bound on how long the Service went unannounced, in milliseconds. It is measured from the last contact with the previous node.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: extensions.addresses
         displayName: Addresses
-        description: Addresses of the Service that this node owns. Reported only with Balanced ownership and for Services that have several addresses per IP family. If omitted, the node owns all addresses of the Service.
+        description: Addresses of the Service that this node owns. Reported only if ownership is "Balanced", and only for Services that have several addresses per IP family. If omitted, the node owns all addresses of the Service.
       - path: extensions.addresses[0].address
         displayName: Address
         description: IP address that this node owns.

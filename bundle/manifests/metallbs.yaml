@@ -33,9 +33,9 @@ spec:
       openAPIV3Schema:
         type: object
         description: >-
-          MetalLB instructs the operator to deploy the controller and the speakers. The resource must be named metallb
-          and be in the operator's namespace. Deleting it removes these components, but keeps the pools, peers, and
-          advertisements.
+          The MetalLB resource instructs the operator to deploy the controller and the speakers. It must be named
+          "metallb" and be in the operator's namespace. Deleting it removes these components, but keeps the pools,
+          peers, and advertisements.
         properties:
           apiVersion:
             type: string
@@ -71,14 +71,16 @@ spec:
                   properties:
                     key:
                       type: string
-                      description: Taint key to tolerate. An empty key with the Exists operator matches all taints.
+                      description: >-
+                        Taint key to tolerate. If the key is empty and the operator is "Exists", the toleration matches
+                        all taints.
                     operator:
                       type: string
                       description: >-
-                        How the taint's value is compared: Equal (the default) or Exists, which matches any value.
+                        How the taint's value is compared: "Equal" (the default) or "Exists", which matches any value.
                     value:
                       type: string
-                      description: Taint value to tolerate. Must be empty if the operator is Exists.
+                      description: Taint value to tolerate. Must be empty if the operator is "Exists".
                     effect:
                       type: string
                       description: >-
@@ -93,8 +95,8 @@ spec:
               logLevel:
                 type: string
                 description: >-
-                  Log level of the controller and the speakers: all, debug, info, warn, error, or none. Defaults to
-                  info.
+                  Log level of the controller and the speakers: "all", "debug", "info", "warn", "error", or "none".
+                  Defaults to "info".
                 enum: [all, debug, info, warn, error, none]
               controllerNodeSelector:
                 type: object
@@ -112,14 +114,16 @@ spec:
                   properties:
                     key:
                       type: string
-                      description: Taint key to tolerate. An empty key with the Exists operator matches all taints.
+                      description: >-
+                        Taint key to tolerate. If the key is empty and the operator is "Exists", the toleration matches
+                        all taints.
                     operator:
                       type: string
                       description: >-
-                        How the taint's value is compared: Equal (the default) or Exists, which matches any value.
+                        How the taint's value is compared: "Equal" (the default) or "Exists", which matches any value.
                     value:
                       type: string
-                      description: Taint value to tolerate. Must be empty if the operator is Exists.
+                      description: Taint value to tolerate. Must be empty if the operator is "Exists".
                     effect:
                       type: string
                       description: >-
@@ -140,7 +144,7 @@ spec:
                     type: string
                     description: >-
                       Name of the PriorityClass for the controller Pods. Defaults to system-cluster-critical if the
-                      namespace allows that class. Set an empty string to use no class.
+                      namespace allows that class. To use no PriorityClass, set this field to an empty string.
                   runtimeClassName:
                     type: string
                     description: >-
@@ -190,8 +194,8 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the label is compared with values: In, NotIn, Exists, DoesNotExist,
-                                              Gt, or Lt.
+                                              How the label is compared with the "values" field: In, NotIn, Exists,
+                                              DoesNotExist, Gt, or Lt.
                                           values:
                                             type: array
                                             description: >-
@@ -215,7 +219,7 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the field is compared with values: In or NotIn.
+                                              How the node field is compared with the "values" field: In or NotIn.
                                           values:
                                             type: array
                                             description: >-
@@ -255,8 +259,8 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the label is compared with values: In, NotIn, Exists, DoesNotExist,
-                                              Gt, or Lt.
+                                              How the label is compared with the "values" field: In, NotIn, Exists,
+                                              DoesNotExist, Gt, or Lt.
                                           values:
                                             type: array
                                             description: >-
@@ -280,7 +284,7 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the field is compared with values: In or NotIn.
+                                              How the node field is compared with the "values" field: In or NotIn.
                                           values:
                                             type: array
                                             description: >-
@@ -337,8 +341,8 @@ spec:
                                               operator:
                                                 type: string
                                                 description: >-
-                                                  How the label is compared with values: In, NotIn, Exists, or
-                                                  DoesNotExist.
+                                                  How the label is compared with the "values" field: In, NotIn, Exists,
+                                                  or DoesNotExist.
                                               values:
                                                 type: array
                                                 description: >-
@@ -356,7 +360,7 @@ spec:
                                       type: object
                                       description: >-
                                         Label selector for the namespaces of the other Pods, in addition to those listed
-                                        in namespaces. An empty selector matches all namespaces.
+                                        in the "namespaces" field. An empty selector matches all namespaces.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
@@ -374,8 +378,8 @@ spec:
                                               operator:
                                                 type: string
                                                 description: >-
-                                                  How the label is compared with values: In, NotIn, Exists, or
-                                                  DoesNotExist.
+                                                  How the label is compared with the "values" field: In, NotIn, Exists,
+                                                  or DoesNotExist.
                                               values:
                                                 type: array
                                                 description: >-
@@ -399,8 +403,8 @@ spec:
                                     matchLabelKeys:
                                       type: array
                                       description: >-
-                                        Label keys for which the other Pods must have the same value as the Pod being
-                                        scheduled.
+                                        Keys of labels whose values must be the same on the other Pods as on the Pod
+                                        being scheduled.
                                       x-kubernetes-list-type: atomic
                                       items: {type: string}
                                     mismatchLabelKeys:
@@ -445,7 +449,8 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                              How the label is compared with the "values" field: In, NotIn, Exists, or
+                                              DoesNotExist.
                                           values:
                                             type: array
                                             description: >-
@@ -463,7 +468,7 @@ spec:
                                   type: object
                                   description: >-
                                     Label selector for the namespaces of the other Pods, in addition to those listed in
-                                    namespaces. An empty selector matches all namespaces.
+                                    the "namespaces" field. An empty selector matches all namespaces.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
@@ -481,7 +486,8 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                              How the label is compared with the "values" field: In, NotIn, Exists, or
+                                              DoesNotExist.
                                           values:
                                             type: array
                                             description: >-
@@ -505,7 +511,7 @@ spec:
                                 matchLabelKeys:
                                   type: array
                                   description: >-
-                                    Label keys for which the other Pods must have the same value as the Pod being
+                                    Keys of labels whose values must be the same on the other Pods as on the Pod being
                                     scheduled.
                                   x-kubernetes-list-type: atomic
                                   items: {type: string}
@@ -566,8 +572,8 @@ spec:
                                               operator:
                                                 type: string
                                                 description: >-
-                                                  How the label is compared with values: In, NotIn, Exists, or
-                                                  DoesNotExist.
+                                                  How the label is compared with the "values" field: In, NotIn, Exists,
+                                                  or DoesNotExist.
                                               values:
                                                 type: array
                                                 description: >-
@@ -585,7 +591,7 @@ spec:
                                       type: object
                                       description: >-
                                         Label selector for the namespaces of the other Pods, in addition to those listed
-                                        in namespaces. An empty selector matches all namespaces.
+                                        in the "namespaces" field. An empty selector matches all namespaces.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
@@ -603,8 +609,8 @@ spec:
                                               operator:
                                                 type: string
                                                 description: >-
-                                                  How the label is compared with values: In, NotIn, Exists, or
-                                                  DoesNotExist.
+                                                  How the label is compared with the "values" field: In, NotIn, Exists,
+                                                  or DoesNotExist.
                                               values:
                                                 type: array
                                                 description: >-
@@ -628,8 +634,8 @@ spec:
                                     matchLabelKeys:
                                       type: array
                                       description: >-
-                                        Label keys for which the other Pods must have the same value as the Pod being
-                                        scheduled.
+                                        Keys of labels whose values must be the same on the other Pods as on the Pod
+                                        being scheduled.
                                       x-kubernetes-list-type: atomic
                                       items: {type: string}
                                     mismatchLabelKeys:
@@ -674,7 +680,8 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                              How the label is compared with the "values" field: In, NotIn, Exists, or
+                                              DoesNotExist.
                                           values:
                                             type: array
                                             description: >-
@@ -692,7 +699,7 @@ spec:
                                   type: object
                                   description: >-
                                     Label selector for the namespaces of the other Pods, in addition to those listed in
-                                    namespaces. An empty selector matches all namespaces.
+                                    the "namespaces" field. An empty selector matches all namespaces.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
@@ -710,7 +717,8 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                              How the label is compared with the "values" field: In, NotIn, Exists, or
+                                              DoesNotExist.
                                           values:
                                             type: array
                                             description: >-
@@ -734,7 +742,7 @@ spec:
                                 matchLabelKeys:
                                   type: array
                                   description: >-
-                                    Label keys for which the other Pods must have the same value as the Pod being
+                                    Keys of labels whose values must be the same on the other Pods as on the Pod being
                                     scheduled.
                                   x-kubernetes-list-type: atomic
                                   items: {type: string}
@@ -755,8 +763,8 @@ spec:
                     type: object
                     description: >-
                       CPU and memory requests and limits for the controller container, in the same format as in a Pod.
-                      If omitted, the container has no limits, and requests 100m of CPU if the Pod has a system-critical
-                      priority class.
+                      If omitted, the container has no limits. In that case, it requests 100m of CPU if the Pod has a
+                      system-critical priority class.
                     nullable: true
                     properties:
                       claims:
@@ -807,7 +815,7 @@ spec:
                     type: string
                     description: >-
                       Name of the PriorityClass for the speaker Pods. Defaults to system-node-critical if the namespace
-                      allows that class. Set an empty string to use no class.
+                      allows that class. To use no PriorityClass, set this field to an empty string.
                   runtimeClassName:
                     type: string
                     description: >-
@@ -856,8 +864,8 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the label is compared with values: In, NotIn, Exists, DoesNotExist,
-                                              Gt, or Lt.
+                                              How the label is compared with the "values" field: In, NotIn, Exists,
+                                              DoesNotExist, Gt, or Lt.
                                           values:
                                             type: array
                                             description: >-
@@ -881,7 +889,7 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the field is compared with values: In or NotIn.
+                                              How the node field is compared with the "values" field: In or NotIn.
                                           values:
                                             type: array
                                             description: >-
@@ -921,8 +929,8 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the label is compared with values: In, NotIn, Exists, DoesNotExist,
-                                              Gt, or Lt.
+                                              How the label is compared with the "values" field: In, NotIn, Exists,
+                                              DoesNotExist, Gt, or Lt.
                                           values:
                                             type: array
                                             description: >-
@@ -946,7 +954,7 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the field is compared with values: In or NotIn.
+                                              How the node field is compared with the "values" field: In or NotIn.
                                           values:
                                             type: array
                                             description: >-
@@ -1003,8 +1011,8 @@ spec:
                                               operator:
                                                 type: string
                                                 description: >-
-                                                  How the label is compared with values: In, NotIn, Exists, or
-                                                  DoesNotExist.
+                                                  How the label is compared with the "values" field: In, NotIn, Exists,
+                                                  or DoesNotExist.
                                               values:
                                                 type: array
                                                 description: >-
@@ -1022,7 +1030,7 @@ spec:
                                       type: object
                                       description: >-
                                         Label selector for the namespaces of the other Pods, in addition to those listed
-                                        in namespaces. An empty selector matches all namespaces.
+                                        in the "namespaces" field. An empty selector matches all namespaces.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
@@ -1040,8 +1048,8 @@ spec:
                                               operator:
                                                 type: string
                                                 description: >-
-                                                  How the label is compared with values: In, NotIn, Exists, or
-                                                  DoesNotExist.
+                                                  How the label is compared with the "values" field: In, NotIn, Exists,
+                                                  or DoesNotExist.
                                               values:
                                                 type: array
                                                 description: >-
@@ -1065,8 +1073,8 @@ spec:
                                     matchLabelKeys:
                                       type: array
                                       description: >-
-                                        Label keys for which the other Pods must have the same value as the Pod being
-                                        scheduled.
+                                        Keys of labels whose values must be the same on the other Pods as on the Pod
+                                        being scheduled.
                                       x-kubernetes-list-type: atomic
                                       items: {type: string}
                                     mismatchLabelKeys:
@@ -1111,7 +1119,8 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                              How the label is compared with the "values" field: In, NotIn, Exists, or
+                                              DoesNotExist.
                                           values:
                                             type: array
                                             description: >-
@@ -1129,7 +1138,7 @@ spec:
                                   type: object
                                   description: >-
                                     Label selector for the namespaces of the other Pods, in addition to those listed in
-                                    namespaces. An empty selector matches all namespaces.
+                                    the "namespaces" field. An empty selector matches all namespaces.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
@@ -1147,7 +1156,8 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                              How the label is compared with the "values" field: In, NotIn, Exists, or
+                                              DoesNotExist.
                                           values:
                                             type: array
                                             description: >-
@@ -1171,7 +1181,7 @@ spec:
                                 matchLabelKeys:
                                   type: array
                                   description: >-
-                                    Label keys for which the other Pods must have the same value as the Pod being
+                                    Keys of labels whose values must be the same on the other Pods as on the Pod being
                                     scheduled.
                                   x-kubernetes-list-type: atomic
                                   items: {type: string}
@@ -1232,8 +1242,8 @@ spec:
                                               operator:
                                                 type: string
                                                 description: >-
-                                                  How the label is compared with values: In, NotIn, Exists, or
-                                                  DoesNotExist.
+                                                  How the label is compared with the "values" field: In, NotIn, Exists,
+                                                  or DoesNotExist.
                                               values:
                                                 type: array
                                                 description: >-
@@ -1251,7 +1261,7 @@ spec:
                                       type: object
                                       description: >-
                                         Label selector for the namespaces of the other Pods, in addition to those listed
-                                        in namespaces. An empty selector matches all namespaces.
+                                        in the "namespaces" field. An empty selector matches all namespaces.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
@@ -1269,8 +1279,8 @@ spec:
                                               operator:
                                                 type: string
                                                 description: >-
-                                                  How the label is compared with values: In, NotIn, Exists, or
-                                                  DoesNotExist.
+                                                  How the label is compared with the "values" field: In, NotIn, Exists,
+                                                  or DoesNotExist.
                                               values:
                                                 type: array
                                                 description: >-
@@ -1294,8 +1304,8 @@ spec:
                                     matchLabelKeys:
                                       type: array
                                       description: >-
-                                        Label keys for which the other Pods must have the same value as the Pod being
-                                        scheduled.
+                                        Keys of labels whose values must be the same on the other Pods as on the Pod
+                                        being scheduled.
                                       x-kubernetes-list-type: atomic
                                       items: {type: string}
                                     mismatchLabelKeys:
@@ -1340,7 +1350,8 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                              How the label is compared with the "values" field: In, NotIn, Exists, or
+                                              DoesNotExist.
                                           values:
                                             type: array
                                             description: >-
@@ -1358,7 +1369,7 @@ spec:
                                   type: object
                                   description: >-
                                     Label selector for the namespaces of the other Pods, in addition to those listed in
-                                    namespaces. An empty selector matches all namespaces.
+                                    the "namespaces" field. An empty selector matches all namespaces.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
@@ -1376,7 +1387,8 @@ spec:
                                           operator:
                                             type: string
                                             description: >-
-                                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                              How the label is compared with the "values" field: In, NotIn, Exists, or
+                                              DoesNotExist.
                                           values:
                                             type: array
                                             description: >-
@@ -1400,7 +1412,7 @@ spec:
                                 matchLabelKeys:
                                   type: array
                                   description: >-
-                                    Label keys for which the other Pods must have the same value as the Pod being
+                                    Keys of labels whose values must be the same on the other Pods as on the Pod being
                                     scheduled.
                                   x-kubernetes-list-type: atomic
                                   items: {type: string}
@@ -1421,8 +1433,8 @@ spec:
                     type: object
                     description: >-
                       CPU and memory requests and limits for the speaker container, in the same format as in a Pod. If
-                      omitted, the container has no limits, and requests 100m of CPU if the Pod has a system-critical
-                      priority class.
+                      omitted, the container has no limits. In that case, it requests 100m of CPU if the Pod has a
+                      system-critical priority class.
                     nullable: true
                     properties:
                       claims:
@@ -1474,10 +1486,10 @@ spec:
               bgpBackend:
                 type: string
                 description: >-
-                  BGP implementation to use: native (built into the speaker), frr (FRR in the speaker Pod), frr-k8s
-                  (deployed by the operator), or frr-k8s-external (deployed separately). If omitted, existing speakers
-                  keep their backend. New installations use native, or frr-k8s-external if the operator runs with
-                  DEPLOY_FRRK8S_FROM_CNO set to true.
+                  BGP implementation to use: "native" (built into the speaker), "frr" (FRR in the speaker Pod),
+                  "frr-k8s" (deployed by the operator), or "frr-k8s-external" (deployed separately). If omitted,
+                  existing speakers keep their backend. New installations use "native", or "frr-k8s-external" if the
+                  operator runs with DEPLOY_FRRK8S_FROM_CNO set to true.
               speakerGratuitousARPInterval:
                 type: string
                 description: >-
@@ -1492,21 +1504,21 @@ spec:
                   alwaysBlock:
                     type: array
                     description: >-
-                      CIDR blocks for which frr-k8s never accepts routes from a peer, such as the Pod and Service
-                      networks. Applies only if bgpBackend is frr-k8s.
+                      CIDR blocks to protect, such as the Pod and Service networks. The frr-k8s daemons never accept
+                      routes to these blocks from a peer. Applies only if bgpBackend is "frr-k8s".
                     items:
                       type: string
                   namespace:
                     type: string
                     description: >-
-                      Namespace that frr-k8s runs in if bgpBackend is frr-k8s-external. Required for that backend,
+                      Namespace that frr-k8s runs in if bgpBackend is "frr-k8s-external". Required for that backend,
                       unless the operator has the FRRK8S_EXTERNAL_NAMESPACE environment variable.
                   secretPassthrough:
                     type: boolean
                     description: >-
                       Whether to pass the passwordSecret reference of a BGPPeer to frr-k8s instead of the password
                       itself. The Secret must then exist in the namespace of frr-k8s. Applies only if bgpBackend is
-                      frr-k8s-external. Defaults to false.
+                      "frr-k8s-external". Defaults to false.
               extensions:
                 type: object
                 description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
@@ -1516,16 +1528,16 @@ spec:
                     type: string
                     description: >-
                       How quickly speakers detect a failed node. If omitted, detection takes about 1 second when all
-                      speakers support fast detection, and about 6 seconds otherwise. With Upstream, it always takes
-                      about 6 seconds. With Fast, it takes about 1 second even alongside upstream MetalLB speakers, at
-                      the cost of about four times as much gossip traffic. The lowercase spellings are deprecated but
-                      still accepted.
+                      speakers support fast detection, and about 6 seconds otherwise. With "Upstream", it always takes
+                      about 6 seconds. With "Fast", it takes about 1 second even alongside upstream MetalLB speakers, at
+                      the cost of about four times as much gossip traffic. The lowercase forms of these values are
+                      deprecated but still accepted.
                     enum: [Upstream, Fast, upstream, fast]
                   bmpCollector:
                     type: object
                     description: >-
-                      BGP Monitoring Protocol (BMP, RFC 7854) collector that the speakers report their sessions and
-                      advertised routes to. Supported by the native backend only.
+                      BGP Monitoring Protocol (BMP, RFC 7854) collector to which the speakers report their sessions and
+                      advertised routes. Supported by the native backend only.
                     nullable: true
                     required: [address, port]
                     properties:
@@ -1540,24 +1552,26 @@ spec:
                   bfdScheduling:
                     type: string
                     description: >-
-                      CPU scheduling policy of the speaker's BFD thread: Normal (the default) or Realtime. Realtime runs
-                      BFD ahead of ordinary processes, which prevents false failures with short BFD intervals on busy
-                      nodes, and adds the SYS_NICE capability to the speakers. Supported by the native backend only. The
-                      lowercase spellings are deprecated but still accepted.
+                      CPU scheduling policy of the speaker's BFD thread: "Normal" (the default) or "Realtime". With
+                      "Realtime", BFD takes priority over ordinary processes, which prevents false failure detections on
+                      busy nodes with short BFD intervals. "Realtime" also adds the SYS_NICE capability to the speakers.
+                      Supported by the native backend only. The lowercase forms of these values are deprecated but still
+                      accepted.
                     enum: [Normal, Realtime, normal, realtime]
                   nodeFailure:
                     type: string
                     description: >-
-                      Set to Fast to remove the Pods of a failed node from Services within about 2 seconds, instead of
-                      the 40 to 50 seconds that Kubernetes takes. When a majority of the speakers report the node as
-                      failed, the controller sets the Ready condition of these Pods to False. Database operators that
-                      watch Pod readiness can then also fail over sooner. Requires Kubernetes 1.30 or later and at least
-                      three nodes. The lowercase spelling is deprecated but still accepted.
+                      If set to "Fast", the Pods of a failed node are removed from Service endpoints within about 2
+                      seconds, instead of the 40 to 50 seconds that Kubernetes takes. When a majority of the speakers
+                      report the node as failed, the controller sets the Ready condition of these Pods to False.
+                      Database operators that watch Pod readiness can then also fail over sooner. Requires Kubernetes
+                      1.30 or later and at least three nodes. The lowercase value "fast" is deprecated but still
+                      accepted.
                     enum: [Fast, fast]
                   hostRules:
                     type: string
                     description: >-
-                      Whether announced addresses behave like host addresses: Enabled or Disabled (the default). If
+                      Whether announced addresses behave like host addresses: "Enabled" or "Disabled" (the default). If
                       enabled, an address responds to ping while one of its Services is working, and rejects connections
                       to ports that no Service uses. Each speaker then maintains the nftables table "inet metallb" and
                       has the NET_ADMIN capability. Requires kube-proxy in nftables or iptables mode.

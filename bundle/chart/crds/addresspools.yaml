@@ -21,7 +21,7 @@ spec:
         type: object
         description: >-
           AddressPool defines a range of addresses for LoadBalancer Services together with the protocol that announces
-          them. The operator writes all AddressPools to the ConfigMap named config. For new installations, use
+          them. The operator writes all AddressPools to the ConfigMap named "config". For new installations, use
           IPAddressPool with an L2Advertisement or a BGPAdvertisement, which offer more options.
         required: [spec]
         properties:
@@ -41,7 +41,7 @@ spec:
               protocol:
                 type: string
                 description: >-
-                  Protocol that announces the addresses: layer2 (ARP and NDP) or bgp.
+                  Protocol that announces the addresses: "layer2" (ARP and NDP) or "bgp".
                 enum: [layer2, bgp]
               addresses:
                 type: array
@@ -59,8 +59,8 @@ spec:
               bgpAdvertisements:
                 type: array
                 description: >-
-                  BGP attributes of the routes, for a pool whose protocol is bgp. Each entry produces one route for each
-                  assigned address. If omitted, each address is advertised as a host route without communities.
+                  BGP attributes of the routes, for a pool whose protocol is "bgp". Each entry produces one route for
+                  each assigned address. If omitted, each address is advertised as a host route without communities.
                 items:
                   type: object
                   properties:
@@ -103,8 +103,8 @@ spec:
               conditions:
                 type: array
                 description: >-
-                  Conditions of the pool. Accepted is True if the pool is part of the configuration. If it is False, the
-                  message explains why.
+                  Conditions of the pool. The Accepted condition is True if the pool is part of the configuration. If
+                  the condition is False, the message explains why.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -152,7 +152,7 @@ spec:
         type: object
         description: >-
           AddressPool defines a range of addresses for LoadBalancer Services together with the protocol that announces
-          them. The operator writes all AddressPools to the ConfigMap named config. For new installations, use
+          them. The operator writes all AddressPools to the ConfigMap named "config". For new installations, use
           IPAddressPool with an L2Advertisement or a BGPAdvertisement, which offer more options.
         required: [spec]
         properties:
@@ -175,7 +175,7 @@ spec:
               protocol:
                 type: string
                 description: >-
-                  Protocol that announces the addresses: layer2 (ARP and NDP) or bgp.
+                  Protocol that announces the addresses: "layer2" (ARP and NDP) or "bgp".
                 enum: [layer2, bgp]
               addresses:
                 type: array
@@ -193,8 +193,8 @@ spec:
               bgpAdvertisements:
                 type: array
                 description: >-
-                  BGP attributes of the routes, for a pool whose protocol is bgp. Each entry produces one route for each
-                  assigned address. If omitted, each address is advertised as a host route without communities.
+                  BGP attributes of the routes, for a pool whose protocol is "bgp". Each entry produces one route for
+                  each assigned address. If omitted, each address is advertised as a host route without communities.
                 items:
                   type: object
                   properties:
@@ -237,8 +237,8 @@ spec:
               conditions:
                 type: array
                 description: >-
-                  Conditions of the pool. Accepted is True if the pool is part of the configuration. If it is False, the
-                  message explains why.
+                  Conditions of the pool. The Accepted condition is True if the pool is part of the configuration. If
+                  the condition is False, the message explains why.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:

@@ -69,9 +69,9 @@ spec:
               detectMultiplier:
                 type: integer
                 description: >-
-                  Number of consecutive control packets that the peer can miss before it declares the session down, from
-                  2 to 255. Defaults to 3. The peer's detection time is this number multiplied by the negotiated
-                  transmit interval.
+                  Number of consecutive missed control packets, from 2 to 255, after which the peer declares the session
+                  down. Defaults to 3. The peer's detection time is this number multiplied by the negotiated transmit
+                  interval.
                 format: int32
                 minimum: 2
                 maximum: 255

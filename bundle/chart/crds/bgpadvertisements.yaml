@@ -126,7 +126,7 @@ spec:
                           operator:
                             type: string
                             description: >-
-                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
                             description: >-
@@ -165,7 +165,7 @@ spec:
                           operator:
                             type: string
                             description: >-
-                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
                             description: >-
@@ -210,7 +210,7 @@ spec:
                           operator:
                             type: string
                             description: >-
-                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
                             description: >-
@@ -244,10 +244,10 @@ spec:
                   linkBandwidth:
                     type: string
                     description: >-
-                      Set to Endpoints to attach a link bandwidth extended community that is proportional to the number
-                      of ready endpoints on the node, so that routers can use weighted ECMP. Applies only to Services
-                      with externalTrafficPolicy set to Local. Cannot be combined with route aggregation. Not supported
-                      by the frr-k8s backends.
+                      If set to "Endpoints", each route carries a link bandwidth extended community, so that routers can
+                      use weighted ECMP. The bandwidth is proportional to the number of ready endpoints on the node.
+                      Applies only to Services with externalTrafficPolicy set to "Local". Cannot be combined with route
+                      aggregation. Not supported by the frr-k8s backends.
                     enum: [Endpoints]
                   maxNextHops:
                     type: integer
@@ -261,8 +261,8 @@ spec:
                     type: array
                     description: >-
                       Node states that move traffic away from a node, provided that another eligible node can advertise
-                      the Service. Cordoned means that the node is unschedulable. OutOfService means that it has the
-                      node.kubernetes.io/out-of-service taint. The other values are Node conditions that require
+                      the Service. "Cordoned" means that the node is unschedulable. "OutOfService" means that the node
+                      has the node.kubernetes.io/out-of-service taint. The other values are Node conditions and require
                       Kubernetes 1.37 or later. If omitted, none of these states has an effect.
                     items:
                       type: string

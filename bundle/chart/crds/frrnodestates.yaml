@@ -20,8 +20,8 @@ spec:
       openAPIV3Schema:
         type: object
         description: >-
-          FRRNodeState reports the state of FRR on the node with the same name. The frr-k8s daemon creates it. Do not
-          edit it.
+          FRRNodeState reports the state of FRR on one node and has the same name as that node. It is created by the
+          frr-k8s daemon. Do not edit this resource.
         properties:
           apiVersion:
             type: string
@@ -46,9 +46,9 @@ spec:
                 type: string
                 description: >-
                   Result of the last attempt to merge the node's FRRConfigurations into an FRR configuration. The value
-                  is success or an error message.
+                  is "success" or an error message.
               lastReloadResult:
                 type: string
                 description: >-
-                  Result of the last attempt to load the configuration into FRR. The value is success or an error
+                  Result of the last attempt to load the configuration into FRR. The value is "success" or an error
                   message.

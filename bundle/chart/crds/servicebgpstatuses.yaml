@@ -30,8 +30,8 @@ spec:
       openAPIV3Schema:
         type: object
         description: >-
-          ServiceBGPStatus reports the BGP peers that one node advertises a Service to. Speakers create it in MetalLB's
-          namespace. Do not edit it.
+          ServiceBGPStatus lists the BGP peers to which one node advertises a Service. Speakers create it in MetalLB's
+          namespace. Do not edit this resource.
         properties:
           apiVersion:
             type: string

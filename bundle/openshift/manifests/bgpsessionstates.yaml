@@ -40,7 +40,7 @@ spec:
         type: object
         description: >-
           BGPSessionState reports the state of one BGP session between a node and a router. It is created automatically.
-          Do not edit it.
+          Do not edit this resource.
         properties:
           apiVersion:
             type: string
@@ -66,8 +66,8 @@ spec:
               bfdStatus:
                 type: string
                 description: >-
-                  State of the BFD session: up or down (Up or Down if frr-k8s reports it). The value is N/A if the
-                  session does not use BFD.
+                  State of the BFD session: "up" or "down" (capitalized if reported by frr-k8s). The value is "N/A" if
+                  the session does not use BFD.
               node:
                 type: string
                 description: Name of the node that the session belongs to. This field is immutable.
@@ -108,13 +108,13 @@ spec:
                   refusedSince:
                     type: string
                     description: >-
-                      Time since which all attempts to establish the session have failed. Omitted if the session is not
-                      failing.
+                      Time when attempts to establish the session began to fail continuously. Omitted if the session is
+                      not failing.
                     format: date-time
                   pendingSettings:
                     type: array
                     description: >-
-                      Names of the changed settings that take effect when the session is next established, such as
-                      password.
+                      Names of the settings, such as "password", that have changed but do not take effect until the
+                      session is reestablished.
                     items:
                       type: string

@@ -30,8 +30,8 @@ spec:
       openAPIV3Schema:
         type: object
         description: >-
-          ConfigurationState reports whether the controller or one speaker considers the configuration valid. MetalLB
-          creates one for the controller and one for each speaker. Do not edit it.
+          ConfigurationState reports whether the controller or a speaker considers the configuration valid. There is one
+          ConfigurationState for the controller and one for each speaker. Do not edit this resource.
         properties:
           apiVersion:
             type: string
@@ -48,9 +48,9 @@ spec:
               result:
                 type: string
                 description: >-
-                  Valid if the component applied the whole configuration, Invalid if it rejected at least one resource,
-                  or Unknown if it has not validated the configuration yet. The rest of the configuration stays in
-                  effect when a resource is rejected.
+                  Validation result: "Valid" if the component applied the whole configuration, "Invalid" if it rejected
+                  at least one resource, or "Unknown" if it has not validated the configuration yet. The rest of the
+                  configuration stays in effect when a resource is rejected.
                 enum: [Valid, Invalid, Unknown]
               errorSummary:
                 type: string
@@ -102,8 +102,8 @@ spec:
                   quarantined:
                     type: array
                     description: >-
-                      Addresses that the controller temporarily does not assign, because another host on the network
-                      uses them. Reported by the controller only.
+                      Addresses that are temporarily excluded from assignment because another host on the network uses
+                      them. Reported by the controller only.
                     items:
                       type: object
                       required: [address, hardwareAddress, until]
@@ -121,7 +121,7 @@ spec:
                   deadNodes:
                     type: array
                     description: >-
-                      Names of the nodes that this speaker considers failed. Reported by speakers only, and only if
-                      spec.extensions.nodeFailure of the MetalLB resource is Fast.
+                      Names of the nodes that this speaker has detected as failed. Reported by speakers only, and only
+                      if spec.extensions.nodeFailure is set to "Fast" in the MetalLB resource.
                     items:
                       type: string

@@ -38,7 +38,7 @@ spec:
               logLevel:
                 type: string
                 description: >-
-                  Log level of the frr-k8s daemons: all, debug, info, warn, error, or none.
+                  Log level of the frr-k8s daemons: "all", "debug", "info", "warn", "error", or "none".
           status:
             type: object
             description: Reserved for future use. MetalLB does not write a status for this kind.

@@ -89,7 +89,7 @@ spec:
                           operator:
                             type: string
                             description: >-
-                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
                             description: >-
@@ -128,7 +128,7 @@ spec:
                           operator:
                             type: string
                             description: >-
-                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
                             description: >-
@@ -174,7 +174,7 @@ spec:
                           operator:
                             type: string
                             description: >-
-                              How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
                           values:
                             type: array
                             description: >-
@@ -186,16 +186,16 @@ spec:
               preferredNodeSelectors:
                 type: array
                 description: >-
-                  Preferences for the node that announces an address. The weights of all entries that match a node are
-                  added up, and eligible nodes with the highest total are chosen first. Other eligible nodes remain
-                  available for failover.
+                  Preferences for the node that announces an address. A node's score is the sum of the weights of the
+                  entries that match it. Eligible nodes with the highest score are chosen first. Other eligible nodes
+                  remain available for failover.
                 items:
                   type: object
                   required: [weight, preference]
                   properties:
                     weight:
                       type: integer
-                      description: Weight that is added to the total of each matching node, from 1 to 100.
+                      description: Weight to add to the score of each matching node, from 1 to 100.
                       format: int32
                       minimum: 1
                       maximum: 100
@@ -226,7 +226,7 @@ spec:
                               operator:
                                 type: string
                                 description: >-
-                                  How the label is compared with values: In, NotIn, Exists, or DoesNotExist.
+                                  How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
                               values:
                                 type: array
                                 description: >-
@@ -243,16 +243,16 @@ spec:
                   duplicateAddressDetection:
                     type: string
                     description: >-
-                      Whether to check that no other host on the network uses a newly assigned address before announcing
-                      it: Enabled (the default) or Disabled. The check takes about 0.3 seconds and does not delay
-                      failover.
+                      Whether to check for other hosts that use a newly assigned address before the address is
+                      announced: "Enabled" (the default) or "Disabled". The check takes about 0.3 seconds and does not
+                      delay failover.
                     enum: [Enabled, Disabled]
                   gratuitousRefreshSeconds:
                     type: integer
                     description: >-
                       Interval at which to repeat gratuitous ARP and unsolicited NDP messages for each address, in
                       seconds, from 10 to 86400. If omitted, spec.speakerGratuitousARPInterval of the MetalLB resource
-                      applies, and by default the messages are not repeated periodically.
+                      applies. If neither field is set, the messages are not repeated periodically.
                     format: int32
                     minimum: 10
                     maximum: 86400
@@ -260,8 +260,8 @@ spec:
                     type: array
                     description: >-
                       Node states that move addresses to another node, provided that another eligible node exists.
-                      Cordoned means that the node is unschedulable. OutOfService means that it has the
-                      node.kubernetes.io/out-of-service taint. The other values are Node conditions that require
+                      "Cordoned" means that the node is unschedulable. "OutOfService" means that the node has the
+                      node.kubernetes.io/out-of-service taint. The other values are Node conditions and require
                       Kubernetes 1.37 or later. If omitted, none of these states has an effect.
                     items:
                       type: string
@@ -269,26 +269,26 @@ spec:
                   ownership:
                     type: string
                     description: >-
-                      How addresses are distributed among nodes. With Upstream, the default, a hash determines the node,
-                      so a node that recovers takes its addresses back. With Balanced, a new address goes to the node
-                      that has the fewest addresses, and stays there until the node fails or is drained, or until you
-                      run "metallb rebalance". Balanced takes effect only when all speakers support it. The lowercase
-                      spellings are deprecated but still accepted.
+                      How addresses are distributed among nodes. With "Upstream", the default, a hash determines the
+                      node, so a node that recovers takes its addresses back. With "Balanced", a new address goes to the
+                      node that has the fewest addresses, and stays there until the node fails or is drained, or until
+                      you run "metallb rebalance". "Balanced" takes effect only when all speakers support it. The
+                      lowercase forms of these values are deprecated but still accepted.
                     enum: [Upstream, Balanced, upstream, balanced]
                   onRestart:
                     type: string
                     description: >-
-                      What happens to a node's addresses while its speaker restarts. With Keep, the default, the
+                      What happens to a node's addresses while its speaker restarts. With "Keep", the default, the
                       addresses stay on the node and another node responds to ARP and NDP requests on its behalf, so
-                      connections stay open. With Move, the addresses fail over to another node. Use Move if your
+                      connections stay open. With "Move", the addresses fail over to another node. Use "Move" if your
                       switches use dynamic ARP inspection.
                     enum: [Keep, Move]
                   addressResolution:
                     type: string
                     description: >-
-                      Whether nodes respond to ARP and NDP requests for the addresses: Enabled (the default) or
-                      Disabled. Use Disabled together with floatingIPHook in cloud networks that do not learn addresses
-                      from ARP.
+                      Whether nodes respond to ARP and NDP requests for the addresses: "Enabled" (the default) or
+                      "Disabled". Use "Disabled" together with floatingIPHook in cloud networks that do not learn
+                      addresses from ARP.
                     enum: [Enabled, Disabled]
                   floatingIPHook:
                     type: object
@@ -334,7 +334,8 @@ spec:
                           description: Name of the node that the address is being moved to.
                         previousNode:
                           type: string
-                          description: Name of the previous node that the endpoint accepted for this address.
+                          description: >-
+                            Name of the node that previously held this address, as last accepted by the endpoint.
                         number:
                           type: integer
                           description: >-
@@ -344,8 +345,8 @@ spec:
                         state:
                           type: string
                           description: >-
-                            Calling while MetalLB is still trying to call the endpoint, or Accepted after the endpoint
-                            has accepted the move.
+                            State of the call: "Calling" while the controller is still trying to call the endpoint, or
+                            "Accepted" after the endpoint has accepted the move.
                           enum: [Calling, Accepted]
                         message:
                           type: string

@@ -31,7 +31,7 @@ spec:
         type: object
         description: >-
           ServiceL2Status reports the node that announces a Service in layer 2 mode. Speakers create it in MetalLB's
-          namespace. Do not edit it.
+          namespace. Do not edit this resource.
         properties:
           apiVersion:
             type: string
@@ -126,15 +126,15 @@ spec:
                       gapMilliseconds:
                         type: integer
                         description: >-
-                          Upper bound on the time during which no node announced the Service, in milliseconds, measured
-                          from the last contact with the previous node.
+                          Upper bound on how long the Service went unannounced, in milliseconds. It is measured from the
+                          last contact with the previous node.
                         format: int64
                   addresses:
                     type: array
                     description: >-
-                      Addresses of the Service that this node owns. Reported only with Balanced ownership and for
-                      Services that have several addresses per IP family. If omitted, the node owns all addresses of the
-                      Service.
+                      Addresses of the Service that this node owns. Reported only if ownership is "Balanced", and only
+                      for Services that have several addresses per IP family. If omitted, the node owns all addresses of
+                      the Service.
                     items:
                       type: object
                       required: [address, term]

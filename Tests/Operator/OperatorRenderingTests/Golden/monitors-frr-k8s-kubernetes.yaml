@@ -260,7 +260,7 @@ spec:
       labels:
         severity: warning
       annotations:
-        description: 'These Services have an address, but clients cannot reach it. To list them with the cause, run: kubectl metallb status --problems'
+        description: 'These Services have an address, but clients cannot reach it. To list the Services and the causes, run: kubectl metallb status --problems'
         runbook_url: https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md#metallbservicenotannounced
         summary: '{{ $value }} Services are not announced by any node'
     - alert: MetalLBServiceWaiting
@@ -269,7 +269,7 @@ spec:
       labels:
         severity: warning
       annotations:
-        description: 'The controller has not assigned an address to these Services. To list them with the cause, run: kubectl metallb status --problems'
+        description: 'The controller has not assigned an address to these Services. To list the Services and the causes, run: kubectl metallb status --problems'
         runbook_url: https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md#metallbservicewaiting
         summary: '{{ $value }} Services are waiting for an address'
     - alert: MetalLBControllerAbsent
