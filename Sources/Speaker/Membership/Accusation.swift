@@ -1,7 +1,6 @@
-/// The contents of `suspect` and `dead`: one member accuses another one of not answering. A member that accuses itself
-/// of being dead leaves on purpose.
+/// The body of a `suspect` or `dead` message, in which one member reports that another is unresponsive.
 ///
-/// Map: `From`, `Incarnation`, `Node`.
+/// A member that reports itself as dead is leaving gracefully. Map: `From`, `Incarnation`, `Node`.
 package struct Accusation: Hashable, Sendable {
   package var incarnation: UInt32
   package var node: String

@@ -1,4 +1,4 @@
-/// The announcement of a member about itself, which all members pass on.
+/// The message in which a member announces itself. All other members forward it.
 ///
 /// Map: `Addr`, `Incarnation`, `Meta`, `Node`, `Port`, `Vsn`.
 package struct Alive: Hashable, Sendable {
@@ -46,7 +46,9 @@ package struct Alive: Hashable, Sendable {
       versions: versions)
   }
 
-  /// - Parameter state: makes it a row of a ``PushPull``, which has the same members with `Name` for `Node`.
+  /// Appends the MessagePack encoding.
+  ///
+  /// - Parameter state: If not nil, encodes a row of a ``PushPull``, which adds `State` and renames `Node` to `Name`.
   func encode(into bytes: inout [UInt8], asRowWith state: MemberState? = nil) {
     bytes.append(mapOf: state == nil ? 6 : 7)
     bytes.append(text: "Addr")

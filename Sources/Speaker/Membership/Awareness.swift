@@ -1,5 +1,6 @@
-/// The health score of this node (Lifeguard): 0 is healthy. Every point gives other members more time to answer, as the
-/// fault may be on this node.
+/// The local health score from Lifeguard, where 0 is healthy.
+///
+/// Each point gives other members more time to respond, because the problem may be on this node.
 struct Awareness: Hashable, Sendable {
   private let limit: Int
   private(set) var score = 0

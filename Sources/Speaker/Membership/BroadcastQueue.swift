@@ -1,13 +1,13 @@
 import Algorithms
 
-/// The broadcasts that still have to spread, one for each member: a newer one replaces an older one.
+/// The broadcasts waiting to be gossiped. A new broadcast about a member replaces the previous one about that member.
 struct BroadcastQueue: Sendable {
   /// The order of transmission: fewest transmissions first, then the longest so that datagrams are filled well, then the
   /// newest.
   private struct Rank: Comparable {
     var transmissions = 0
     var length: Int
-    /// Grows with each broadcast.
+    /// A sequence number that increases with each broadcast.
     var number: UInt64
 
     static func < (left: Rank, right: Rank) -> Bool {
@@ -22,7 +22,7 @@ struct BroadcastQueue: Sendable {
     var message: [UInt8]
   }
 
-  /// By rank.
+  /// Sorted by rank.
   private var broadcasts: [Broadcast] = []
   private var ranks: [String: Rank] = [:]
   private var lastNumber: UInt64 = 0
@@ -46,7 +46,7 @@ struct BroadcastQueue: Sendable {
     broadcasts.insert(broadcast, at: place(of: broadcast.rank))
   }
 
-  /// The position of a rank, or the one at which to insert it.
+  /// Returns the index of a rank, or the index at which to insert it.
   private func place(of rank: Rank) -> Int {
     broadcasts.partitioningIndex { $0.rank >= rank }
   }

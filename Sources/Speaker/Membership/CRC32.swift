@@ -1,4 +1,4 @@
-/// CRC-32 as in IEEE 802.3: reflected polynomial 0xEDB88320, start and end inverted.
+/// CRC-32 as in IEEE 802.3: reflected polynomial 0xEDB88320, with the initial and final values inverted.
 enum CRC32 {
   private static let table: [UInt32] = (0..<256).map { index in
     (0..<8).reduce(UInt32(index)) { value, _ in

@@ -1,4 +1,4 @@
-/// The number of transmissions of a broadcast: a multiple of the decimal digits of the number of members.
+/// Returns how often a broadcast is transmitted: `multiplier` times the number of decimal digits in `memberCount`.
 func retransmitLimit(multiplier: Int, memberCount: Int) -> Int {
   var (digits, power) = (0, 1)
   while power < memberCount + 1 {
@@ -8,29 +8,32 @@ func retransmitLimit(multiplier: Int, memberCount: Int) -> Int {
   return multiplier * digits
 }
 
-/// The interval between exchanges of tables: doubled above 32 members, tripled above 64, and so on.
+/// Returns the interval between push/pull exchanges, which is doubled above 32 members, tripled above 64, and so on.
 func pushPullInterval(_ interval: Duration, memberCount: Int) -> Duration {
   var factor = 1
   while memberCount > 32 << (factor - 1) { factor += 1 }
   return interval * factor
 }
 
-/// The shortest time of a suspicion: a multiple of the probe interval. It grows with more than 10 members, as
-/// broadcasts need longer to reach all of them.
+/// Returns the minimum suspicion timeout, a multiple of the probe interval.
+///
+/// The timeout grows above 10 members, because broadcasts take longer to reach all of them.
 func suspicionTimeout(multiplier: Int, memberCount: Int, probeInterval: Duration) -> Duration {
-  // in thousandths, cut
+  // The scale is truncated to thousandths.
   let scale = max(1, naturalLogarithm(Double(max(1, memberCount))) / naturalLogarithm(10))
   return probeInterval * multiplier * Int(scale * 1000 + 1e-6) / 1000
 }
 
-/// The number of other members that should confirm a suspicion. None in clusters with too few members.
+/// Returns how many other members are expected to confirm a suspicion, or 0 if the cluster has too few members.
 func expectedConfirmations(suspicionMultiplier: Int, memberCount: Int) -> Int {
   let wanted = suspicionMultiplier - 2
   return memberCount - 2 < wanted ? 0 : max(0, wanted)
 }
 
-/// The rest of a suspicion's time. It starts with the longest time and approaches the shortest as members confirm the
-/// suspicion, the first ones counting most. Negative when it is over.
+/// Returns the time until a suspicion expires, which is negative if it already has.
+///
+/// The timeout starts at `maximum` and approaches `minimum` as members confirm the suspicion. The first confirmations
+/// have the largest effect.
 func remainingSuspicionTime(
   confirmations: Int, expected: Int, elapsed: Duration, minimum: Duration, maximum: Duration
 ) -> Duration {
@@ -41,8 +44,9 @@ func remainingSuspicionTime(
   return max(total, minimum) - elapsed
 }
 
-/// ln x for a finite x > 0, to the last digits of a `Double`: x = m·2ᵉ with m in [√½, √2), and
-/// ln m = 2·(z + z³/3 + z⁵/5 + …) with z = (m − 1)/(m + 1).
+/// Returns ln x for a finite x > 0, to nearly full `Double` precision.
+///
+/// With x = m·2ᵉ and m in [√½, √2), ln m = 2·(z + z³/3 + z⁵/5 + …), where z = (m − 1)/(m + 1).
 func naturalLogarithm(_ x: Double) -> Double {
   var exponent = Double(x.exponent)
   var mantissa = x.significand

@@ -1,23 +1,25 @@
 import Cryptography
 
-/// A shared secret of 16, 24 or 32 bytes: an AES key. Never printed.
+/// A shared AES key of 16, 24 or 32 bytes. Its description and mirror do not reveal the bytes.
 package struct GossipKey: Sendable, Equatable {
   let bytes: [UInt8]
 
-  /// Nil for any other length.
+  /// Creates a key, or returns nil unless there are 16, 24 or 32 bytes.
   package init?(bytes: [UInt8]) {
     guard [16, 24, 32].contains(bytes.count) else { return nil }
     self.bytes = bytes
   }
 
-  /// The key that upstream's MetalLB derives from its secret: the first 32 bytes of the secret followed by the SHA-256
-  /// digest of an empty text. So a short secret is padded and a long one cut; the key is no digest of the secret.
+  /// Derives a key from a secret in the same way as upstream MetalLB.
+  ///
+  /// The SHA-256 digest of the empty string is appended to the secret, and the key is the first 32 bytes of the result.
+  /// A short secret is therefore padded and a long one is truncated. The secret itself is not hashed.
   package init(secret: [UInt8]) {
     let padding = SHA256Digest(of: []).bytes
     bytes = Array((secret + padding).prefix(32))
   }
 
-  /// The SHA-256 digest of a secret, as later versions of MetalLB may make their key.
+  /// Uses the SHA-256 digest of a secret as the key, as later versions of MetalLB may do.
   package init(digestOf secret: [UInt8]) {
     bytes = SHA256Digest(of: secret).bytes
   }
@@ -28,13 +30,13 @@ extension GossipKey: CustomStringConvertible, CustomReflectable {
   package var customMirror: Mirror { Mirror(self, children: []) }
 }
 
-/// The encryption of memberlist: AES-GCM with a nonce of 12 random bytes.
+/// The encryption that memberlist uses: AES-GCM with a random 12-byte nonce.
 ///
-/// Sealed: version ‖ nonce (12) ‖ ciphertext ‖ tag (16). Version 0 pads the plaintext to blocks of 16 bytes as PKCS #7 says,
-/// which members that speak protocol 1 want; version 1 does not.
+/// A sealed message is version ‖ nonce (12) ‖ ciphertext ‖ tag (16). Version 0, which members using protocol 1 require,
+/// pads the plaintext to 16-byte blocks with PKCS #7. Version 1 has no padding.
 ///
-/// Several keys serve rotation: the first encrypts, each of them decrypts. First give every member the new key in second
-/// place, then everywhere in first place, then take the old one away.
+/// Multiple keys allow rotation: the first key encrypts, and any key can decrypt. To rotate, add the new key in second
+/// position on every member, then move it to first position on every member, then remove the old key.
 struct GossipCipher {
   enum Version: UInt8 {
     case padded = 0
@@ -51,13 +53,13 @@ struct GossipCipher {
 
   private let keys: [GossipKey]
 
-  /// Nil without keys.
+  /// Returns nil if `keys` is empty.
   init?(keys: [GossipKey]) {
     guard !keys.isEmpty else { return nil }
     self.keys = keys
   }
 
-  /// The nonce must come from a cryptographic generator: a repeated nonce reveals the key.
+  /// Encrypts a message. The generator must be cryptographically secure, because a repeated nonce compromises the key.
   func seal(
     _ plaintext: [UInt8], version: Version = .unpadded, authenticating header: [UInt8],
     using generator: inout some RandomNumberGenerator

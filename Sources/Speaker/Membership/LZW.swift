@@ -22,7 +22,7 @@ enum LZW {
       return output.finish()
     }
 
-    /// Counts a code that the reader adds to its table too. Returns false when the table has been cleared.
+    /// Accounts for a code that the decoder also adds to its table. Returns false if the table was cleared.
     func advance() -> Bool {
       newest += 1
       if newest == 1 << UInt32(width) { width += 1 }
@@ -50,7 +50,7 @@ enum LZW {
     return output.finish()
   }
 
-  /// Open addressing; a slot holds the 20 bits of a key above the 12 bits of its code, and 0 when free.
+  /// A hash table with open addressing. A slot holds a 20-bit key above its 12-bit code, or 0 if it is free.
   private struct CodeTable {
     private var slots: [UInt32]
 
@@ -103,11 +103,13 @@ enum LZW {
 
   // MARK: Reading
 
-  /// Expands to at most `limit` bytes. Throws `truncated` when the end code is missing, `malformed` for a code that cannot
-  /// be known yet, `tooLarge` at the limit.
+  /// Decompresses data to at most `limit` bytes.
+  ///
+  /// - Throws: `truncated` if the end code is missing, `malformed` for a code that is not defined yet, and `tooLarge`
+  ///   if the output would exceed the limit.
   static func expand(_ bytes: [UInt8], limit: Int) throws(WireError) -> [UInt8] {
     var output: [UInt8] = []
-    // What a code expands to: the expansion of its prefix, and one byte. Literals stand for themselves.
+    // A code expands to the expansion of its prefix followed by one suffix byte. Literals expand to themselves.
     var prefixes = [UInt16](repeating: 0, count: Int(lastCode) + 1)
     var suffixes = [UInt8](repeating: 0, count: Int(lastCode) + 1)
     var width = firstWidth
@@ -134,11 +136,12 @@ enum LZW {
       }
       guard code < next || (code == next && last != nil) else { throw .malformed }
 
-      // Backwards: the bytes of the expansion, found from its end.
+      // Collect the bytes of the expansion in reverse order.
       chain.removeAll(keepingCapacity: true)
       var step = code
       if code == next, let last {
-        // Not yet in the table: what came last, followed by its own first byte, which is put in below.
+        // The code is not in the table yet. It expands to the previous expansion followed by that expansion's first
+        // byte, which is filled in below.
         chain.append(0)
         step = last
       }

@@ -1,30 +1,30 @@
 /// The limits for received data.
 package enum Limits {
-  /// Metadata of a member; peers keep to the same limit.
+  /// The maximum size of a member's metadata, in bytes. Peers use the same limit.
   package static let metadata = 512
-  /// Names of members; Kubernetes node names have at most 253 bytes.
+  /// The maximum length of a member name, in bytes. Kubernetes node names have at most 253 bytes.
   static let nodeName = 512
-  /// A stream message, encrypted, compressed or expanded: the table of some 6,000 members with full metadata.
+  /// The maximum size of a stream message in bytes, whether encrypted, compressed or decompressed. This fits a table of
+  /// about 6,000 members with full metadata.
   static let streamMessage = 4 << 20
-  /// One row of a table, or a small stream message.
+  /// The maximum size of one table row or of a small stream message, in bytes.
   static let row = 8 << 10
-  /// The largest size to which one datagram may expand, with all of its compressed parts. Peers pack 1,400 bytes.
+  /// The maximum decompressed size of all parts of one datagram, in bytes. Peers fill datagrams up to 1,400 bytes.
   static let expandedDatagram = 256 << 10
-  /// Compressed and compound messages inside each other; peers send at most one of each.
+  /// The maximum nesting depth of compressed and compound messages. Peers use at most one level of each.
   static let datagramNesting = 4
-  /// Unfinished streams that other members opened.
+  /// The maximum number of open inbound streams.
   static let inboundStreams = 64
-  /// Peers that we try to join at the same time; the others follow.
+  /// The maximum number of concurrent join attempts. Further peers are queued.
   static let joins = 16
-  /// Pings for other members that we relay at the same time.
+  /// The maximum number of concurrent pings on behalf of other members.
   static let relays = 1024
-  /// The number of members to which a member sends its own news directly. Gossip reaches the others.
+  /// The maximum number of members that receive a member's own updates directly. Gossip reaches the rest.
   static let directReceivers = 32
-  /// The longest time for leaving.
+  /// The maximum time to wait for the leave message to spread.
   static let goodbyeTimeout = Duration.seconds(1)
-  /// Incarnations grow by one with each refutation. A statement about a member with an incarnation so far above the known one
-  /// is forged.
+  /// The smallest increase of an incarnation that is treated as forged. A refutation normally increases it by one.
   static let incarnationStep: UInt32 = 1 << 30
-  /// Rows of our table. A full table takes no new members.
+  /// The maximum size of the member table. New members are ignored while the table is full.
   static let members = 10_000
 }

@@ -1,13 +1,13 @@
-/// The state of a member as this node sees it. The raw values are those of the wire.
+/// The state of a member as seen by this node. The raw values are the values on the wire.
 package enum MemberState: Int, Hashable, Sendable {
   case alive = 0
-  /// It did not answer a probe. It counts as a member until the suspicion is confirmed.
+  /// The member did not respond to a probe. It still counts as a member until it is declared dead.
   case suspect = 1
   case dead = 2
-  /// It announced its own end.
+  /// The member announced that it is leaving.
   case left = 3
 
-  /// Whether it counts as a member.
+  /// Whether a member in this state is part of the cluster.
   package var isPresent: Bool {
     switch self {
     case .alive, .suspect: true

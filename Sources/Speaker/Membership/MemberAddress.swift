@@ -1,9 +1,9 @@
 /// The address of a member: an IP address and one port for both UDP and TCP.
 ///
-/// On the wire an IPv4 address has 4 bytes, or 16 when the sender found it by itself (`::ffff:a.b.c.d`). Both forms are
-/// equal here; each is passed on as received.
+/// On the wire, an IPv4 address has 4 bytes, or 16 (`::ffff:a.b.c.d`) if the sender detected it automatically. Both
+/// forms compare equal, and each is forwarded as it was received.
 package struct MemberAddress: Sendable {
-  /// The address; IPv4 in its mapped form.
+  /// The IP address. An IPv4 address is stored in IPv4-mapped form.
   private let number: UInt128
   private let isShort: Bool
   package var port: UInt16
@@ -14,7 +14,7 @@ package struct MemberAddress: Sendable {
   /// Whether a socket at one of the two addresses can send to the other.
   package func isOfSameFamily(as other: MemberAddress) -> Bool { isIPv4 == other.isIPv4 }
 
-  /// From 4 or 16 bytes in network order; nil for any other number of bytes.
+  /// Creates an address from 4 or 16 bytes in network byte order. Returns nil for any other length.
   package init?(bytes: [UInt8], port: UInt16) {
     guard bytes.count == 4 || bytes.count == 16 else { return nil }
     let number = bytes.reduce(0 as UInt128) { $0 << 8 | UInt128($1) }
@@ -23,7 +23,7 @@ package struct MemberAddress: Sendable {
     self.port = port
   }
 
-  /// As it goes on the wire: 4 or 16 bytes.
+  /// The wire form of the IP address: 4 or 16 bytes.
   package var bytes: [UInt8] {
     var bytes: [UInt8] = []
     if isShort {

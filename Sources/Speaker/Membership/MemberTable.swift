@@ -1,4 +1,4 @@
-/// All members that this node knows, itself included, and the order in which they are probed.
+/// All known members, including the local one, and the order in which they are probed.
 struct MemberTable: Sendable {
   struct Record: Sendable {
     var member: Member
@@ -7,7 +7,7 @@ struct MemberTable: Sendable {
     var versions: ProtocolVersions?
     /// When the state last changed.
     var since: ContinuousClock.Instant
-    /// Running while the state is suspect.
+    /// The active suspicion while the state is `suspect`.
     var suspicion: Suspicion?
   }
 
@@ -19,16 +19,16 @@ struct MemberTable: Sendable {
 
   subscript(name: String) -> Record? {
     get { records[name] }
-    /// Only for members in the table; ``insert(_:using:)`` adds new ones.
+    /// Modifies an existing member only. Use ``insert(_:using:)`` to add a member.
     _modify {
       yield &records[name]
     }
   }
 
-  /// In the order of probing, which is also that of exchanged tables.
+  /// All records in probe order, which is also their order in a push/pull message.
   var all: some Sequence<Record> { order.lazy.compactMap { records[$0] } }
 
-  /// Adds a member at a random place, so that a new one is probed after half a round on average.
+  /// Adds a member at a random position, so that it is first probed after half a round on average.
   mutating func insert(_ record: Record, using generator: inout some RandomNumberGenerator) {
     assert(records[record.member.name] == nil, "a member must have only one record")
     records[record.member.name] = record
@@ -36,8 +36,9 @@ struct MemberTable: Sendable {
     order.swapAt(.random(in: order.indices, using: &generator), order.count - 1)
   }
 
-  /// The next member to probe: each present member once a round. The end of a round removes members that have been gone for
-  /// longer than `retention`.
+  /// Returns the next member to probe, visiting each present member once per round.
+  ///
+  /// At the end of a round, members that have been gone for longer than `retention` are removed.
   mutating func nextToProbe(
     except own: String, now: ContinuousClock.Instant, retention: Duration
   ) -> Record? {
@@ -64,12 +65,12 @@ struct MemberTable: Sendable {
     }
   }
 
-  /// Up to `limit` different members that fit, each as likely as any other.
+  /// Returns up to `limit` distinct members that satisfy the predicate, chosen uniformly at random.
   func random(
     _ limit: Int, using generator: inout some RandomNumberGenerator, where fits: (Record) -> Bool
   ) -> [Record] {
     var chosen: [Record] = []
-    // A shuffle that is done only as far as needed: positions that were swapped.
+    // A partial Fisher-Yates shuffle that stores only the swapped positions.
     var moved: [Int: Int] = [:]
     for index in order.indices {
       guard chosen.count < limit else { break }

@@ -1,28 +1,28 @@
-/// Names a TCP connection between the core and its shell.
+/// Identifies a TCP connection between the state machine and its transport.
 package struct StreamID: Hashable, Sendable {
   let number: UInt64
 }
 
-/// Names a question to a kernel between the core and its shell.
+/// Identifies a kernel probe between the state machine and its transport.
 package struct KernelQuestion: Hashable, Sendable {
   let number: UInt32
 }
 
 extension Memberlist {
-  /// The output to the shell, in order.
+  /// An action for the transport to perform. Actions must be performed in order.
   package enum Action: Hashable, Sendable {
     /// Send a datagram. It may get lost.
     case send([UInt8], to: MemberAddress)
-    /// Connect, and send bytes once connected. Report every failure, and the end, with ``streamClosed(_:now:using:)``.
+    /// Connect, and send the bytes once connected. Report any failure or close with ``streamClosed(_:now:using:)``.
     case openStream(StreamID, to: MemberAddress, sending: [UInt8])
     /// Send bytes, then close.
     case finishStream(StreamID, sending: [UInt8])
-    /// Close at once. The shell does not report the end of such a stream.
+    /// Close the stream immediately, without reporting the close back.
     case closeStream(StreamID)
-    /// Connect to the gossip port of a node, and close at once. Report the answer with
-    /// ``kernelAnswered(_:to:now:using:)``. One question may have several connections.
+    /// Connect to the gossip port of a node and close the connection immediately. Report the result with
+    /// ``kernelAnswered(_:to:now:using:)``. One probe may use several connections.
     case askKernel(KernelQuestion, of: MemberAddress)
-    /// Call ``timerFired(_:now:using:)`` after a time; it replaces an older setting of the same timer.
+    /// Call ``timerFired(_:now:using:)`` after the delay. This replaces any earlier setting of the same timer.
     case setTimer(Timer, after: Duration)
     case cancelTimer(Timer)
     case report(Event)
@@ -42,56 +42,56 @@ extension Memberlist {
     case nodes
   }
 
-  /// An event for the users of the membership and for the log.
+  /// A membership event, for observers and for the log.
   package enum Event: Hashable, Sendable {
     /// A member joined, or came back.
     case joined(Member)
     /// A member changed its metadata.
     case updated(Member)
-    /// A member is gone; its state says whether it died or left.
+    /// A member is gone. Its state shows whether it died or left.
     case left(Member)
-    /// A member did not answer a probe of the member `by`. It may still refute that.
+    /// A member did not respond to a probe from the member `by`. It may still refute the suspicion.
     case suspected(Member, by: String)
-    /// The verdict about the node of a member has changed. Without one, gossip decides alone.
+    /// The verdict about a member's node changed. If the verdict is nil, only the gossip state applies.
     case judged(Member, NodeVerdict?)
     /// Another host claims the name of a member.
     case conflict(Member, claimed: MemberAddress)
-    /// Another member took this one for suspect or dead, or had an old record of it, and this one refuted that.
+    /// This member refuted a message that reported it as suspect or dead, or that contained outdated data about it.
     case refuted(incarnation: UInt32)
-    /// A member answers over TCP and not over UDP.
+    /// A member responds over TCP but not over UDP.
     case answersOnlyStreams(Member)
-    /// This process stood still for this time.
+    /// This process stalled for the given duration.
     case paused(Duration)
     /// A peer exchanged tables with us.
     case peerJoined(MemberAddress)
     case peerFailed(MemberAddress, StreamFailure)
     case ignored(IgnoredReason, from: MemberAddress?)
-    /// Enough other members know that this one leaves.
+    /// The leave message of this member has reached enough other members.
     case hasLeft
   }
 
   package enum StreamFailure: Error, Hashable, Sendable {
-    /// Refused, reset, or ended before the answer.
+    /// The connection was refused, reset, or closed before the response arrived.
     case closed
     case timedOut
-    /// The peer refuses this member, with this reason.
+    /// The peer rejected this member for the given reason.
     case refused(String)
     case unreadable(WireError)
-    /// The peer sent another message than the expected answer.
+    /// The peer sent a message other than the expected response.
     case unexpectedMessage
-    /// This member uses protocol versions that others do not understand.
+    /// The named member uses protocol versions that other members do not support.
     case incompatible(member: String, ProtocolVersions)
   }
 
   /// Why a message had no effect.
   package enum IgnoredReason: Hashable, Sendable {
     case unreadable(WireError)
-    /// A ping for another member at our address: its sender has an old name.
+    /// The ping was addressed to another member, because its sender has an outdated name for this address.
     case notForUs(String)
     case impossibleVersions(String)
-    /// A statement about a member with an incarnation that it cannot have reached.
+    /// The message has an incarnation that the named member cannot have reached.
     case impossibleIncarnation(String)
-    /// A member at an address of the other family, to which this one cannot send.
+    /// The named member has an address in the other IP family, which this member cannot reach.
     case otherFamily(String)
     /// The table is full.
     case tooManyMembers

@@ -1,13 +1,14 @@
-// Datagrams: reading them, filling them with broadcasts, and gossip.
+// Receiving datagrams, piggybacking broadcasts on them, and periodic gossip.
 extension Memberlist {
-  /// When the next ticks are due: counted from the last, so that they do not drift.
+  /// The deadlines of the periodic timers. Each is computed from the previous deadline, so that the timers do not
+  /// drift.
   struct Ticks: Sendable {
     private var due: [Timer: ContinuousClock.Instant] = [:]
 
     var areRunning: Bool { due[.gossip] != nil || due[.probe] != nil }
 
-    /// Starts after a random part of the interval, so that members that start together do not act together. An interval of zero
-    /// never ticks.
+    /// Starts a timer after a random fraction of its interval, so that members that start together are not
+    /// synchronized. An interval of zero disables the timer.
     mutating func start(
       _ timer: Timer, _ interval: Duration, _ step: inout Step<some RandomNumberGenerator>
     ) {
@@ -17,7 +18,7 @@ extension Memberlist {
       step.setTimer(timer, after: interval * share)
     }
 
-    /// Ticks that were missed are left out.
+    /// Schedules the next tick, skipping any that were missed.
     mutating func next(
       _ timer: Timer, _ interval: Duration, _ step: inout Step<some RandomNumberGenerator>
     ) {
@@ -73,7 +74,7 @@ extension Memberlist {
 
   // MARK: Sending
 
-  /// Sends a message, and as many broadcasts as fit beside it.
+  /// Sends a message and piggybacks as many broadcasts as fit in the datagram.
   mutating func send(
     _ message: Message, to address: MemberAddress, _ step: inout Step<some RandomNumberGenerator>
   ) {
@@ -123,10 +124,11 @@ extension Memberlist {
     }
   }
 
-  /// Sends a message about this member directly to other members, up to a limit. Gossip sometimes misses a member, which
-  /// would learn of it only from the next exchange of tables.
+  /// Sends a message about this member directly to up to ``Limits/directReceivers`` other members.
   ///
-  /// - Returns: whether there are other members.
+  /// Gossip occasionally misses a member, which would otherwise be out of date until the next push/pull exchange.
+  ///
+  /// - Returns: Whether there are other members.
   @discardableResult
   mutating func tellOthers(
     _ message: Message, _ step: inout Step<some RandomNumberGenerator>
@@ -142,7 +144,7 @@ extension Memberlist {
 
   // MARK: Leaving
 
-  /// Announces the end of this member: directly up to a limit, and to all others by gossip.
+  /// Announces that this member is leaving, directly to a limited number of members and by gossip to the rest.
   mutating func sayGoodbye(_ step: inout Step<some RandomNumberGenerator>) {
     let goodbye = Accusation(incarnation: own.incarnation, node: name, from: name)
     handleDead(goodbye, &step)

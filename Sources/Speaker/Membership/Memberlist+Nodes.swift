@@ -1,10 +1,11 @@
-// The nodes of silent members: see ``NodeWatch``.
+// Probing the nodes of unresponsive members. See ``NodeWatch``.
 extension Memberlist {
-  /// The members about whose nodes more is known than gossip says.
+  /// The verdicts of the node watch by member name, for members whose gossip state they override.
   package var verdicts: [String: NodeVerdict] { watch.verdicts }
 
-  /// Sets whether this member finds out within a second whether the node of a silent member lives. Only for clusters in which
-  /// every member does, as others take the accusations for their own failures.
+  /// Enables or disables kernel probes, which determine within a second whether an unresponsive member's node is up.
+  ///
+  /// Enable them only if every member does. Other members would treat the accusations as failures of their own.
   package mutating func watchNodes(
     _ isOn: Bool, now: ContinuousClock.Instant, using generator: inout some RandomNumberGenerator
   ) -> [Action] {
@@ -14,7 +15,7 @@ extension Memberlist {
     }
   }
 
-  /// Takes the answer of a kernel to ``Action/askKernel(_:of:)``. Silence needs no call.
+  /// Handles the result of ``Action/askKernel(_:of:)``. Do not call this method if there was no response.
   package mutating func kernelAnswered(
     _ answer: KernelAnswer, to question: KernelQuestion, now: ContinuousClock.Instant,
     using generator: inout some RandomNumberGenerator
@@ -24,7 +25,7 @@ extension Memberlist {
     }
   }
 
-  /// Performs what the watch wants, and sets its timer.
+  /// Performs the pending commands of the node watch and sets its timer.
   mutating func followWatch(_ step: inout Step<some RandomNumberGenerator>) {
     // An accusation may lead to further commands.
     while case let commands = watch.takeCommands(), !commands.isEmpty {
@@ -41,8 +42,9 @@ extension Memberlist {
     if let next = watch.takeSchedule() { step.setTimer(.nodes, at: next) }
   }
 
-  /// An ack to no ping, without fields: the shortest message that every member understands and ignores. News would not spread
-  /// with it, as it always goes to the same member.
+  /// Sends a heartbeat: an ack without fields, which is the shortest message that every member parses and ignores.
+  ///
+  /// Broadcasts are not piggybacked. They would not spread, because heartbeats always go to the same member.
   private mutating func sendSign(
     to address: MemberAddress, _ step: inout Step<some RandomNumberGenerator>
   ) {
@@ -52,8 +54,9 @@ extension Memberlist {
     step.act(.send(datagram, to: address))
   }
 
-  /// Makes a member suspect here and with all others, which then ask its kernel, too. Some of them ping it, as only the path from
-  /// here may be broken.
+  /// Marks a member as suspect and notifies the other members, which then also probe its kernel.
+  ///
+  /// Some members are asked to ping it, because the failure may affect only the path from this node.
   private mutating func accuse(
     _ name: String, _ step: inout Step<some RandomNumberGenerator>
   ) {
@@ -61,7 +64,7 @@ extension Memberlist {
     let accusation = Accusation(
       incarnation: member.incarnation, node: name, from: own.name)
     handleSuspect(accusation, &step)
-    // Other members have been told when the state was suspect before.
+    // If the member was already suspect, the other members have already been notified.
     if member.state == .alive { tellOthers(.suspect(accusation), &step) }
     let sequenceNumber = relays.nextSequenceNumber()
     watch.setPing(sequenceNumber, of: name)

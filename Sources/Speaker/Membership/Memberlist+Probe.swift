@@ -1,20 +1,22 @@
 // Failure detection: direct pings, indirect pings, pings over TCP.
 extension Memberlist {
-  /// The present probe; there is one at a time.
+  /// The probe in progress. Only one probe runs at a time.
   struct Probe: Sendable {
     var target: Member
     var sequenceNumber: UInt32
-    /// When the target counts as not answering.
+    /// The deadline after which the probe fails.
     var end: ContinuousClock.Instant
-    /// The number of helpers that will send a nack; nil before any have been asked.
+    /// The number of helpers that send a nack on failure, or nil before indirect pings have been requested.
     var expectedNacks: Int?
     var nacks = 0
     var stream: StreamID?
     var answeredStream = false
   }
 
-  /// Each tick probes the next member. A probe may last longer than the interval when this member's health score is high. The
-  /// next one then follows at once.
+  /// Probes the next member.
+  ///
+  /// A probe can outlast the interval if the local health score is high. The next probe then starts as soon as it
+  /// finishes.
   mutating func probeTick(_ step: inout Step<some RandomNumberGenerator>) {
     ticks.next(.probe, parameters.probeInterval, &step)
     if probe == nil { startProbe(&step) } else { probeIsDue = true }
@@ -45,7 +47,7 @@ extension Memberlist {
     step.setTimer(.probeEnd, after: interval)
   }
 
-  /// The target has not answered yet: tries it through other members, and over TCP.
+  /// Falls back to indirect pings and a TCP ping after the direct ping has timed out.
   mutating func askOthers(_ step: inout Step<some RandomNumberGenerator>) {
     guard var probe, probe.expectedNacks == nil else { return }
     let target = probe.target
@@ -59,7 +61,7 @@ extension Memberlist {
     self.probe?.stream = stream
   }
 
-  /// Asks some other members to ping one. Returns the number of those that will say when it does not answer.
+  /// Asks some other members to ping the target. Returns how many of them send a nack if it does not respond.
   @discardableResult
   mutating func requestPings(
     of target: Member, _ sequenceNumber: UInt32, _ step: inout Step<some RandomNumberGenerator>
@@ -84,11 +86,11 @@ extension Memberlist {
       send(.ack(sequenceNumber: relay.sequenceNumber), to: relay.requester, &step)
       return
     }
-    // Any other answer is about a silent node, or late, or a sign of life.
+    // Any other ack is a response for the node watch, a late response, or a heartbeat.
     guard let probe, probe.sequenceNumber == sequenceNumber else {
       return watch.noteAck(sequenceNumber, now: step.now)
     }
-    // Only a direct answer shows that this node is healthy.
+    // Only a direct ack shows that this node is healthy.
     if probe.expectedNacks == nil { awareness.apply(-1) }
     finishProbe(&step)
   }
@@ -98,13 +100,13 @@ extension Memberlist {
     probe?.nacks += 1
   }
 
-  /// Ends a probe without an answer.
+  /// Handles the end of a probe that received no ack over UDP.
   mutating func failProbe(_ step: inout Step<some RandomNumberGenerator>) {
     guard let probe else { return }
     guard probe.end <= step.now else { return step.setTimer(.probeEnd, at: probe.end) }
     defer { finishProbe(&step) }
     if probe.answeredStream { return step.report(.answersOnlyStreams(probe.target)) }
-    // Missing nacks of helpers point to a fault of this node.
+    // Missing nacks from the helpers indicate a problem on this node.
     let expected = probe.expectedNacks ?? 0
     awareness.apply(expected > 0 ? max(0, expected - probe.nacks) : 1)
     handleSuspect(
@@ -125,7 +127,7 @@ extension Memberlist {
     self.probe = nil
   }
 
-  // MARK: For others
+  // MARK: Pings from other members
 
   mutating func handle(
     _ ping: Ping, from sender: MemberAddress, _ step: inout Step<some RandomNumberGenerator>

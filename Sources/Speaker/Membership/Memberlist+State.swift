@@ -2,7 +2,7 @@
 extension Memberlist {
   // MARK: Alive
 
-  /// Announces this member, with its present metadata.
+  /// Announces this member with its current metadata.
   mutating func announceSelf(_ step: inout Step<some RandomNumberGenerator>) {
     own.raiseIncarnation()
     if table[name] == nil {
@@ -15,7 +15,7 @@ extension Memberlist {
     tellOthers(.alive(own.alive), &step)
   }
 
-  /// Brings our own record up to date and queues it.
+  /// Updates the local member's record and queues it for broadcast.
   private mutating func broadcastSelf() {
     table[name]?.member.incarnation = own.incarnation
     table[name]?.member.metadata = own.metadata
@@ -28,14 +28,15 @@ extension Memberlist {
     accused: UInt32, _ step: inout Step<some RandomNumberGenerator>
   ) {
     own.raiseIncarnation(above: accused)
-    // A member that has to refute may have answered too slowly.
+    // A member that has to refute a message may have been too slow to respond.
     awareness.apply(1)
     broadcastSelf()
     step.report(.refuted(incarnation: own.incarnation))
   }
 
-  /// Answers a member that has an impossibly high incarnation of this one. Members of this implementation return to the
-  /// real incarnation; others need a higher one.
+  /// Corrects a member that holds an impossibly high incarnation for this member.
+  ///
+  /// Members running this implementation revert to the real incarnation. Other implementations need a higher one.
   private mutating func object(
     to incarnation: UInt32, of believer: MemberAddress?,
     _ step: inout Step<some RandomNumberGenerator>
@@ -51,7 +52,9 @@ extension Memberlist {
     send(answers, to: believer, knownAs: nil, &step)
   }
 
-  /// - Parameter source: the sender of the message, if known.
+  /// Handles an `alive` message.
+  ///
+  /// - Parameter source: The sender of the message, if known.
   mutating func handle(
     _ alive: Alive, from source: MemberAddress?, _ step: inout Step<some RandomNumberGenerator>
   ) {
@@ -97,11 +100,12 @@ extension Memberlist {
     case newer
     case same
     case older
-    /// No member can have reached that incarnation. If it counted, the member could not refute it.
+    /// No member can have reached this incarnation. If it were accepted, the member could not refute it.
     case impossible
   }
 
-  /// The higher incarnation is newer. When two are impossibly far apart, only a message from the member itself counts.
+  /// Compares an incarnation with the known one. If they are impossibly far apart, only a message from the member
+  /// itself is accepted.
   private static func standing(
     of incarnation: UInt32, _ member: Member, from source: MemberAddress?
   ) -> Standing {
@@ -143,7 +147,7 @@ extension Memberlist {
     }
   }
 
-  /// Whether a name may come back with another address.
+  /// Returns whether a known name may be reused with a different address.
   private func mayReclaim(
     _ known: MemberTable.Record, at address: MemberAddress, now: ContinuousClock.Instant
   ) -> Bool {
@@ -155,11 +159,11 @@ extension Memberlist {
     }
   }
 
-  /// Handles an announcement of this member that another one passes on. It may be that of an earlier process.
+  /// Handles a forwarded `alive` message about this member, which may originate from a previous process.
   private mutating func handleAliveSelf(
     _ alive: Alive, from source: MemberAddress?, _ step: inout Step<some RandomNumberGenerator>
   ) {
-    // While this member leaves, the announcement is out of date.
+    // The message is out of date if this member is leaving.
     guard phase == .running, let known = table[name] else { return }
     guard alive.address == own.address else {
       return step.report(.conflict(known.member, claimed: alive.address))
@@ -171,7 +175,7 @@ extension Memberlist {
       step.report(.ignored(.impossibleIncarnation(name), from: source))
       return object(to: alive.incarnation, of: source, &step)
     }
-    // The same incarnation may come from before a restart, with other contents.
+    // A message from before a restart can have the same incarnation but different contents.
     if alive.incarnation == own.incarnation, alive.metadata ?? [] == own.metadata,
       alive.versions == own.versions
     {
@@ -242,10 +246,10 @@ extension Memberlist {
     queue.add(Message.suspect(accusation).encoded, about: accusation.node)
   }
 
-  /// Ends a suspicion that was not refuted in time: the member is dead.
+  /// Declares a member dead if it did not refute a suspicion in time.
   mutating func endSuspicion(of name: String, _ step: inout Step<some RandomNumberGenerator>) {
     guard let record = table[name], let suspicion = record.suspicion else { return }
-    // The timer fired although the suspicion was prolonged meanwhile.
+    // The suspicion may have been extended since the timer was set.
     guard suspicion.deadline <= step.now else {
       return step.setTimer(.suspicion(name), at: suspicion.deadline)
     }
@@ -293,9 +297,9 @@ extension Memberlist {
 
   // MARK: Whole tables
 
-  /// Merges the table of another member. Its dead members become only suspect here, as they may refute that.
+  /// Merges the table of another member. Members that it lists as dead only become suspect, so that they can refute it.
   ///
-  /// - Parameter source: its address, if that is known.
+  /// - Parameter source: The address of the other member, if known.
   mutating func merge(
     _ rows: [PushPull.Row], from source: MemberAddress? = nil,
     _ step: inout Step<some RandomNumberGenerator>
@@ -318,7 +322,7 @@ extension Memberlist {
     }
   }
 
-  /// Our own table, for another member.
+  /// Returns the local member table as a push/pull message.
   func tableMessage(isJoin: Bool) -> StreamMessage {
     .pushPull(
       PushPull(

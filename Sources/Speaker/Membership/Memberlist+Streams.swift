@@ -2,11 +2,11 @@
 extension Memberlist {
   struct Stream: Sendable {
     enum Role: Hashable, Sendable {
-      /// Another member dialled, and sends the first message.
+      /// Another member opened the connection and sends the first message.
       case inbound
       case pushPull(MemberAddress, isJoin: Bool)
       case ping(sequenceNumber: UInt32)
-      /// The last bytes are on their way.
+      /// The final response is being sent.
       case finishing
     }
 
@@ -18,13 +18,15 @@ extension Memberlist {
 
   // MARK: Peers
 
-  /// Sets the addresses that should be members. Missing ones are asked at once to exchange tables, and again every
-  /// ``MemberlistParameters/rejoinInterval``. Each attempt ends in ``Event/peerJoined(_:)`` or ``Event/peerFailed(_:_:)``; a
-  /// peer that is already a member causes the first one at once. Addresses of the other family are left out: see
-  /// ``MemberAddress/isOfSameFamily(as:)``.
+  /// Sets the addresses that should be members.
   ///
-  /// - Parameter names: the known address of each name. So a machine that was replaced may take its name to another address at
-  ///   once.
+  /// A push/pull exchange with each missing peer starts immediately and is retried every
+  /// ``MemberlistParameters/rejoinInterval``. Each attempt results in ``Event/peerJoined(_:)`` or
+  /// ``Event/peerFailed(_:_:)``. A peer that is already a member is reported as joined immediately. Addresses in the
+  /// other IP family are skipped; see ``MemberAddress/isOfSameFamily(as:)``.
+  ///
+  /// - Parameter names: The expected address of each member name. This lets a replacement machine reuse a name at a new
+  ///   address immediately.
   package mutating func setPeers(
     _ addresses: some Sequence<MemberAddress>, names: [String: MemberAddress] = [:],
     now: ContinuousClock.Instant, using generator: inout some RandomNumberGenerator
@@ -48,13 +50,13 @@ extension Memberlist {
     if phase == .running { joinPeers(&step) }
   }
 
-  /// Starts a round: asks all peers that are no members, a few at a time.
+  /// Starts a round of join attempts with all peers that are not members, a few at a time.
   private mutating func joinPeers(_ step: inout Step<some RandomNumberGenerator>) {
     peers.beginRound(strangers(among: peers.addresses))
     joinNextPeers(&step)
   }
 
-  /// Continues the round. It skips peers that another one has already introduced.
+  /// Continues the round, skipping peers that have become members in the meantime.
   private mutating func joinNextPeers(_ step: inout Step<some RandomNumberGenerator>) {
     guard !peers.waiting.isEmpty, phase == .running else { return }
     let strangers = strangers(among: peers.waiting)
@@ -70,18 +72,18 @@ extension Memberlist {
     }
   }
 
-  /// The addresses that belong to no member.
+  /// Returns the addresses that do not belong to a present member.
   private func strangers(among addresses: some Sequence<MemberAddress>) -> Set<MemberAddress> {
     var strangers = Set(addresses)
     for record in table.all where record.member.state.isPresent {
-      // Mostly all addresses are found soon, even in clusters of thousands.
+      // Usually all addresses are found early, even in clusters with thousands of members.
       guard !strangers.isEmpty else { break }
       strangers.remove(record.member.address)
     }
     return strangers
   }
 
-  // MARK: Dialling
+  // MARK: Outbound streams
 
   mutating func pushPullTick(_ step: inout Step<some RandomNumberGenerator>) {
     ticks.next(
@@ -90,7 +92,7 @@ extension Memberlist {
     exchangeTables(&step)
   }
 
-  /// Exchanges tables with some member.
+  /// Exchanges tables with a random member.
   mutating func exchangeTables(_ step: inout Step<some RandomNumberGenerator>) {
     let members = table.random(1, using: &step.generator) {
       $0.member.state == .alive && $0.member.name != name
@@ -129,7 +131,8 @@ extension Memberlist {
 
   // MARK: Events
 
-  /// Accepts a connection. Nil when there are too many: close it.
+  /// Accepts an inbound connection. If the returned ID is nil, the caller must close the connection, because there are
+  /// too many or the member has not started.
   package mutating func acceptStream(
     now: ContinuousClock.Instant, using generator: inout some RandomNumberGenerator
   ) -> (id: StreamID?, actions: [Action]) {
@@ -148,7 +151,7 @@ extension Memberlist {
     using generator: inout some RandomNumberGenerator
   ) -> [Action] {
     perform(now: now, using: &generator) { memberlist, step in
-      // Bytes after the answer are ignored.
+      // Bytes that arrive after the response was sent are ignored.
       guard let role = memberlist.streams[id]?.role, role != .finishing else { return }
       do throws(WireError) {
         guard let message = try memberlist.streams.receive(bytes, on: id) else { return }
@@ -159,7 +162,7 @@ extension Memberlist {
     }
   }
 
-  /// A stream has ended, or could not be opened.
+  /// Handles a stream that was closed or could not be opened.
   package mutating func streamClosed(
     _ id: StreamID, now: ContinuousClock.Instant,
     using generator: inout some RandomNumberGenerator
@@ -185,7 +188,7 @@ extension Memberlist {
   ) {
     switch (role, message) {
     case (.inbound, .pushPull(let table)):
-      // The answer has the table from before the merge, as the other side knows the rest.
+      // Respond with the table from before the merge, because the peer already has the rest.
       finish(id, tableMessage(isJoin: table.isJoin), &step)
       if let conflict = versionConflict(with: table.rows) {
         step.report(.ignored(.impossibleVersions(conflict.name), from: nil))
@@ -244,7 +247,7 @@ extension Memberlist {
     switch role {
     case .inbound:
       step.report(.ignored(.unreadable(error), from: nil))
-      // Members of another cluster get no answer.
+      // Members of another cluster get no response.
       if error == .labelMismatch { return close(id, &step) }
       finish(id, .error("\(error)"), &step)
     case .pushPull, .ping:
@@ -269,7 +272,7 @@ extension Memberlist {
     step.act(.closeStream(id))
   }
 
-  /// Only failed joins are reported: other exchanges are repeated with another member anyway.
+  /// Reports a failed join. Other failed exchanges are not reported, because they are repeated with another member.
   private mutating func reportFailure(
     _ failure: StreamFailure, _ role: Stream.Role, _ step: inout Step<some RandomNumberGenerator>
   ) {

@@ -1,8 +1,11 @@
-/// One member of a memberlist cluster: SWIM with the Lifeguard extensions, as HashiCorp's memberlist speaks it, so that ours
-/// and theirs (MetalLB's speakers, Alertmanager, Serf) form one cluster.
+/// A member of a memberlist cluster: SWIM with the Lifeguard extensions.
 ///
-/// In every probe interval, a member pings another one. Without an answer, it asks other members to ping it, too, and
-/// tries TCP. If that fails as well, the target becomes suspect, and dead unless it refutes that in time:
+/// The implementation is wire-compatible with HashiCorp's memberlist, so it can form a cluster with upstream MetalLB
+/// speakers, Alertmanager and Serf.
+///
+/// In every probe interval, a member pings another member. If there is no response, it asks other members to ping the
+/// target and also tries TCP. If that fails too, the target becomes suspect, and is declared dead unless it refutes the
+/// suspicion in time:
 ///
 /// ```
 ///               no answer                     not refuted
@@ -13,29 +16,36 @@
 ///        └──────────────────────────────────────────────────────┘ it leaves
 /// ```
 ///
-/// Only a member itself raises its incarnation, so of two statements about it the one with the higher incarnation is newer;
-/// with equal ones the worse counts. Broadcasts travel with pings and acks and in gossip datagrams. From time to time, and for
-/// joining, two members exchange their whole tables over a stream ("push/pull").
+/// Only a member itself increases its incarnation, so the message with the higher incarnation is newer. If the
+/// incarnations are equal, the worse state wins. Broadcasts are piggybacked on pings and acks, and sent in gossip
+/// datagrams. Periodically, and when joining, two members exchange their complete tables over a stream ("push/pull").
 ///
-/// This is a value without clock, sockets or tasks: events go in as calls with the time, actions come out, to be performed in
-/// order. The generator must be a cryptographic one where there are keys, as nonces come from it.
+/// This value type has no clock, sockets or tasks. The caller passes in events with the current time and performs the
+/// returned actions in order. If keys are configured, the generator must be cryptographically secure, because it
+/// supplies the nonces.
 ///
-/// Differences from memberlist, which other members see only as timing: messages are handled at once instead of queued; the
-/// order of probing stays the same, so that each member is probed once a round; a leaving member informs others directly;
-/// missing peers are tried again and again; a name may move at once to its known new address; and a pause of this process is
-/// detected and does not make others suspect. Where all members understand it, they also ask the kernels of silent nodes
-/// (``NodeWatch``). Left out: user messages, metadata of acks (Vivaldi), protocol 1.
+/// The following differences from memberlist are visible to other members only as timing:
+///
+/// - Messages are handled immediately instead of being queued.
+/// - The probe order is stable, so each member is probed once per round.
+/// - A leaving member notifies other members directly.
+/// - Missing peers are retried indefinitely.
+/// - A name can move immediately to its expected new address.
+/// - A stall of this process is detected and does not make other members suspect.
+///
+/// If all members support it, they also probe the kernels of unresponsive nodes (``NodeWatch``). User messages, ack
+/// payloads (Vivaldi) and protocol 1 are not implemented.
 package struct Memberlist: Sendable {
   package struct Configuration: Sendable {
-    /// Unique in the cluster; the Kubernetes node's.
+    /// A name that is unique in the cluster: the name of the Kubernetes node.
     package var name: String
     /// The address at which others reach this member.
     package var address: MemberAddress
-    /// At most ``Limits/metadata`` bytes, which all members receive.
+    /// The metadata that all members receive, at most ``Limits/metadata`` bytes.
     package var metadata: [UInt8] = []
-    /// At most 255 bytes. Clusters with different labels ignore each other.
+    /// The cluster label, at most 255 bytes. Clusters with different labels ignore each other.
     package var label: String = ""
-    /// The first encrypts, all decrypt; none for a cluster in clear.
+    /// The gossip keys. The first key encrypts, and any key can decrypt. An empty list disables encryption.
     package var keys: [GossipKey] = []
     package var versions = ProtocolVersions()
     package var parameters = MemberlistParameters.lan
@@ -67,7 +77,7 @@ package struct Memberlist: Sendable {
   var queue = BroadcastQueue()
   var awareness: Awareness
   var probe: Probe?
-  /// Whether a tick came during the present probe.
+  /// Whether a probe tick occurred during the current probe.
   var probeIsDue = false
   var ticks = Ticks()
   var relays = Relays()
@@ -100,7 +110,7 @@ package struct Memberlist: Sendable {
     guard metadata.count <= Limits.metadata else { throw .metadataTooLong(metadata.count) }
   }
 
-  // MARK: What is known
+  // MARK: State
 
   var name: String { own.name }
 
@@ -110,12 +120,12 @@ package struct Memberlist: Sendable {
   /// 0 when this node seems healthy, higher when its own probes fail.
   package var healthScore: Int { awareness.score }
 
-  /// The number of broadcasts that wait.
+  /// The number of queued broadcasts.
   package var queuedBroadcasts: Int { queue.count }
 
-  // MARK: Life
+  // MARK: Lifecycle
 
-  /// Starts this member, alone at first: it probes, gossips and exchanges tables from now on. Only the first call counts.
+  /// Starts probing, gossip and push/pull exchanges, initially as the only member. Later calls have no effect.
   package mutating func start(
     now: ContinuousClock.Instant, using generator: inout some RandomNumberGenerator
   ) -> [Action] {
@@ -127,8 +137,9 @@ package struct Memberlist: Sendable {
     }
   }
 
-  /// Announces the end of this member at once, and reports ``Event/hasLeft`` when enough others know. The member still answers
-  /// until the caller stops it.
+  /// Announces that this member is leaving, and reports ``Event/hasLeft`` once the message has spread.
+  ///
+  /// The member keeps responding until the caller stops it.
   package mutating func leave(
     now: ContinuousClock.Instant, using generator: inout some RandomNumberGenerator
   ) -> [Action] {
@@ -141,6 +152,8 @@ package struct Memberlist: Sendable {
   }
 
   /// Changes the metadata that all members receive.
+  ///
+  /// - Throws: `metadataTooLong` if it exceeds ``Limits/metadata`` bytes.
   package mutating func setMetadata(
     _ metadata: [UInt8], now: ContinuousClock.Instant,
     using generator: inout some RandomNumberGenerator
@@ -153,7 +166,7 @@ package struct Memberlist: Sendable {
     }
   }
 
-  /// Changes the keys: the first encrypts, all decrypt. Open streams keep the old ones.
+  /// Replaces the keys. The first key encrypts, and any key can decrypt. Open streams keep using the old keys.
   package mutating func setKeys(_ keys: [GossipKey]) {
     format.cipher = GossipCipher(keys: keys)
   }
@@ -195,8 +208,10 @@ package struct Memberlist: Sendable {
     return step.actions
   }
 
-  /// Ticks come at least every gossip or probe interval, so a longer gap means that this process stood still. Then members
-  /// may be suspect only because their answers are still unread.
+  /// Detects and recovers from a stall of this process.
+  ///
+  /// A tick occurs at least once per gossip or probe interval, so a much longer gap means that the process stalled.
+  /// Members may then be suspect only because their responses have not been read yet.
   private mutating func noticePause(_ step: inout Step<some RandomNumberGenerator>) {
     defer { lastEvent = max(lastEvent ?? step.now, step.now) }
     guard phase == .running, let lastEvent, ticks.areRunning else { return }
@@ -210,7 +225,7 @@ package struct Memberlist: Sendable {
   }
 }
 
-/// One event while it is being handled: its time, and the resulting actions.
+/// The context for handling one event: the current time, the random number generator and the resulting actions.
 struct Step<Generator: RandomNumberGenerator> {
   let now: ContinuousClock.Instant
   var generator: Generator

@@ -1,48 +1,51 @@
-/// The timing and limits of a member. The names follow memberlist's, so that its tuning file maps onto them.
+/// The timing and limits of a member. The names follow those of memberlist, so that its tuning file maps onto them.
 ///
-/// Members with different parameters understand each other. All members of a cluster should still have the same probe
-/// interval and suspicion multiplier, as the shortest ones decide.
+/// Members with different parameters interoperate. All members of a cluster should still use the same probe interval
+/// and suspicion multiplier, because the smallest values determine when a member is declared dead.
 package struct MemberlistParameters: Hashable, Sendable {
-  /// For a stream, from connecting to its end.
+  /// The timeout for a whole stream, including connecting.
   package var streamTimeout: Duration
-  /// The number of members that are asked to ping a member without an answer.
+  /// The number of members that are asked to ping an unresponsive member.
   package var indirectChecks: Int
   /// The number of transmissions of a broadcast, for each decimal digit of the number of members.
   package var retransmitMultiplier: Int
-  /// A suspicion lasts at least this many probe intervals, more in clusters beyond 10 members.
+  /// The minimum suspicion timeout, in probe intervals. It is scaled up in clusters with more than 10 members.
   package var suspicionMultiplier: Int
-  /// The factor for the longest suspicion, which no other member confirms.
+  /// The timeout of an unconfirmed suspicion, as a multiple of the minimum suspicion timeout.
   package var suspicionMaxTimeoutMultiplier: Int
-  /// Between exchanges of whole tables with a random member. Zero for never.
+  /// The interval between push/pull exchanges with a random member. Zero disables them.
   package var pushPullInterval: Duration
-  /// Between probes. Zero for never.
+  /// The interval between probes. Zero disables them.
   package var probeInterval: Duration
-  /// The time for an answer before other members are asked.
+  /// How long to wait for an ack before requesting indirect pings.
   package var probeTimeout: Duration
-  /// Whether a member that answers to nothing else is also tried over TCP.
+  /// Whether a member that does not respond to a direct ping is also pinged over TCP.
   package var usesStreamPings: Bool
-  /// The limit of the local health score, which makes probes longer.
+  /// The maximum factor by which the local health score lengthens a probe.
   package var awarenessMaxMultiplier: Int
-  /// The number of receivers of each gossip, and its interval. Zero for never.
+  /// The number of recipients per gossip round, and the interval between rounds. Zero disables gossip.
   package var gossipNodes: Int
   package var gossipInterval: Duration
-  /// The time for which dead members still get gossip, so that a wrongly accused one can refute it. Then they are
-  /// removed.
+  /// How long dead members still receive gossip, so that a wrongly accused member can refute its death. They are
+  /// removed afterward.
   package var gossipToTheDead: Duration
-  /// With a key: whether messages in clear are refused, and whether this member encrypts.
+  /// Whether unencrypted messages are rejected, and whether this member encrypts. Both apply only if there is a key.
   package var verifiesIncoming: Bool
   package var verifiesOutgoing: Bool
   package var compresses: Bool
-  /// The longest datagram that we make, in bytes.
+  /// The maximum size of an outgoing datagram, in bytes.
   package var datagramBudget: Int
-  /// The time after which the name of a dead member may return with another address. Zero for never: the member must be
-  /// removed first. The name of a member that left may return at once.
+  /// The time after which the name of a dead member may be reused with another address.
+  ///
+  /// If zero, the dead member must be removed from the table first. The name of a member that left can be reused
+  /// immediately.
   package var deadNodeReclaim: Duration
-  /// Between attempts to reach peers that are no members. Not part of the protocol.
+  /// The interval between attempts to join peers that are not members. This is not part of the protocol.
   package var rejoinInterval: Duration
 
-  /// Memberlist's defaults for a local network, which MetalLB uses. A crash is seen after 6 s on three nodes: one to two
-  /// probe rounds, then a suspicion of 4 s.
+  /// The memberlist defaults for a local network, which MetalLB uses.
+  ///
+  /// With three nodes, a crash is detected after 6 s: one to two probe rounds, followed by a suspicion of 4 s.
   package static let lan = MemberlistParameters(
     streamTimeout: .seconds(10), indirectChecks: 3, retransmitMultiplier: 4,
     suspicionMultiplier: 4, suspicionMaxTimeoutMultiplier: 6, pushPullInterval: .seconds(30),
@@ -51,7 +54,7 @@ package struct MemberlistParameters: Hashable, Sendable {
     gossipToTheDead: .seconds(30), verifiesIncoming: true, verifiesOutgoing: true,
     compresses: true, datagramBudget: 1400, deadNodeReclaim: .zero, rejoinInterval: .seconds(10))
 
-  /// Memberlist's defaults for members far apart.
+  /// The memberlist defaults for a wide area network.
   package static let wan = {
     var parameters = lan
     parameters.streamTimeout = .seconds(30)
@@ -66,12 +69,12 @@ package struct MemberlistParameters: Hashable, Sendable {
     return parameters
   }()
 
-  /// For nodes on one switch that must notice a crash within a second.
+  /// Parameters for nodes on one switch that must detect a crash within a second.
   ///
-  /// On three nodes: the two others each probe every 300 ms, so the first failing probe begins 0–300 ms after the crash
-  /// and lasts 150 ms; the suspicion lasts 450 ms when the other node confirms it, and 1.8 s otherwise. Together
-  /// 0.6–0.9 s. The price: a node that stands still for longer than that is taken for dead until it objects, and each
-  /// node sends some 7 pings a second.
+  /// With three nodes, the two survivors each probe the crashed node every 300 ms, so the first failing probe starts
+  /// 0–300 ms after the crash and lasts 150 ms. The suspicion lasts 450 ms if the other node confirms it, and 1.8 s
+  /// otherwise. The total is 0.6–0.9 s. In exchange, a node that stalls for longer is considered dead until it refutes
+  /// that, and each node sends about 7 pings per second.
   package static let fast = {
     var parameters = lan
     parameters.streamTimeout = .seconds(2)

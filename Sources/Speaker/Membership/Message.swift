@@ -1,22 +1,22 @@
-/// A message of a datagram.
+/// A message that is sent in a datagram.
 package enum Message: Hashable, Sendable {
   case ping(Ping)
   case indirectPing(IndirectPing)
-  /// Answers a ping. Map: `Payload`, `SeqNo`.
+  /// The response to a ping. Map: `Payload`, `SeqNo`.
   case ack(sequenceNumber: UInt32, payload: [UInt8]?)
-  /// Answers an indirect ping whose target did not answer. Map: `SeqNo`.
+  /// The response to an indirect ping whose target did not respond. Map: `SeqNo`.
   case nack(sequenceNumber: UInt32)
   case suspect(Accusation)
   case alive(Alive)
   case dead(Accusation)
-  /// Bytes of a program that uses the cluster for its own messages. We send none, and pass none on.
+  /// An application-defined message. This implementation neither sends nor forwards these.
   case user([UInt8])
 
   static func ack(sequenceNumber: UInt32) -> Message {
     .ack(sequenceNumber: sequenceNumber, payload: nil)
   }
 
-  /// Reads what follows the type byte. Bytes behind the message are ignored, as the peers do.
+  /// Decodes the body that follows the type byte. Like other implementations, it ignores trailing bytes.
   init(type: MessageType, _ body: RawSpan) throws(WireError) {
     var reader = MessagePackReader(body)
     switch type {
@@ -100,8 +100,9 @@ enum CompressedMessage {
     return bytes
   }
 
-  /// Reads what follows the type byte, and expands it to at most `limit` bytes. Only the two pairs are allowed, so that an
-  /// attempt on an incomplete stream ends early and is cheap.
+  /// Decodes the body that follows the type byte and decompresses it to at most `limit` bytes.
+  ///
+  /// Only the two known keys are allowed, so that decoding an incomplete stream fails early and cheaply.
   static func decode(_ body: RawSpan, limit: Int) throws(WireError) -> [UInt8] {
     var reader = MessagePackReader(body)
     var algorithm: UInt8 = 0
@@ -130,7 +131,7 @@ enum CompoundMessage {
   static let partOverhead = 2
   static let frameOverhead = 2
 
-  /// At most 255 parts of at most 65,535 bytes.
+  /// Encodes at most 255 parts of at most 65,535 bytes each.
   static func encode(_ parts: [[UInt8]]) -> [UInt8] {
     var bytes = [MessageType.compound.rawValue, UInt8(truncatingIfNeeded: parts.count)]
     for part in parts { bytes.append(network: UInt16(truncatingIfNeeded: part.count)) }
@@ -138,7 +139,7 @@ enum CompoundMessage {
     return bytes
   }
 
-  /// Reads what follows the type byte. Parts that are not whole are left out.
+  /// Decodes the body that follows the type byte. Truncated parts are dropped.
   static func decode(_ body: ArraySlice<UInt8>) throws(WireError) -> [ArraySlice<UInt8>] {
     guard let count = body.first.map(Int.init) else { throw .truncated }
     let lengths = body.dropFirst()

@@ -1,8 +1,8 @@
-/// Reads the part of MessagePack that memberlist uses: maps with text keys, integers, booleans, and raw bytes.
+/// Reads the subset of MessagePack that memberlist uses: maps with string keys, integers, booleans and raw bytes.
 ///
-/// Lenient as the peers are: any integer form that fits, text and bytes in the old form (raw) or the new ones (str, bin),
-/// and nil for the zero of any type. Every read is checked against the end, and a value that is skipped needs no memory,
-/// however deep it is nested.
+/// Like other implementations, the reader is lenient. It accepts any integer format whose value fits, strings and bytes
+/// in the old format (raw) or the new ones (str, bin), and nil as the zero value of any type. Every read is
+/// bounds-checked, and skipping a value needs no memory, however deeply it is nested.
 struct MessagePackReader: ~Escapable {
   let bytes: RawSpan
   private(set) var offset = 0
@@ -34,7 +34,7 @@ struct MessagePackReader: ~Escapable {
     return bytes.extracting(offset..<offset + count).withUnsafeBytes { Array($0) }
   }
 
-  /// The number of pairs of a map.
+  /// Reads a map header and returns the number of key-value pairs.
   mutating func mapCount() throws(WireError) -> Int {
     switch try byte() {
     case let form where form & 0xf0 == 0x80: Int(form & 0x0f)
@@ -45,7 +45,7 @@ struct MessagePackReader: ~Escapable {
     }
   }
 
-  /// The length of raw bytes, or nil for nil.
+  /// Reads the length of a byte string. Returns nil for a MessagePack nil.
   private mutating func rawLength() throws(WireError) -> Int? {
     switch try byte() {
     case let form where form & 0xe0 == 0xa0: Int(form & 0x1f)
@@ -57,7 +57,7 @@ struct MessagePackReader: ~Escapable {
     }
   }
 
-  /// Bytes, or nil for nil. Throws `tooLarge` before any of them are copied.
+  /// Reads a byte string, or returns nil for a MessagePack nil. Throws `tooLarge` before copying any bytes.
   mutating func raw(limit: Int = .max) throws(WireError) -> [UInt8]? {
     guard let length = try rawLength() else { return nil }
     guard length <= limit else { throw .tooLarge(limit: limit) }
@@ -70,7 +70,7 @@ struct MessagePackReader: ~Escapable {
     return text
   }
 
-  /// The key of a pair; empty when it is longer than any that we know, or no text.
+  /// Reads a map key. Returns an empty string if the key is longer than any known key or is not valid UTF-8.
   mutating func key() throws(WireError) -> String {
     guard let length = try rawLength() else { return "" }
     guard length <= bytes.byteCount - offset else { throw .truncated }
@@ -108,7 +108,7 @@ struct MessagePackReader: ~Escapable {
     return value
   }
 
-  /// Passes over a value of any form. Nested values are counted, not recursed into.
+  /// Skips a value of any type. Nested values are handled with a counter instead of recursion.
   mutating func skipValue() throws(WireError) {
     var pending = 1
     while pending > 0 {

@@ -1,11 +1,11 @@
-/// Appending in MessagePack as memberlist's writer does: text and bytes in the old raw form, unsigned integers in the
-/// shortest form, `int` fields in the shortest signed one.
+/// MessagePack encoding that matches memberlist: strings and bytes use the old raw format, unsigned integers the
+/// shortest format, and `int` fields the shortest signed format.
 extension [UInt8] {
   mutating func append(network value: some FixedWidthInteger) {
     Swift.withUnsafeBytes(of: value.bigEndian) { append(contentsOf: $0) }
   }
 
-  /// The head of a map of at most 15 pairs.
+  /// Appends the header of a map with at most 15 pairs.
   mutating func append(mapOf count: UInt8) {
     append(0x80 | count)
   }

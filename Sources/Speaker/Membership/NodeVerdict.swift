@@ -1,30 +1,30 @@
-/// The answer of a node's kernel to a connection to the gossip port. Silence is no answer.
+/// The response of a node's kernel to a connection attempt on the gossip port. A timeout is not represented.
 package enum KernelAnswer: Sendable, Hashable {
-  /// The speaker has the port, even if it is starved.
+  /// The speaker is listening on the port, although it may be starved of CPU time.
   case accepted
-  /// The node lives, and its speaker does not.
+  /// The node is up, but its speaker is not running.
   case refused
-  /// This node could not ask.
+  /// This node could not send the probe.
   case impossible
 }
 
-/// What a member knows of the node of another one, beyond gossip. Without a verdict, the member's state in gossip counts.
+/// The state of another member's node, as determined by kernel probes. Without a verdict, the gossip state applies.
 ///
-/// | Gossip | The kernel | Verdict |
+/// | Gossip | Kernel | Verdict |
 /// |---|---|---|
-/// | goodbye, no sign of life, or death | answers | ``speakerAway(since:)`` |
-/// | the same, for longer than ``NodeWatch/longestAbsence``, or again and again | answers | ``speakerGone`` |
-/// | no sign of life | is silent | ``dead(since:)`` |
-/// | any | is silent in quiet times, too, or was never asked | none |
+/// | left, missed a heartbeat, or dead | responds | ``speakerAway(since:)`` |
+/// | the same, for longer than ``NodeWatch/longestAbsence`` or repeatedly | responds | ``speakerGone`` |
+/// | missed a heartbeat | does not respond | ``dead(since:)`` |
+/// | any | does not respond to routine probes either, or was never probed | none |
 package enum NodeVerdict: Sendable, Hashable {
-  /// The node forwards traffic as before, and its speaker will soon be back.
+  /// The node still forwards traffic, and its speaker is expected back soon.
   case speakerAway(since: ContinuousClock.Instant)
-  /// The node lives, and its speaker does not come back.
+  /// The node is up, but its speaker is not expected back.
   case speakerGone
-  /// With the last sign of life.
+  /// The node is down. `since` is the time of its last sign of life.
   case dead(since: ContinuousClock.Instant)
 
-  /// Whether the member still counts as one.
+  /// Whether the member still counts as part of the cluster.
   package var isPresent: Bool {
     switch self {
     case .speakerAway: true

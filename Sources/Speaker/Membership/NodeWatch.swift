@@ -1,42 +1,44 @@
-/// Finds out whether the nodes of silent members live, by asking their kernels.
+/// Determines whether the nodes of unresponsive members are up by probing their kernels.
 ///
-/// Gossip needs seconds to tell a dead node from a busy speaker. The kernel of a node answers a TCP connection to the gossip
-/// port at once, whatever its speaker does. ARP would not do: proxies, switches and forgers answer for dead nodes.
+/// Gossip takes seconds to distinguish a dead node from a busy speaker. A node's kernel responds immediately to a TCP
+/// connection on the gossip port, whatever the state of its speaker. ARP is not suitable, because proxies, switches and
+/// attackers reply on behalf of dead nodes.
 ///
-/// ```
-///   sign of life ──missing──▶ first question ──silence──▶ accusation ──▶ every member asks ──▶ verdicts
-///   every 300 ms              380 ms later at most        100 ms later                         300 ms later
-/// ```
+/// A heartbeat ("sign") is sent every 300 ms. If one is missed, the first probe ("question") starts at most 380 ms
+/// after the previous heartbeat. If the probe gets no response within 100 ms, the member is accused. Every member then
+/// probes the node and reaches its verdict 300 ms later.
 ///
-/// Members form a ring by name: each sends its signs to the next one, which watches it. So the traffic of a member is the same in
-/// clusters of any size, and each crash is noticed after the same time.
+/// Members form a ring ordered by name. Each member sends heartbeats to the next one, which watches it. The traffic per
+/// member and the time to detect a crash are therefore independent of the cluster size.
 ///
-/// Two rules keep a verdict from being rash. A node is dead only if its kernel answered while all was well: otherwise a
-/// firewall drops the questions. And some other member must be reachable: otherwise this node is cut off itself, and gossip
-/// decides. With two members there is no other one to ask.
+/// Two rules prevent false verdicts. First, a node is declared dead only if its kernel responded while the node was
+/// healthy, because otherwise a firewall may be dropping the probes. Second, some other member must be reachable,
+/// because otherwise the local node may be the isolated one, and the decision is left to gossip. In a cluster of two
+/// there is no other member to check.
 ///
-/// Members need not agree on whether they watch each other: one that gets no signs asks the kernel instead.
+/// Members do not have to agree on whether watching is enabled. A member that receives no heartbeats probes the kernel
+/// instead.
 struct NodeWatch: Sendable {
-  /// One question, which several connections may carry.
+  /// One kernel probe, which may consist of several connection attempts.
   struct Question: Sendable {
     var number: UInt32
     var start: ContinuousClock.Instant
     var attempts = 1
-    /// When the last attempt counts as silence.
+    /// When the latest attempt times out.
     var due: ContinuousClock.Instant
-    /// Whether it is only to find out if the kernel answers at all.
+    /// Whether the probe only checks that the kernel responds at all.
     var isRoutine: Bool
     var isAlarmRaised = false
-    /// Whether an attempt failed on this node, so that silence says nothing.
+    /// Whether an attempt failed locally, which makes a timeout meaningless.
     var isImpossible = false
-    /// The ping that other members relay meanwhile.
+    /// The sequence number of the indirect ping that runs alongside the probe.
     var ping: UInt32?
   }
 
   enum Command: Hashable, Sendable {
     case sendSign(to: MemberAddress)
     case ask(UInt32, MemberAddress)
-    /// Tell all members that a node is silent, and have some of them ping it.
+    /// Notify all members that a node is unresponsive, and ask some of them to ping it.
     case accuse(String)
     /// The verdict about a member has changed.
     case judged(Member)
@@ -52,43 +54,44 @@ struct NodeWatch: Sendable {
   private struct Node {
     var member: Member
     var state = State.present
-    /// Whether gossip counts it among the members.
+    /// Whether the member is present according to gossip.
     var isListed = true
     var isSuspected = false
     var lastSign: ContinuousClock.Instant
     var lastAnswer: ContinuousClock.Instant?
     var question: Question?
-    /// When its kernel is asked again.
+    /// When to probe its kernel again.
     var nextQuestion: ContinuousClock.Instant?
     var lastRoutine: ContinuousClock.Instant?
-    /// Whether its kernel accepted a connection while all was well.
+    /// Whether its kernel accepted a connection while the member was healthy.
     var isTrusted = false
     var wasSilent = false
-    /// How often the speaker ran although its kernel was silent or refused, since the kernel last accepted.
+    /// The number of false alarms since the kernel last accepted a connection. In a false alarm, a probe timed out or
+    /// was refused although the speaker was running.
     var mistakes = 0
     var crashes: [ContinuousClock.Instant] = []
   }
 
   static let signInterval = Duration.milliseconds(300)
-  /// The time by which a sign may be late.
+  /// How late a heartbeat may be.
   static let tolerance = Duration.milliseconds(80)
   static let attempts = 3
   static let attemptInterval = Duration.milliseconds(100)
-  /// A timer that is later than this shows that this process stood still: answers may be unread.
+  /// The timer delay above which this process is considered to have stalled, so that responses may still be unread.
   private static let standstill = Duration.milliseconds(50)
-  /// The time for which a node keeps its addresses without its speaker.
+  /// How long a node keeps its addresses while its speaker is down.
   static let longestAbsence = Duration.seconds(30)
-  /// The crash of a speaker that counts as its end, if all of them happened within ``crashMemory``.
+  /// The number of crashes within ``crashMemory`` after which a speaker is considered gone.
   static let lastCrash = 3
   static let crashMemory = Duration.seconds(300)
   private static let absenceInterval = Duration.milliseconds(200)
-  /// Many members together ask one node at most this often.
+  /// The minimum average interval between probes of one node by all members combined.
   private static let absenceShare = Duration.milliseconds(20)
   private static let retryInterval = Duration.seconds(1)
   private static let routineInterval = Duration.seconds(30)
-  /// The interval while some kernels were never asked.
+  /// The interval between routine probes while some kernels have never been probed.
   private static let firstRoutineInterval = Duration.milliseconds(100)
-  /// The time for which a node without a speaker is remembered.
+  /// How long a node without a speaker is remembered.
   private static let memory = Duration.seconds(600)
 
   private let own: String
@@ -112,14 +115,14 @@ struct NodeWatch: Sendable {
     return commands
   }
 
-  /// Returns ``next`` if a timer has to be set. A sign of life only postpones it, and sets none.
+  /// Returns ``next`` if the timer has to be set. A heartbeat only postpones the deadline, so it needs no new timer.
   mutating func takeSchedule() -> ContinuousClock.Instant? {
     guard isRescheduled else { return nil }
     isRescheduled = false
     return next
   }
 
-  /// The members about which more is known than gossip says.
+  /// The verdicts by member name, for members whose gossip state they override.
   var verdicts: [String: NodeVerdict] { nodes.compactMapValues { Self.verdict($0.state) } }
 
   private static func verdict(_ state: State) -> NodeVerdict? {
@@ -131,7 +134,7 @@ struct NodeWatch: Sendable {
     }
   }
 
-  // MARK: Begin and end
+  // MARK: Starting and stopping
 
   mutating func begin(_ members: some Sequence<Member>, now: ContinuousClock.Instant) {
     guard !isOn else { return }
@@ -141,7 +144,7 @@ struct NodeWatch: Sendable {
     for member in members where member.state.isPresent { noteAlive(member, now: now) }
   }
 
-  /// Forgets everything: gossip decides alone.
+  /// Stops watching and discards all state, so that only the gossip state applies.
   mutating func end() {
     guard isOn else { return }
     let judged = nodes.values.filter { Self.verdict($0.state) != nil }.map(\.member)
@@ -151,9 +154,9 @@ struct NodeWatch: Sendable {
     commands = judged.sorted { $0.name < $1.name }.map { .judged($0) }
   }
 
-  // MARK: News of gossip
+  // MARK: Gossip events
 
-  /// A member announced itself, and raised its incarnation for that.
+  /// Handles a member that announced itself with a higher incarnation.
   mutating func noteAlive(_ member: Member, now: ContinuousClock.Instant) {
     guard isOn, member.name != own else { return }
     if nodes[member.name] == nil { askSoon(now: now) }
@@ -168,17 +171,17 @@ struct NodeWatch: Sendable {
     change(member.name, to: .present, now: now)
   }
 
-  /// A datagram with the right key came from an address.
+  /// Records that a datagram with a valid key arrived from an address.
   mutating func noteDatagram(from address: MemberAddress, now: ContinuousClock.Instant) {
     guard isOn, let name = names[address], let node = nodes[name] else { return }
     switch node.state {
     case .present: break
-    // A member that left or was given up is back once it has announced itself. A speaker still answers for a moment after its
-    // goodbye.
+    // A member that left or was declared dead returns only by announcing itself, because a speaker keeps responding
+    // briefly after its leave message.
     case .away where !node.isListed: return
     case .away(let since):
       if now - since < Self.retryInterval {
-        // No process starts so fast: a firewall refuses connections, and the speaker never stopped.
+        // No process restarts this fast. A firewall must be refusing connections, and the speaker never stopped.
         nodes[name]?.crashes.removeLast()
         noteMistake(about: name)
       }
@@ -197,35 +200,35 @@ struct NodeWatch: Sendable {
     noteMistake(about: name)
   }
 
-  /// Once may be chance.
+  /// Records a false alarm. A single one may be a coincidence, so only the second one revokes trust in the probes.
   private mutating func noteMistake(about name: String) {
     nodes[name]?.mistakes += 1
     if let count = nodes[name]?.mistakes, count > 1 { nodes[name]?.isTrusted = false }
   }
 
-  /// A member relayed the answer to a ping.
+  /// Handles the ack to an indirect ping.
   mutating func noteAck(_ sequenceNumber: UInt32, now: ContinuousClock.Instant) {
     for name in questions.values where nodes[name]?.question?.ping == sequenceNumber {
       return noteSign(of: name, now: now)
     }
   }
 
-  /// Some member suspects another one.
+  /// Handles a suspicion raised by any member.
   mutating func noteSuspicion(of name: String, now: ContinuousClock.Instant) {
     guard isOn, nodes[name]?.state == .present else { return }
     nodes[name]?.isSuspected = true
     ask(name, isRoutine: false, now: now)
   }
 
-  /// A member left, or gossip gave it up.
+  /// Handles a member that left or was declared dead by gossip.
   mutating func noteDeparture(of member: Member, now: ContinuousClock.Instant) {
     nodes[member.name]?.isListed = false
     guard isOn, let node = nodes[member.name], node.state == .present else { return }
     let isPolite = member.state == .left
-    // A goodbye comes from a node that lives, whether or not its kernel answers questions: the next one tells.
-    // The age of the last answer says nothing, as this process may have stood still.
+    // A leave message proves that the node is up, and the next probe shows whether its kernel responds. The age of the
+    // last response is irrelevant, because this process may have stalled.
     guard isPolite || (node.isTrusted && !node.wasSilent) else { return forget(member.name) }
-    // A speaker that gossip gives up while its port is open is starved, and has not crashed.
+    // A speaker that is declared dead while its port is open is starved of CPU time and has not crashed.
     noteAbsence(of: member.name, isCrash: false, now: now)
   }
 
@@ -263,10 +266,10 @@ struct NodeWatch: Sendable {
     if Self.verdict(node.state) != Self.verdict(state) { commands.append(.judged(node.member)) }
   }
 
-  // MARK: Questions
+  // MARK: Kernel probes
 
   private mutating func ask(_ name: String, isRoutine: Bool, now: ContinuousClock.Instant) {
-    // Without trust, silence says nothing, and an accusation would be false.
+    // If the kernel is not known to respond, a timeout proves nothing and would cause a false accusation.
     guard let node = nodes[name], isRoutine || node.isTrusted || node.state != .present else {
       return
     }
@@ -285,7 +288,7 @@ struct NodeWatch: Sendable {
     commands.append(.ask(lastQuestion, node.member.address))
   }
 
-  /// The ping that other members relay, as an accusation asks for it.
+  /// Records the sequence number of the indirect ping that accompanies an accusation.
   mutating func setPing(_ sequenceNumber: UInt32, of name: String) {
     nodes[name]?.question?.ping = sequenceNumber
   }
@@ -321,7 +324,7 @@ struct NodeWatch: Sendable {
       let next = now + absencePause
       nodes[name]?.nextQuestion = next
     case (.dead, _):
-      // It has booted, or was cut off for a moment. Other nodes have its addresses until its speaker is heard.
+      // The node has rebooted or was briefly unreachable. Other nodes keep its addresses until its speaker responds.
       change(name, to: .gone(since: now), now: now)
     case (.gone, _): break
     }
@@ -342,12 +345,12 @@ struct NodeWatch: Sendable {
     if question.attempts > 1, !question.isRoutine { raiseAlarm(about: name, now: now) }
   }
 
-  /// After the first silence.
+  /// Accuses the member and probes two other nodes, after the first attempt has timed out.
   private mutating func raiseAlarm(about name: String, now: ContinuousClock.Instant) {
     guard let node = nodes[name], node.question?.isAlarmRaised == false else { return }
     nodes[name]?.question?.isAlarmRaised = true
     if node.state == .present { commands.append(.accuse(name)) }
-    // Their answers show that this node is not cut off itself.
+    // Their responses show that the local node is not the one that is isolated.
     for witness in others(than: name).prefix(2) { ask(witness, isRoutine: true, now: now) }
   }
 
@@ -359,20 +362,20 @@ struct NodeWatch: Sendable {
     guard !question.isRoutine else { return }
     nodes[name]?.nextQuestion = now + Self.retryInterval
     if case .away = node.state, !node.isTrusted {
-      // The death of this node would go unnoticed.
+      // A failure of that node could not be detected.
       return change(name, to: .gone(since: now), now: now)
     }
     guard node.lastSign < question.start, node.isTrusted, !question.isImpossible,
       isConnected(without: name, since: question.start)
     else { return }
     if case .dead = node.state { return }
-    // The member that watches it missed a sign shortly before.
+    // The member that watches this node missed a heartbeat shortly before the probe started.
     let missed = question.start - Self.signInterval - Self.tolerance - Self.attemptInterval
     let signs = [node.lastSign, node.lastAnswer, missed].compactMap(\.self)
     change(name, to: .dead(since: signs.max() ?? missed, noticed: now), now: now)
   }
 
-  /// The present members except one, by name.
+  /// Returns the sorted names of all present members except the given one.
   private func others(than name: String) -> [String] {
     nodes.filter { $0.key != name && $0.value.state == .present }.keys.sorted()
   }
@@ -385,7 +388,7 @@ struct NodeWatch: Sendable {
 
   // MARK: Time
 
-  /// When ``advance(now:)`` has something to do.
+  /// The time at which ``advance(now:)`` must be called next.
   var next: ContinuousClock.Instant? {
     guard isOn else { return nil }
     return ([nextSign, nextRoutine, lateness] + nodes.values.map(Self.next))
@@ -403,7 +406,7 @@ struct NodeWatch: Sendable {
     return [end, node.question.map(\.due) ?? node.nextQuestion].compactMap(\.self).min()
   }
 
-  /// When the sign of the watched member is missing.
+  /// The time at which the heartbeat of the watched member becomes overdue.
   private var lateness: ContinuousClock.Instant? {
     guard let watched, let node = nodes[watched.name], node.state == .present, node.isTrusted,
       node.question?.isRoutine != false, node.nextQuestion == nil
@@ -443,7 +446,7 @@ struct NodeWatch: Sendable {
     }
   }
 
-  /// Sends a sign of life to the next member in the ring, and finds the one to watch.
+  /// Sends a heartbeat to the next member in the ring, and selects the previous member to watch.
   private mutating func sendSign(now: ContinuousClock.Instant) {
     let regular = (nextSign ?? now) + Self.signInterval
     nextSign = regular > now ? regular : now + Self.signInterval
@@ -461,7 +464,7 @@ struct NodeWatch: Sendable {
     isRescheduled = true
   }
 
-  /// Asks one kernel while all is well: the one that has waited longest.
+  /// Sends a routine probe to the node that was probed least recently.
   private mutating func askRoutinely(now: ContinuousClock.Instant) {
     let idle = nodes.filter { $0.value.state == .present && $0.value.question == nil }
     let next = idle.min { left, right in

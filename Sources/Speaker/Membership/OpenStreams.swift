@@ -1,4 +1,4 @@
-/// The unfinished streams of a member.
+/// The open streams of a member.
 struct OpenStreams: Sendable {
   private var streams: [StreamID: Memberlist.Stream] = [:]
   private var lastNumber: UInt64 = 0
@@ -19,7 +19,7 @@ struct OpenStreams: Sendable {
     _ bytes: [UInt8], on id: StreamID
   ) throws(WireError) -> StreamMessage? { try streams[id]?.decoder.receive(bytes) }
 
-  /// The last bytes of a stream are on their way.
+  /// Records that the final response of a stream is being sent.
   mutating func finish(_ id: StreamID) { streams[id]?.role = .finishing }
 
   /// The number of streams that other members opened.
@@ -27,7 +27,7 @@ struct OpenStreams: Sendable {
     streams.values.count { $0.role == .inbound || $0.role == .finishing }
   }
 
-  /// The peers that are being asked to let this member join.
+  /// The peers with which a join is in progress.
   var joining: Set<MemberAddress> {
     var joining: Set<MemberAddress> = []
     for stream in streams.values {

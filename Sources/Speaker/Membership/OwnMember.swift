@@ -1,4 +1,4 @@
-/// This member, as it describes itself to others. Only it raises its incarnation.
+/// The local member as it describes itself to others. Only a member itself increases its incarnation.
 struct OwnMember: Sendable {
   let name: String
   let address: MemberAddress
@@ -16,13 +16,13 @@ struct OwnMember: Sendable {
     self.metadata = metadata
   }
 
-  /// The first incarnation follows the last one: other members accept that from the member itself.
+  /// Increases the incarnation. After the maximum it wraps to 1, which other members accept from the member itself.
   mutating func raiseIncarnation(above other: UInt32 = 0) {
     let highest = max(incarnation, other)
     incarnation = highest == .max ? 1 : highest + 1
   }
 
-  /// Nil for none, as members of upstream send it.
+  /// The metadata to send, or nil if it is empty, which matches upstream.
   var sentMetadata: [UInt8]? { metadata.isEmpty ? nil : metadata }
 
   var alive: Alive {

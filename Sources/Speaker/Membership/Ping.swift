@@ -1,4 +1,4 @@
-/// The sender of a ping, which gets the answer.
+/// The sender of a ping, to which the ack is sent.
 package struct Origin: Hashable, Sendable {
   package var address: MemberAddress
   package var node: String
@@ -42,10 +42,10 @@ package struct Ping: Hashable, Sendable {
   }
 }
 
-/// Asks a third member to ping the target, because the target did not answer us.
+/// Asks a third member to ping a target that did not respond to a direct ping.
 ///
-/// Map: `Nack` (whether a ``Message/nack(sequenceNumber:)`` is wanted when the target does not answer), `Node`, `Port` (0: the
-/// port that the receiver itself uses), `SeqNo`, the three source fields of ``Ping``, and `Target`.
+/// Map: `Nack` (whether to send a ``Message/nack(sequenceNumber:)`` if the target does not respond), `Node`, `Port` (0
+/// means the receiver's own port), `SeqNo`, the three source fields of ``Ping``, and `Target`.
 package struct IndirectPing: Hashable, Sendable {
   package var sequenceNumber: UInt32
   package var target: MemberAddress
@@ -119,7 +119,7 @@ private struct OriginFields {
   private var port: UInt16 = 0
   private var node = ""
 
-  /// Reads the value of a source field, or skips that of an unknown one.
+  /// Reads the value of a source field, or skips the value of an unknown field.
   mutating func read(_ key: String, _ reader: inout MessagePackReader) throws(WireError) {
     switch key {
     case "SourceAddr": address = try reader.raw(limit: 16) ?? []
@@ -129,7 +129,7 @@ private struct OriginFields {
     }
   }
 
-  /// Nil when there is nothing to answer to; the sender's address counts then.
+  /// The origin, or nil if the fields contain no usable address. The ack then goes to the sender of the datagram.
   var origin: Origin? {
     guard port > 0 else { return nil }
     return MemberAddress(bytes: address, port: port).map { Origin(address: $0, node: node) }

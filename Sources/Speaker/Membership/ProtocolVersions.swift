@@ -1,5 +1,6 @@
-/// The protocol versions of a member: the range that it understands and the one in use, for the protocol and for the
-/// user's part. Six bytes on the wire (`Vsn`), in the order of the fields.
+/// The supported range and the current version of a member, for both the protocol and the application's delegate.
+///
+/// On the wire (`Vsn`) these are six bytes, in the order of the properties.
 package struct ProtocolVersions: Hashable, Sendable {
   package var protocolMin: UInt8 = 1
   package var protocolMax: UInt8 = 5
@@ -8,17 +9,17 @@ package struct ProtocolVersions: Hashable, Sendable {
   package var delegateMax: UInt8 = 0
   package var delegateCurrent: UInt8 = 0
 
-  /// Our versions, which are those of MetalLB: protocol 2 of 1–5, and no user's part.
+  /// Creates the versions that MetalLB uses: protocol 2, supporting 1–5, and no delegate versions.
   package init() {}
 
-  /// The same with versions of a user's part: Serf's members refuse those without one.
+  /// Creates the default protocol versions with delegate versions, which Serf members require.
   package init(delegateMin: UInt8, delegateMax: UInt8, delegateCurrent: UInt8) {
     self.delegateMin = delegateMin
     self.delegateMax = delegateMax
     self.delegateCurrent = delegateCurrent
   }
 
-  /// Of a member that did not say.
+  /// The versions of a member that did not specify any.
   static let unknown = ProtocolVersions(bytes: [0, 0, 0, 0, 0, 0])
 
   init(bytes: [6 of UInt8]) {
@@ -26,7 +27,7 @@ package struct ProtocolVersions: Hashable, Sendable {
     (delegateMin, delegateMax, delegateCurrent) = (bytes[3], bytes[4], bytes[5])
   }
 
-  /// Reads `Vsn`. Nil when it is empty, as old members send it.
+  /// Reads `Vsn`. Returns nil if it is empty, as it is from old members.
   init?(reading reader: inout MessagePackReader) throws(WireError) {
     guard let raw = try reader.raw(limit: 64), !raw.isEmpty else { return nil }
     guard raw.count >= 6 else { throw .malformed }
@@ -50,8 +51,10 @@ package struct ProtocolVersions: Hashable, Sendable {
 }
 
 extension ProtocolVersions {
-  /// Why a table of members may not be merged with another: `nil` when every member uses versions that all alive members
-  /// of both tables understand. A member that did not say counts as using version 0.
+  /// Returns a member whose versions prevent two tables from being merged, or nil if there is none.
+  ///
+  /// Every member must use versions that all alive members of both tables support. A member that did not specify
+  /// versions counts as using version 0.
   static func conflict(
     among members: [(name: String, isAlive: Bool, versions: ProtocolVersions?)]
   ) -> (name: String, versions: ProtocolVersions)? {
@@ -65,7 +68,7 @@ extension ProtocolVersions {
     }
     for (name, _, versions) in members {
       let versions = versions ?? .unknown
-      // a range whose ends have crossed holds nothing
+      // If the minimum exceeds the maximum, no version is acceptable.
       guard versions.protocolCurrent >= protocolMin, versions.protocolCurrent <= protocolMax,
         versions.delegateCurrent >= delegateMin, versions.delegateCurrent <= delegateMax
       else { return (name, versions) }

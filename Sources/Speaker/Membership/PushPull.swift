@@ -1,9 +1,9 @@
-/// The whole table of the sender, for a stream. Asked with one, a member answers with its own.
+/// The sender's complete member table, sent over a stream. The receiver responds with its own table.
 ///
-/// A map `Join`, `Nodes` (how many), `UserStateLen`; then that many maps of ``Row``; then the bytes of the user's part, which we
-/// neither send nor read.
+/// The encoding is a map with `Join`, `Nodes` (the row count) and `UserStateLen`, then one map per ``Row``, then the
+/// application's state, which this implementation does not use.
 package struct PushPull: Hashable, Sendable {
-  /// Whether the sender joins the cluster.
+  /// Whether the sender is joining the cluster.
   package var isJoin: Bool
   package var rows: [Row]
   package var userState: [UInt8] = []
@@ -32,7 +32,8 @@ package struct PushPull: Hashable, Sendable {
 }
 
 extension PushPull.Row {
-  /// Nil for a well-formed row that is of no use, such as one without an address. The other rows still count.
+  /// Decodes a row. Returns nil if it is well formed but unusable, for example without an address. This does not affect
+  /// the other rows.
   init?(reading reader: inout MessagePackReader) throws(WireError) {
     var address: [UInt8]?
     var port: UInt16 = 0
@@ -68,7 +69,7 @@ extension PushPull.Row {
   }
 }
 
-/// Reads a table piece by piece as its bytes arrive, each row once.
+/// Decodes a table incrementally as its bytes arrive, without decoding a complete row twice.
 struct PushPullReader {
   private struct Header {
     var isJoin = false
@@ -80,8 +81,8 @@ struct PushPullReader {
   private var rowsRead = 0
   private var rows: [PushPull.Row] = []
 
-  /// Reads what is complete from the start of `bytes`, sets `consumed` to how many bytes that were, and returns the table
-  /// when all of it has come.
+  /// Decodes all complete items at the start of `bytes` and sets `consumed` to their length. Returns the table once it
+  /// is complete.
   mutating func read(_ bytes: RawSpan, consumed: inout Int) throws(WireError) -> PushPull? {
     var reader = MessagePackReader(bytes)
     consumed = 0

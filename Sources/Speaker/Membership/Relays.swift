@@ -1,4 +1,6 @@
-/// The pings that this member sends for others, by its own sequence number, which all of its pings share.
+/// The pings in progress on behalf of other members, keyed by local sequence number.
+///
+/// All pings that this member sends take their sequence numbers from here.
 struct Relays: Sendable {
   /// A ping for another member.
   struct Relay: Sendable {

@@ -1,14 +1,14 @@
-/// A message of a stream.
+/// A message that is sent over a stream.
 enum StreamMessage: Hashable, Sendable {
   case ping(Ping)
   case ack(sequenceNumber: UInt32)
   case pushPull(PushPull)
-  /// A message of the program that uses the cluster, read and thrown away. Map: `UserMsgLen`; then that many bytes.
+  /// An application-defined message, which is read and discarded. Map: `UserMsgLen`, followed by that many bytes.
   case user
-  /// Why the other side refuses our message. Map: `Error`.
+  /// The reason why the peer rejected a message. Map: `Error`.
   case error(String)
 
-  /// The type byte and the body. A user message has no bytes: we send none.
+  /// The type byte and the body. The result is empty for a user message, because those are never sent.
   var encoded: [UInt8] {
     switch self {
     case .ping(let ping): return Message.ping(ping).encoded
@@ -28,19 +28,20 @@ enum StreamMessage: Hashable, Sendable {
   }
 }
 
-/// Reads one message from a stream as its bytes arrive: each side of a stream sends exactly one.
+/// Decodes one message from a stream as its bytes arrive. Each side of a stream sends exactly one message.
 ///
-/// Work is proportional to the received bytes, in pieces of any size, and memory to ``Limits/streamMessage``: a table is read
-/// row by row, a user message is dropped as it comes, and everything else waits for a known length.
+/// The work is proportional to the number of bytes received, however they are split, and memory is bounded by
+/// ``Limits/streamMessage``. A table is decoded row by row, a user message is discarded as it arrives, and any other
+/// message is buffered until it is complete.
 struct StreamDecoder {
   private enum State {
-    /// The label, when the other side dialled.
+    /// The label, if the peer opened the connection.
     case label
     /// The first byte of the message, and the header of an encrypted one.
     case start
     case pushPull(PushPullReader)
     case user(remaining: Int)
-    /// The body of another kind of message, in clear.
+    /// The unencrypted body of any other kind of message.
     case message(MessageType)
     case finished
   }
@@ -50,13 +51,13 @@ struct StreamDecoder {
   private var buffer: [UInt8] = []
   private var consumed = 0
 
-  /// An incoming stream begins with the label of its dialler, if there is one.
+  /// Creates a decoder. An inbound stream starts with the peer's label, if it has one.
   init(format: WireFormat, isDialler: Bool) {
     self.format = format
     state = isDialler ? .start : .label
   }
 
-  /// Takes in bytes, and returns the message once it is complete. Later bytes are ignored.
+  /// Consumes bytes and returns the message once it is complete. Later bytes are ignored.
   mutating func receive(_ bytes: [UInt8]) throws(WireError) -> StreamMessage? {
     if case .finished = state { return nil }
     if case .user(let remaining) = state {
@@ -96,7 +97,7 @@ struct StreamDecoder {
     }
   }
 
-  /// False as long as the label is not complete.
+  /// Reads and checks the label. Returns false while the label is incomplete.
   private mutating func readLabel() throws(WireError) -> Bool {
     guard let first = buffer.first else { return false }
     var received: ArraySlice<UInt8> = []
@@ -153,7 +154,7 @@ struct StreamDecoder {
     return count < remaining ? nil : .user
   }
 
-  /// A message of which all bytes are there.
+  /// Decodes a message whose bytes have all arrived.
   private mutating func whole(_ bytes: [UInt8]) throws(WireError) -> StreamMessage {
     guard let first = bytes.first else { throw .malformed }
     guard let type = MessageType(rawValue: first) else { throw .unexpectedType(first) }
@@ -165,8 +166,8 @@ struct StreamDecoder {
     }
   }
 
-  /// The message of a type whose body is in `body`. Throws `truncated` when it is not complete; nil means a user message
-  /// whose bytes have not all come.
+  /// Decodes the body of a message. Throws `truncated` if it is incomplete, except that an incomplete user message or
+  /// table returns nil.
   private mutating func complete(
     _ type: MessageType, _ body: ArraySlice<UInt8>
   ) throws(WireError) -> StreamMessage? {
@@ -203,7 +204,7 @@ struct StreamDecoder {
     }
   }
 
-  /// The value of one key of a map; nil when it is missing.
+  /// Reads a map and returns the value of one key, or nil if the key is missing.
   private static func readOne<Value>(
     _ wanted: String, _ reader: inout MessagePackReader,
     _ read: (inout MessagePackReader) throws(WireError) -> Value

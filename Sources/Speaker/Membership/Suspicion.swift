@@ -1,4 +1,4 @@
-/// The suspicion that a member is dead, with its accusers (Lifeguard: more accusers make it shorter).
+/// The suspicion that a member is dead, and its accusers. As in Lifeguard, more accusers shorten the timeout.
 struct Suspicion: Hashable, Sendable {
   private let expected: Int
   private let minimum: Duration
@@ -20,7 +20,7 @@ struct Suspicion: Hashable, Sendable {
 
   private var confirmations: Int { accusers.count - 1 }
 
-  /// When the member counts as dead.
+  /// The time at which the member is declared dead.
   var deadline: ContinuousClock.Instant {
     guard expected > 0 else { return start + minimum }
     return start
@@ -29,13 +29,13 @@ struct Suspicion: Hashable, Sendable {
         maximum: maximum)
   }
 
-  /// Returns whether the confirmation counts: not after enough others, nor a second time from one accuser.
+  /// Adds a confirmation. Returns false if there are already enough confirmations or the accuser is a duplicate.
   mutating func confirm(by accuser: String) -> Bool {
     guard confirmations < expected else { return false }
     return accusers.insert(accuser).inserted
   }
 
-  /// Restarts the time, with the same accusers.
+  /// Restarts the timeout and keeps the accusers.
   mutating func restart(now: ContinuousClock.Instant) {
     start = now
   }

@@ -1,9 +1,9 @@
-/// The addresses that should be members, as the caller knows them from another source than gossip.
+/// The addresses that should be members, according to a source other than gossip.
 struct WantedPeers: Sendable {
   private(set) var addresses: Set<MemberAddress> = []
   /// The address of each name.
   private var names: [String: MemberAddress] = [:]
-  /// Peers that this round of joining has not tried yet, the next one last.
+  /// The peers that the current join round has not tried yet, in reverse order.
   private(set) var waiting: [MemberAddress] = []
 
   mutating func set(_ addresses: Set<MemberAddress>, names: [String: MemberAddress]) {

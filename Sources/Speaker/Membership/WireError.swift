@@ -1,23 +1,23 @@
-/// Why bytes from the network could not be read. Every case is the peer's fault, or an attacker's.
+/// An error in decoding bytes from the network. Every case is caused by the peer or by an attacker.
 package enum WireError: Error, Hashable, Sendable {
-  /// The bytes end inside a value. On a stream this only means that more must come.
+  /// The bytes end in the middle of a value. On a stream, this only means that more bytes are needed.
   case truncated
   /// Not the wire format: an unknown encoding, a value of the wrong type, a number out of range, or text that is not UTF-8.
   case malformed
-  /// A type byte that has no meaning in this place.
+  /// The type byte is not valid in this position.
   case unexpectedType(UInt8)
-  /// A message, or what it expands to, is longer than the limit.
+  /// A message exceeds the limit, before or after decompression.
   case tooLarge(limit: Int)
-  /// Messages nested deeper than any sender does.
+  /// Messages are nested more deeply than any legitimate sender nests them.
   case nestedTooDeep
   case checksumMismatch
-  /// Another gossip label than ours, or none where we have one.
+  /// The gossip label is missing or differs from the local one.
   case labelMismatch
-  /// None of our keys opens it, or its encryption version is unknown.
+  /// No local key decrypts the message, or its encryption version is unknown.
   case notDecryptable
-  /// It is in clear, but we have a key and require encryption.
+  /// The message is not encrypted, but encryption is required.
   case notEncrypted
-  /// It is encrypted, and we have no key.
+  /// The message is encrypted, but no key is configured.
   case noKey
 }
 

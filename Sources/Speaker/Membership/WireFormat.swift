@@ -6,12 +6,12 @@
 /// label header = 244, length (1–255), label
 /// ```
 struct WireFormat: Sendable {
-  /// At most 255 bytes; empty for none. With encryption it is authenticated too.
+  /// The cluster label: at most 255 bytes, or empty for none. Encryption also authenticates it.
   var label: [UInt8] = []
   var cipher: GossipCipher?
-  /// With a key: whether messages in clear are refused.
+  /// Whether unencrypted messages are rejected if there is a key.
   var verifiesIncoming = true
-  /// With a key: whether to encrypt.
+  /// Whether outgoing messages are encrypted if there is a key.
   var verifiesOutgoing = true
   var compresses = true
 
@@ -51,7 +51,7 @@ struct WireFormat: Sendable {
     return labelHeader + bytes
   }
 
-  /// Takes the label off and decrypts.
+  /// Checks and removes the label, and decrypts the rest.
   func open(datagram: [UInt8]) throws(WireError) -> ArraySlice<UInt8> {
     var bytes = datagram[...]
     var received: ArraySlice<UInt8> = []
@@ -73,7 +73,8 @@ struct WireFormat: Sendable {
     }
   }
 
-  /// The messages of a datagram, in order, and the errors of unreadable ones. Throws when there can be none.
+  /// Returns the messages of a datagram in order, and an error for each invalid one. Throws if the label, decryption or
+  /// checksum fails.
   func messages(of datagram: [UInt8]) throws(WireError) -> DatagramMessages {
     var bytes = try open(datagram: datagram)
     if bytes.first == MessageType.checksum.rawValue, bytes.count >= 5 {
@@ -88,7 +89,8 @@ struct WireFormat: Sendable {
 
   // MARK: Streams
 
-  /// Wraps one message for a stream. The dialler starts the stream with the ``labelHeader``; both sides authenticate the label.
+  /// Wraps one message for a stream. The connecting side first sends ``labelHeader``. Both sides authenticate the
+  /// label.
   func streamMessage(
     _ message: [UInt8], using generator: inout some RandomNumberGenerator
   ) -> [UInt8] {

@@ -1,12 +1,12 @@
 import Membership
 
-/// Whether the first attempt to join has ended.
+/// Tracks whether the initial attempt to join the cluster has finished.
 ///
-/// A member that has just started knows no other one, and must not take itself for the only one. So it waits until all
-/// peers have answered or failed. After the first answer it waits only for a moment, as that peer knows the others. A
-/// total time-out limits the wait.
+/// A member that has just started has no information about other members, and must not assume that it is alone. It
+/// therefore waits until every peer has responded or failed. After the first response it waits only briefly, because
+/// that peer's table contains the others. An overall timeout limits the wait.
 struct FirstJoin {
-  /// The time-outs: after the first answer, and in total.
+  /// The timeout after the first response, and the overall timeout.
   struct Timeouts {
     var afterFirstAnswer: Duration
     var total: Duration
@@ -14,7 +14,7 @@ struct FirstJoin {
 
   enum Step: Hashable {
     case wait
-    /// Call ``timeIsOver()`` after this.
+    /// Call ``timeIsOver()`` after this delay.
     case waitAtMost(Duration)
     case settled
   }
@@ -36,7 +36,7 @@ struct FirstJoin {
     if case .settled = state { true } else { false }
   }
 
-  /// Starts with the first known peers; later ones do not count.
+  /// Starts waiting for the initial set of peers. Later calls have no effect.
   mutating func begin(_ peers: Set<MemberAddress>) -> Step {
     guard case .waitingForPeers = state else { return .wait }
     guard !peers.isEmpty else { return settle() }

@@ -4,19 +4,21 @@ import NIOCore
 import NIOPosix
 import NetworkAddresses
 
-/// The UDP socket of a member. Its channel receives; datagrams are sent around the channel.
+/// The UDP socket of a member. Datagrams are received through its channel, but sent directly on the descriptor.
 ///
-/// NIO takes most errors of one datagram for the end of the socket: no route, a firewall that refuses it, a link that is
-/// down. Here, such an error concerns only that datagram.
+/// NIO closes the channel on most send errors, such as a missing route, a firewall rejection or a link that is down.
+/// Here, such an error affects only one datagram.
 struct GossipSocket: Sendable {
   let channel: any Channel
   private let descriptor: Int32
 
-  /// The kernel's buffer for datagrams that arrive faster than they are read. The kernel may allow less.
+  /// The requested size of the socket's receive buffer, in bytes. The kernel may grant less.
   private static let receiveBuffer = 2 << 20
   private static let longestDatagram = 64 << 10
 
-  /// - Parameter receiver: creates the handler of received datagrams.
+  /// Opens and binds the socket.
+  ///
+  /// - Parameter receiver: Creates the handler for received datagrams.
   static func bind(
     to address: TransportAddress, on eventLoop: any EventLoop,
     receiver: @escaping @Sendable () -> DatagramReceiver
@@ -36,8 +38,10 @@ struct GossipSocket: Sendable {
     return GossipSocket(channel: channel, descriptor: descriptor)
   }
 
-  /// Sends a datagram now or not at all. To be called on the channel's event loop, while the channel is active: which keeps
-  /// the descriptor open.
+  /// Sends a datagram without queuing it.
+  ///
+  /// Call this method on the channel's event loop while the channel is active, which guarantees that the descriptor is
+  /// open.
   func send(_ bytes: [UInt8], to address: MemberAddress) throws(LinuxError) {
     guard let host = IPAddress(bytes: address.shortestBytes) else { return }
     try DatagramSocket.send(

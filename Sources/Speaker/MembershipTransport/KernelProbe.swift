@@ -2,21 +2,23 @@ import Glibc
 import Membership
 import NIOCore
 
-/// A TCP connection that only asks whether the kernel of another node answers. It ends with a reset, so that it leaves nothing
-/// in the queues of that node.
+/// A TCP connection that only checks whether the kernel of another node responds.
 ///
-/// It is no channel: the event loop of a process that lacks processor time runs timers before it connects or reads events, which
-/// would look like silence. Here the SYN has left when ``init(_:)`` returns, and ``outcome`` asks the socket itself.
+/// The connection is closed with a reset, so that it leaves nothing in the queues of that node.
+///
+/// This is not a NIO channel, because an event loop that is starved of CPU time runs timers before it connects or reads
+/// events, which would look like a timeout. Here, the SYN has been sent when ``init(_:)`` returns, and ``outcome``
+/// polls the socket directly.
 final class KernelProbe {
   enum Outcome: Hashable {
     case pending
-    /// The kernel of this node has given up, as ARP got no answer.
+    /// The local kernel gave up, typically because ARP got no reply.
     case silence
     case answer(KernelAnswer)
   }
 
   private let descriptor: CInt
-  /// Nil while the connection is under way.
+  /// The `errno` of the connection attempt, 0 for success, or nil while it is in progress.
   private var result: CInt?
 
   init(_ target: SocketAddress) {
@@ -46,7 +48,7 @@ final class KernelProbe {
     case 0: .answer(.accepted)
     case ECONNREFUSED, ECONNRESET: .answer(.refused)
     case EHOSTUNREACH, EHOSTDOWN, ETIMEDOUT: .silence
-    // No route, no descriptor, a firewall on this node: the other one was not asked.
+    // The probe was never sent, for example because of a missing route, no free descriptor or a local firewall.
     case _?: .answer(.impossible)
     }
   }

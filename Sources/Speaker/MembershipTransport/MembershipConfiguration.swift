@@ -2,22 +2,23 @@ import ErrorText
 package import Membership
 package import NetworkAddresses
 
-/// The addresses of a member and its metadata.
+/// The configuration of a member, including its addresses and metadata.
 package struct MembershipConfiguration: Sendable {
-  /// Unique in the cluster; the Kubernetes node's.
+  /// A name that is unique in the cluster: the name of the Kubernetes node.
   package var name: String
-  /// The address for UDP and TCP. An unspecified address receives everywhere.
+  /// The address to bind for UDP and TCP. The unspecified address listens on all interfaces.
   package var bindAddress: IPAddress
-  /// For UDP and TCP alike, here and with all peers; 0 for any free one.
+  /// The UDP and TCP port of this member and of all peers. Use 0 for any free port.
   package var port: UInt16
-  /// The address at which others reach this member, at the same port. Nil: the bound address, or when that is unspecified
-  /// the source address of this machine's default route.
+  /// The address at which other members reach this member, on the same port.
+  ///
+  /// Defaults to the bind address or, if that is unspecified, to the source address of the default route.
   package var advertisedAddress: IPAddress?
-  /// At most 255 bytes. Clusters with different labels ignore each other.
+  /// The cluster label, at most 255 bytes. Clusters with different labels ignore each other.
   package var label = ""
-  /// The first encrypts, all decrypt; none for a cluster in clear.
+  /// The gossip keys. The first key encrypts, and any key can decrypt. An empty list disables encryption.
   package var keys: [GossipKey] = []
-  /// At most ``Limits/metadata`` bytes, which all members receive.
+  /// The metadata that all members receive, at most ``Limits/metadata`` bytes.
   package var metadata: [UInt8] = []
   package var versions = ProtocolVersions()
   package var parameters = MemberlistParameters.lan
@@ -41,11 +42,11 @@ package struct MembershipConfiguration: Sendable {
   }
 }
 
-/// Why a member cannot begin.
+/// An error that prevents a member from starting or from accepting a connection.
 package enum MembershipError: Error, Sendable {
   /// UDP or TCP cannot be bound.
   case bindFailed(address: IPAddress, port: UInt16, cause: any Error)
-  /// The address bound to is unspecified, and no interface has one to advertise.
+  /// The bind address is unspecified, and no interface has an address to advertise.
   case noAddressToAdvertise
   case badConfiguration(Memberlist.ConfigurationError)
   /// There are too many incoming connections.
@@ -65,34 +66,35 @@ extension MembershipError: CustomStringConvertible {
   }
 }
 
-/// The members as this one sees them at a moment.
+/// A snapshot of the cluster as seen by this member.
 package struct MembershipView: Sendable, Hashable {
-  /// All members in the table, including this one, by name.
+  /// All members in the table, including this one, sorted by name.
   package var members: [Member] = []
-  /// The members about whose nodes more is known than gossip says.
+  /// The verdicts of the node watch by member name, for members whose gossip state they override.
   package var verdicts: [String: NodeVerdict] = [:]
-  /// When those that are gone were last known to be alive, by name.
+  /// The time at which each departed member was last known to be alive, by name.
   package var lastSigns: [String: ContinuousClock.Instant] = [:]
-  /// Peers that were named and have no address of this member's family, so that gossip cannot reach them: another source
-  /// has to tell whether they are alive.
+  /// The configured peers that gossip cannot reach because they have no address in this member's IP family. Their
+  /// liveness has to come from another source.
   package var outOfReach: Set<MemberAddress> = []
-  /// Whether the first attempt to join has ended. A peer that is missing then did not run.
+  /// Whether the initial join has finished. A peer that is still missing at that point was not running.
   package var isSettled = false
   /// 0 when this member is healthy, higher when its own probes fail.
   package var healthScore = 0
 
   package init() {}
 
-  /// Those that count as members: alive or suspect, unless their node is dead, and those that will soon be back.
+  /// The effective members: those that are alive or suspect unless their node is dead, and those expected back soon.
   package var present: [Member] {
     members.filter { verdicts[$0.name]?.isPresent ?? $0.state.isPresent }
   }
 
-  /// The members that will soon be back, while their nodes forward traffic as before.
+  /// The names of members that are expected back soon and whose nodes still forward traffic.
   package var absentees: Set<String> { Set(verdicts.filter(\.value.isPresent).keys) }
 
-  /// The nodes of lost members whose kernels are silent, by name, with the last sign of life of each. A node stays in it until
-  /// its speaker or its kernel is heard again, for ten minutes at most.
+  /// The nodes whose kernels do not respond, by name, with the time of each node's last sign of life.
+  ///
+  /// A node is listed until its speaker or kernel responds again, for at most ten minutes.
   package var deadNodes: [String: ContinuousClock.Instant] {
     verdicts.compactMapValues { verdict in
       guard case .dead(let since) = verdict else { return nil }

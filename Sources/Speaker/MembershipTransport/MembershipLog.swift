@@ -2,12 +2,11 @@ import LinuxNetwork
 import Logging
 import Membership
 
-/// Logs the events of gossip. Members that join and leave are logged each time; events that other hosts can cause at will
-/// are limited.
+/// Logs gossip events. Every join and leave is logged. Events that other hosts can trigger at will are rate-limited.
 struct MembershipLog {
-  /// The interval between two lines of one kind about one subject.
+  /// The minimum interval between two messages of the same kind about the same subject.
   static let pause = Duration.seconds(60)
-  /// The number of remembered kinds of lines. Only an attacker causes more, and those are not logged.
+  /// The maximum number of rate-limit keys. Only an attacker causes more, and those messages are not logged.
   private static let limit = 256
 
   private struct Repetition {
@@ -121,7 +120,7 @@ struct MembershipLog {
   ) {
     let facts: Logger.Metadata = [Key.address: "\(address)", Key.reason: "\(failure)"]
     switch failure {
-    // The speaker there does not run, or has not started yet.
+    // The peer's speaker is down or has not started yet.
     case .closed, .timedOut:
       logger.debug(
         "cannot join the memberlist cluster: the contacted speaker did not respond", metadata: facts
@@ -182,7 +181,7 @@ extension Memberlist.IgnoredReason {
     }
   }
 
-  /// Whether it also happens without any fault.
+  /// Whether this also occurs in normal operation.
   fileprivate var isOrdinary: Bool {
     switch self {
     case .notForUs, .userMessage, .otherFamily: true

@@ -1,7 +1,7 @@
 import Membership
 import NIOCore
 
-/// Questions to the kernels of silent nodes: connections to the gossip port that are closed at once.
+/// Kernel probes of unresponsive nodes: connections to the gossip port that are closed immediately.
 extension MembershipLoop {
   struct OpenQuestion {
     let question: KernelQuestion
@@ -9,7 +9,7 @@ extension MembershipLoop {
     let start = ContinuousClock.now
   }
 
-  /// The core decides much earlier. This only frees the socket.
+  /// The timeout after which the socket is closed. The state machine reaches its verdict much earlier.
   private static let questionTimeout = Duration.milliseconds(500)
   private static let firstPollInterval = Duration.milliseconds(1)
   private static let longestPollInterval = Duration.milliseconds(20)
@@ -20,7 +20,7 @@ extension MembershipLoop {
     pollQuestions(after: Self.firstPollInterval)
   }
 
-  /// Passes the answers that have arrived to the core. It has to precede every timer that may count silence.
+  /// Passes completed probe results to the state machine. Call it before any timer that could time out a probe.
   func readAnswers() {
     let now = ContinuousClock.now
     var answers: [(KernelQuestion, KernelAnswer)] = []

@@ -3,7 +3,7 @@ import NIOCore
 import NIOPosix
 
 extension MembershipLoop {
-  /// Takes a connection that another host opened, or refuses it.
+  /// Accepts or rejects an inbound connection.
   func accept(_ channel: any Channel) -> EventLoopFuture<Void> {
     let host = channel.remoteAddress.flatMap { MemberAddress($0) }?.shortestBytes ?? []
     guard streams.mayAccept(from: host), let id = acceptStream() else {
@@ -26,7 +26,7 @@ extension MembershipLoop {
       .channelOption(.allowRemoteHalfClosure, value: true)
       .channelInitializer { channel in
         self.assumeIsolated { loop in
-          // Registered before it is connected, so that it can be closed.
+          // Register the channel before it connects, so that it can be closed in the meantime.
           loop.streams.add(id, channel, from: nil)
           loop.metrics.streamsOpen(loop.streams.count)
           return loop.addHandler(for: id, to: channel)
@@ -57,7 +57,7 @@ extension MembershipLoop {
     receive(bytes, on: id)
   }
 
-  /// Sends the last bytes.
+  /// Sends the final response and closes the stream.
   func finish(_ id: StreamID, sending bytes: [UInt8]) {
     guard let (channel, closing) = streams.finish(id) else { return }
     channel.writeAndFlush(ByteBuffer(bytes: bytes)).whenComplete { result in
@@ -131,7 +131,7 @@ final class DatagramReceiver: ChannelInboundHandler {
     loop.assumeIsolated { $0.receive(bytes, from: sender) }
   }
 
-  /// Errors of a datagram socket concern one datagram.
+  /// Counts the error without closing the socket, because it affects only one datagram.
   func errorCaught(context: ChannelHandlerContext, error: any Error) {
     let loop = loop
     loop.assumeIsolated { $0.metrics.unsendable() }

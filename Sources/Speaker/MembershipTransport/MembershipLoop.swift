@@ -5,12 +5,12 @@ import NIOCore
 import NetworkAddresses
 import Timekeeping
 
-/// Drives one ``Memberlist`` on one event loop: passes it datagrams, stream bytes and timers, and performs its actions.
+/// Drives a ``Memberlist`` on an event loop: passes it datagrams, stream bytes and timers, and performs its actions.
 ///
-/// The member outlives its sockets: a datagram that cannot be sent is lost, and lost sockets are opened again. Without
-/// sockets, other members may take this one for dead.
+/// The member outlives its sockets. A datagram that cannot be sent is dropped, and closed sockets are reopened. While
+/// the sockets are closed, other members may declare this member dead.
 ///
-/// The actor's executor is the event loop, so that channel handlers and timers call it without waiting.
+/// The actor's executor is the event loop, so channel handlers and timers can call it synchronously.
 actor MembershipLoop {
   /// Receives the events since the last call.
   typealias Observer = @Sendable (MembershipView, [Memberlist.Event]) -> Void
@@ -31,7 +31,7 @@ actor MembershipLoop {
   private var timers: [Memberlist.Timer: Scheduled<Void>] = [:]
   private var firstJoin: FirstJoin
   private var firstJoinTimer: Scheduled<Void>?
-  /// The events of the present call for the observer.
+  /// The events that have not been passed to the observer yet.
   private var news: [Memberlist.Event] = []
   private var peers: Set<MemberAddress>?
   /// The peers to which this member cannot send.
@@ -63,14 +63,14 @@ actor MembershipLoop {
     log = MembershipLog(logger: logger)
     signs = SignsOfLife(probeInterval: configuration.parameters.probeInterval)
     streamTimeout = configuration.parameters.streamTimeout
-    // A peer that answers does so within a few round trips.
+    // A running peer responds within a few round trips.
     firstJoin = FirstJoin(
       timeouts: .init(afterFirstAnswer: .milliseconds(500), total: .seconds(3)))
   }
 
-  // MARK: Life
+  // MARK: Lifecycle
 
-  /// Throws when the sockets cannot be opened. Later failures are repaired by ``keepSockets(_:)``.
+  /// Opens the sockets and starts the member. Throws if that fails. ``keepSockets(_:)`` recovers from later failures.
   func start(_ configuration: MembershipConfiguration) async throws(MembershipError) {
     let sockets = try await openSockets(configuration)
     guard !isClosed else { return sockets.close() }
@@ -95,7 +95,7 @@ actor MembershipLoop {
       receiver: { DatagramReceiver(loop: self) })
   }
 
-  /// Reopens lost sockets, with back-off, until ``close()``.
+  /// Reopens the sockets with backoff whenever they are lost, until ``close()`` is called.
   func keepSockets(_ configuration: MembershipConfiguration) async {
     var configuration = configuration
     configuration.port = address?.port ?? configuration.port
@@ -129,7 +129,7 @@ actor MembershipLoop {
     }
   }
 
-  /// Leaves the cluster. Returns when enough others know, or after a time-out.
+  /// Leaves the cluster. Returns once the leave message has spread, or after a timeout.
   func leave() async {
     guard core != nil, !isClosed, !hasLeft else { return }
     await withCheckedContinuation { continuation in
@@ -165,14 +165,14 @@ actor MembershipLoop {
     hasLeft = true
     for continuation in waitingForLeave { continuation.resume() }
     waitingForLeave = []
-    // The close comes later, as the present actions must still be sent.
+    // Defer the close, because the pending actions still have to be performed.
     if closesAfterLeaving { eventLoop.execute { self.assumeIsolated { $0.close() } } }
   }
 
-  // MARK: Wishes
+  // MARK: Desired state
 
   func setPeers(_ peers: Set<MemberAddress>, names: [String: MemberAddress]) {
-    // The core tries missing peers again by itself.
+    // The state machine retries missing peers on its own.
     guard let address, core != nil, peers != self.peers || names != self.names else { return }
     self.peers = peers
     self.names = names
@@ -181,7 +181,7 @@ actor MembershipLoop {
     let isNews = outOfReach != peersOutOfReach
     peersOutOfReach = outOfReach
     metrics.peersOutOfReach(outOfReach.count)
-    // This comes first: peers that are already members answer at once.
+    // This must come first, because peers that are already members are reported as joined immediately.
     advanceFirstJoin(firstJoin.begin(peers.subtracting(outOfReach).subtracting([address])))
     perform(core?.setPeers(peers, names: names, now: .now, using: &generator))
     if isNews { publish() }
@@ -191,7 +191,7 @@ actor MembershipLoop {
     guard core != nil, metadata != self.metadata else { return }
     self.metadata = metadata
     perform(try core?.setMetadata(metadata, now: .now, using: &generator))
-    // The core reports no event about its own metadata, which is a part of the view.
+    // The state machine reports no event for local metadata, but the metadata is part of the view.
     publish()
   }
 
@@ -226,7 +226,7 @@ actor MembershipLoop {
 
   // MARK: Streams
 
-  /// Nil when there are too many.
+  /// Registers an inbound stream. Returns nil if there are too many.
   func acceptStream() -> StreamID? {
     guard let (id, actions) = core?.acceptStream(now: .now, using: &generator) else { return nil }
     perform(actions)

@@ -1,7 +1,7 @@
 import Membership
 package import Metrics
 
-/// The metrics of gossip. Upstream has none, so these names are ours.
+/// The gossip metrics. Upstream has none, so the names are specific to this implementation.
 package struct MembershipMetrics: Sendable {
   private let members: Gauge
   private let healthScore: Gauge
@@ -64,7 +64,7 @@ package struct MembershipMetrics: Sendable {
   func peersOutOfReach(_ count: Int) { beyondReach.record(count) }
   func streamsOpen(_ count: Int) { openStreams.record(count) }
 
-  /// Counts received messages without an effect, by reason.
+  /// Counts an ignored message by reason.
   func ignored(_ reason: Memberlist.IgnoredReason) {
     Counter(
       label: "metallb_memberlist_ignored_total", dimensions: [("reason", reason.label)],
@@ -74,7 +74,7 @@ package struct MembershipMetrics: Sendable {
 }
 
 extension Memberlist.IgnoredReason {
-  /// A word from a closed set.
+  /// The value of the metric's `reason` label, from a fixed set.
   var label: String {
     switch self {
     case .unreadable(let error): error.label

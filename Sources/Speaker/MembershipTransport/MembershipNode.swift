@@ -5,7 +5,7 @@ import NIOPosix
 import ServiceLifecycle
 import Synchronization
 
-/// A member of a memberlist cluster on the network: runs a ``Memberlist`` on a thread of its own.
+/// A member of a memberlist cluster on the network. It runs a ``Memberlist`` on a dedicated thread.
 ///
 /// ```
 ///  UDP ──▶ DatagramReceiver ─┐                    ┌─▶ UDP
@@ -13,12 +13,13 @@ import Synchronization
 ///  timers ───────────────────┘    (Memberlist)    └─▶ MembershipView, events ─▶ observer
 /// ```
 ///
-/// Other hosts can use only limited resources: the core limits nesting, expansion, message sizes, the table, unfinished
-/// streams and their time. ``StreamTable`` limits the connections of one host and the memory of all. Datagrams that cannot be
-/// sent at once are dropped, as the protocol tolerates loss. Log lines about bad peers come once a minute.
+/// The resources that other hosts can consume are bounded. The state machine limits nesting, decompression, message
+/// sizes, the table size, and the number and duration of open streams. ``StreamTable`` limits the connections per host
+/// and their total memory. Datagrams that cannot be sent immediately are dropped, because the protocol tolerates loss.
+/// Messages about misbehaving peers are logged once per minute.
 ///
-/// Only the caller ends a running member. An error of a datagram or a stream concerns nothing else, and lost sockets are
-/// opened again.
+/// Only the caller can stop a running member. An error affects only its own datagram or stream, and lost sockets are
+/// reopened.
 package final class MembershipNode: ServiceLifecycle.Service {
   private struct Wishes {
     var peers: (addresses: Set<MemberAddress>, names: [String: MemberAddress])?
@@ -35,7 +36,9 @@ package final class MembershipNode: ServiceLifecycle.Service {
   private let wishes = Mutex(Wishes())
   private let lastView = Mutex(MembershipView())
 
-  /// - Parameter observer: called on the member's thread after each change, with the new view and the events. It must
+  /// Creates a member.
+  ///
+  /// - Parameter observer: Called on the member's thread after each change, with the new view and the events. It must
   ///   not block.
   package init(
     _ configuration: MembershipConfiguration, metrics: MembershipMetrics, logger: Logger,
@@ -47,17 +50,18 @@ package final class MembershipNode: ServiceLifecycle.Service {
     self.observer = observer
   }
 
-  /// The last view of the members; empty before ``run()``.
+  /// The latest view of the cluster, which is empty before ``run()``.
   package var view: MembershipView { lastView.withLock { $0 } }
 
   /// Sets the addresses that should be members. This member does not join before the first call.
   ///
-  /// - Parameter names: the known address of each name. A name at a new address counts as a member at once.
+  /// - Parameter names: The expected address of each member name. A name that appears at its new address is accepted
+  ///   immediately.
   package func setPeers(_ peers: Set<MemberAddress>, names: [String: MemberAddress] = [:]) {
     wish { $0.peers = (peers, names) }
   }
 
-  /// Changes the metadata that all members receive. More than ``Limits/metadata`` bytes are refused.
+  /// Changes the metadata that all members receive. It must not exceed ``Limits/metadata`` bytes.
   package func setMetadata(_ metadata: [UInt8]) {
     guard metadata.count <= Limits.metadata else {
       return assertionFailure("metadata must not exceed the size limit")
@@ -65,28 +69,31 @@ package final class MembershipNode: ServiceLifecycle.Service {
     wish { $0.metadata = metadata }
   }
 
-  /// Changes the keys: the first encrypts, all decrypt.
+  /// Replaces the keys. The first key encrypts, and any key can decrypt.
   package func setKeys(_ keys: [GossipKey]) {
     wish { $0.keys = keys }
   }
 
-  /// Sets whether this member asks the kernels of silent nodes whether they live, which takes less than a second. For clusters
-  /// in which every member does.
+  /// Enables or disables kernel probes, which determine within a second whether an unresponsive member's node is up.
+  /// Enable them only if every member does.
   package func watchNodes(_ isOn: Bool) {
     guard wishes.withLock({ $0.watchesNodes }) != isOn else { return }
     wish { $0.watchesNodes = isOn }
   }
 
-  /// Leaves the cluster, and returns when enough others know, or after a second. This member still answers until
-  /// ``run()`` ends.
+  /// Leaves the cluster, and returns once the leave message has spread or after one second.
+  ///
+  /// This member keeps responding until ``run()`` returns.
   package func leave() async {
     await wishes.withLock { $0.loop }?.leave()
   }
 
-  /// Runs until graceful shutdown, when it leaves the cluster unless ``leave()`` has done so, or until cancellation, when it
-  /// does not.
+  /// Runs the member until graceful shutdown or cancellation.
   ///
-  /// Throws ``MembershipError`` when it cannot listen at the start.
+  /// On graceful shutdown, the member leaves the cluster unless ``leave()`` has already done so. On cancellation, it
+  /// stops without leaving.
+  ///
+  /// - Throws: ``MembershipError`` if the member cannot start listening.
   package func run() async throws {
     let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
     let loop = MembershipLoop(
@@ -122,7 +129,7 @@ package final class MembershipNode: ServiceLifecycle.Service {
     }
   }
 
-  /// Records a change. The event loop takes all recorded changes together.
+  /// Records a change to the desired state. The event loop applies all recorded changes together.
   private func wish(_ change: (inout Wishes) -> Void) {
     let loop = wishes.withLock { wishes in
       change(&wishes)

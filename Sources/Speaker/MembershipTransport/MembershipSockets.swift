@@ -5,7 +5,7 @@ import NIOCore
 import NIOPosix
 import NetworkAddresses
 
-/// The two sockets that a member listens on: UDP and TCP at one port.
+/// The UDP and TCP sockets that a member listens on, which use the same port.
 struct MembershipSockets: Sendable {
   let streams: any Channel
   let datagrams: GossipSocket
@@ -14,12 +14,13 @@ struct MembershipSockets: Sendable {
   /// Fulfilled when one of the two sockets is closed.
   let lost: EventLoopFuture<Void>
 
-  /// The number of connections that may wait to be accepted. With more, the kernel falls silent, and other members would take the
-  /// node of a process that stands still for dead.
+  /// The listen backlog. When it is full, the kernel stops responding, and other members would declare the node of a
+  /// stalled process dead.
   private static let backlog: CInt = 4096
-  /// The seconds for which a connection without data is not queued (tcp(7)). So a ``KernelProbe`` never takes a place there.
+  /// The `TCP_DEFER_ACCEPT` time in seconds (tcp(7)). It keeps a ``KernelProbe``, which sends no data, out of the
+  /// accept queue.
   private static let deferral = 1
-  /// The number of attempts to find any free port. The port of the TCP socket may be in use on UDP.
+  /// The number of attempts to find a free port. The port chosen for TCP may be in use for UDP.
   private static let attempts = 10
 
   /// Binds the TCP socket.
@@ -32,7 +33,7 @@ struct MembershipSockets: Sendable {
       .serverChannelOption(.tcpOption(.init(rawValue: TCP_DEFER_ACCEPT)), value: deferral)
       .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
       .childChannelOption(.allowRemoteHalfClosure, value: true)
-      // Pauses when the process has no descriptors left.
+      // Pause accepting when the process runs out of file descriptors.
       .serverChannelInitializer { channel in
         channel.eventLoop.makeCompletedFuture {
           try channel.pipeline.syncOperations.addHandler(AcceptBackoffHandler())
@@ -45,11 +46,11 @@ struct MembershipSockets: Sendable {
       .get()
   }
 
-  /// Binds both.
+  /// Binds both sockets.
   ///
   /// - Parameters:
-  ///   - acceptStream: called on the event loop for each connection.
-  ///   - receiver: creates the handler of datagrams.
+  ///   - acceptStream: Called on the event loop for each inbound connection.
+  ///   - receiver: Creates the handler for received datagrams.
   static func bind(
     _ configuration: MembershipConfiguration, on eventLoop: any EventLoop,
     acceptStream: @escaping @Sendable (any Channel) -> EventLoopFuture<Void>,
@@ -111,7 +112,8 @@ struct MembershipSockets: Sendable {
       boundTo: configuration.bindAddress.family, of: addresses, towardsOthers: used)
   }
 
-  /// The source address of this machine for distant hosts. Nil without a route. No packet is sent.
+  /// Returns the source address that this host uses for remote destinations, or nil if there is no route. No packet is
+  /// sent.
   private static func addressTowardsOthers(
     _ family: AddressFamily, on eventLoop: any EventLoop
   ) async -> IPAddress? {
@@ -127,13 +129,15 @@ struct MembershipSockets: Sendable {
 }
 
 extension IPAddress {
-  /// The address to advertise for a member that is bound to all addresses of this machine. It prefers the source
-  /// address of a route: others may belong to container bridges, which have the same address on every machine.
+  /// Returns the address to advertise for a member that is bound to the unspecified address.
+  ///
+  /// The source address of a route is preferred, because other addresses may belong to container bridges, which have
+  /// the same address on every host.
   ///
   /// - Parameters:
-  ///   - family: of the unspecified address; a socket of IPv6 can be reached by IPv4, too.
-  ///   - addresses: all addresses of this machine.
-  ///   - used: the source addresses of its routes to distant hosts.
+  ///   - family: The family of the bind address. An IPv6 socket is also reachable over IPv4.
+  ///   - addresses: All addresses of this host.
+  ///   - used: The source addresses of its routes to remote destinations.
   static func toAdvertise(
     boundTo family: AddressFamily, of addresses: [IPAddress],
     towardsOthers used: [AddressFamily: IPAddress]
@@ -150,20 +154,20 @@ extension IPAddress {
   private static let ownBlocks = ["127.0.0.0/8", "169.254.0.0/16", "::1/128", "fe80::/10"]
     .compactMap { CIDRBlock($0) }
 
-  /// Whether other machines can reach it.
+  /// Whether other hosts can reach the address, which excludes loopback and link-local addresses.
   private var isReachable: Bool { !Self.ownBlocks.contains { $0.contains(self) } }
 
   private static let privateBlocks = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7"]
     .compactMap { CIDRBlock($0) }
 
-  /// RFC 1918, RFC 4193.
+  /// Whether the address is private (RFC 1918, RFC 4193).
   private var isPrivate: Bool {
     Self.privateBlocks.contains { $0.contains(self) }
   }
 }
 
 extension MemberAddress {
-  /// Converts the address of a socket; nil for one that is not IP.
+  /// Converts a socket address. Returns nil if it is not an IP address.
   init?(_ address: SocketAddress) {
     // sockaddr_in: family, port, address; sockaddr_in6: family, port, flow, address.
     let place: Range<Int>
@@ -178,7 +182,7 @@ extension MemberAddress {
     self.init(bytes: bytes, port: UInt16(truncatingIfNeeded: address.port ?? 0))
   }
 
-  /// Nil for none: a member's address has 4 or 16 bytes.
+  /// The socket address. It is never nil in practice, because a member's address has 4 or 16 bytes.
   var socketAddress: SocketAddress? {
     try? SocketAddress(packedIPAddress: ByteBuffer(bytes: shortestBytes), port: Int(port))
   }

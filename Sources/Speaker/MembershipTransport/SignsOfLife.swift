@@ -1,15 +1,16 @@
 import Membership
 
-/// The last signs of life of lost members, which limit how long their addresses were without an owner.
+/// Estimates when departed members were last alive, which bounds how long their addresses had no owner.
 ///
-/// In a small cluster, this member gets datagrams of each other one every second. In a large one they are rare, but some
-/// member probes each one about once an interval. So a member that becomes suspect now was alive a few intervals ago.
+/// In a small cluster, this member receives datagrams from every other member each second. In a large cluster they are
+/// rare, but each member is probed by some other member about once per interval. A member that becomes suspect was
+/// therefore alive a few intervals earlier.
 struct SignsOfLife {
   /// The number of intervals that may pass without a probe of a member.
   private static let margin = 5
 
   private let probeInterval: Duration
-  /// By address; only for members, as any host may send datagrams.
+  /// The time of the last datagram from each address. Only members are tracked, because any host can send datagrams.
   private var heard: [MemberAddress: ContinuousClock.Instant] = [:]
   /// The last suspicion of each member, by name.
   private var missed: [String: ContinuousClock.Instant] = [:]
@@ -33,7 +34,7 @@ struct SignsOfLife {
     }
   }
 
-  /// The last signs of life of members that are gone, by name. Entries of removed members are dropped.
+  /// Returns the last sign of life of each departed member by name, and discards the entries of removed members.
   mutating func last(of members: [Member]) -> [String: ContinuousClock.Instant] {
     let addresses = Set(members.map(\.address))
     heard = heard.filter { addresses.contains($0.key) }

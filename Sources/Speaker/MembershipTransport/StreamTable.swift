@@ -3,19 +3,19 @@ import NIOCore
 
 /// The TCP connections of a member, and their limits.
 ///
-/// The core limits how many connections others may open and how long each may take. This table limits the number of
-/// connections of one host, and the memory of all unfinished messages.
+/// The state machine limits the number and duration of inbound connections. This table limits the connections per host
+/// and the total memory of incomplete messages.
 ///
-/// It does not close connections: a close calls back at once, so the caller does it.
+/// The caller closes connections, because closing a channel calls back synchronously.
 struct StreamTable {
-  /// Connections that one host may have open to us.
+  /// The maximum number of inbound connections from one host.
   static let perHost = 16
-  /// The number of bytes that all unfinished incoming connections may have received.
+  /// The maximum number of bytes received on all open inbound connections combined.
   static let inboundBytes = 16 << 20
 
   private struct Entry {
     var channel: any Channel
-    /// The other host of an incoming connection.
+    /// The remote address of an inbound connection.
     var host: [UInt8]?
     var received = 0
     var isFinishing = false
@@ -32,13 +32,15 @@ struct StreamTable {
     hosts[host, default: 0] < Self.perHost
   }
 
-  /// - Parameter host: the host that opened it; nil for an outgoing connection.
+  /// Adds a connection.
+  ///
+  /// - Parameter host: The host that opened the connection, or nil for an outbound connection.
   mutating func add(_ id: StreamID, _ channel: any Channel, from host: [UInt8]?) {
     entries[id] = Entry(channel: channel, host: host)
     if let host { hosts[host, default: 0] += 1 }
   }
 
-  /// Counts received bytes. False when there are too many: close the connection.
+  /// Counts received bytes. Returns false if the limit is exceeded, in which case the caller must close the connection.
   mutating func receive(_ count: Int, on id: StreamID) -> Bool {
     guard let entry = entries[id], entry.host != nil else { return true }
     entries[id]?.received += count
@@ -46,16 +48,17 @@ struct StreamTable {
     return inbound <= Self.inboundBytes
   }
 
-  /// Notes that the other side has finished sending. Returns the connection when it can be closed, which is when no last
-  /// bytes are being written.
+  /// Records that the peer has finished sending. Returns the channel to close, or nil while a response is being
+  /// written.
   mutating func inputClosed(_ id: StreamID) -> (any Channel)? {
     entries[id]?.isInputClosed = true
     guard let entry = entries[id], !entry.isFinishing else { return nil }
     return entry.channel
   }
 
-  /// Notes that the last bytes are being sent, and returns the connection and the directions to close after them. While
-  /// the other side still sends, closing both at once could discard bytes that it has not read yet.
+  /// Records that the final response is being sent, and returns the channel and how to close it afterward.
+  ///
+  /// While the peer is still sending, closing both directions could discard bytes that it has not read yet.
   mutating func finish(_ id: StreamID) -> (channel: any Channel, closing: CloseMode)? {
     entries[id]?.isFinishing = true
     return entries[id].map { ($0.channel, $0.isInputClosed ? .all : .output) }

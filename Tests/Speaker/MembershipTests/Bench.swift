@@ -3,7 +3,7 @@ import Testing
 
 @testable import Membership
 
-/// One core, told what happens, with what it does in readable form. Nothing is encrypted or compressed.
+/// Drives a single state machine and returns its actions in readable form. Nothing is encrypted or compressed.
 struct Bench {
   enum Effect: Hashable {
     case send([Message], to: String)
@@ -23,7 +23,7 @@ struct Bench {
   let seed: UInt64
   var generator: SeededGenerator
 
-  /// A running member `me` that knows `others`, `b` at 10.0.0.2 and so on, with nothing left to tell.
+  /// Creates a running member `me` with an empty broadcast queue and the members `others` at 10.0.0.2 and up.
   init(
     others: [String] = [], parameters: MemberlistParameters = .lan, metadata: [UInt8] = [],
     versions: ProtocolVersions = ProtocolVersions(), seed: UInt64 = 1
@@ -36,7 +36,7 @@ struct Bench {
     configuration.metadata = metadata
     core = try Memberlist(configuration)
     _ = core.start(now: now, using: &generator)
-    // Ticks count from the first that a test lets come.
+    // Ticks are counted from the first one that the test fires.
     core.ticks = Memberlist.Ticks()
     for (index, other) in others.enumerated() {
       hear(.alive(try Self.alive(other, "10.0.0.\(index + 2)", versions: versions)))
@@ -53,14 +53,14 @@ struct Bench {
       versions: versions)
   }
 
-  /// Lets all news be sent.
+  /// Empties the broadcast queue.
   mutating func drain() {
     while !core.queue.isEmpty {
       _ = core.queue.take(limit: 1400, overhead: 2, transmitLimit: 1)
     }
   }
 
-  /// What is queued, the next first.
+  /// The queued broadcasts, in transmission order.
   var news: [Message] {
     var queue = core.queue
     return queue.take(limit: .max, overhead: 0, transmitLimit: 1).compactMap { try? message($0) }
@@ -87,7 +87,7 @@ struct Bench {
 
   @discardableResult
   mutating func fire(_ timer: Memberlist.Timer, after delay: Duration = .zero) -> [Effect] {
-    // The core takes a gap between events for a pause; ticks come regularly.
+    // Advance in small steps, because the state machine treats a long gap between events as a stall.
     while delay > .zero, now + .milliseconds(100) < now + delay, stepped < delay {
       stepped += .milliseconds(100)
       now += .milliseconds(100)
@@ -129,7 +129,7 @@ struct Bench {
     return try #require(stream)
   }
 
-  /// Nil when the core does not want the stream.
+  /// Returns nil if the state machine rejects the stream.
   mutating func acceptIfPossible() -> Int? {
     core.acceptStream(now: now, using: &generator).id.map { Int($0.number) }
   }

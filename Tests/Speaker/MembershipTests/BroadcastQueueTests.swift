@@ -8,7 +8,7 @@ struct BroadcastQueueTests {
     [UInt8](repeating: letter.asciiValue ?? 0, count: length)
   }
 
-  /// The first letters of what is taken.
+  /// Takes one datagram's worth of messages and returns their first letters.
   private func take(
     _ queue: inout BroadcastQueue, limit: Int = 1400, transmitLimit: Int = 4
   ) -> String {
@@ -16,7 +16,7 @@ struct BroadcastQueueTests {
     return String(taken.compactMap { $0.first.map { Character(Unicode.Scalar($0)) } })
   }
 
-  @Test func `The least sent goes first, then the longest, then the newest`() {
+  @Test func `Broadcasts are ordered by fewest transmissions, then longest, then newest`() {
     var queue = BroadcastQueue()
     queue.add(message("a", 10), about: "a")
     queue.add(message("b", 20), about: "b")
@@ -26,21 +26,21 @@ struct BroadcastQueueTests {
     #expect(take(&queue) == "dbca")
   }
 
-  @Test func `What does not fit waits, and shorter news goes in its place`() {
+  @Test func `A broadcast that does not fit waits while shorter ones are sent`() {
     var queue = BroadcastQueue()
     queue.add(message("a", 100), about: "a")
     queue.add(message("b", 60), about: "b")
     queue.add(message("c", 30), about: "c")
     #expect(take(&queue, limit: 134) == "ac")
     #expect(take(&queue, limit: 133) == "bc")
-    // c has been sent more often, and fits besides
+    // c has been sent more often, but still fits after a.
     #expect(take(&queue, limit: 134) == "ac")
     #expect(take(&queue, limit: 2) == "")
     #expect(take(&queue, limit: -5) == "")
     #expect(take(&queue, limit: 32) == "c")
   }
 
-  @Test func `News is gone after it was sent often enough`() {
+  @Test func `A broadcast is removed when it reaches the transmit limit`() {
     var queue = BroadcastQueue()
     queue.add(message("a", 10), about: "a")
     for _ in 0..<4 {
@@ -52,7 +52,7 @@ struct BroadcastQueueTests {
     #expect(take(&queue) == "")
   }
 
-  @Test func `Newer news about a member replaces older`() {
+  @Test func `A new broadcast about a member replaces the previous one`() {
     var queue = BroadcastQueue()
     queue.add(message("a", 10), about: "x")
     queue.add(message("b", 9), about: "x")
@@ -90,7 +90,7 @@ struct BroadcastQueueTests {
     }
   }
 
-  @Test func `Nobody is probed where nobody else is present`() throws {
+  @Test func `No member is probed when no other member is present`() throws {
     var alone = try table([.alive])
     #expect(alone.nextToProbe(except: "n0", now: now, retention: .zero) == nil)
     var deserted = try table([.alive, .dead, .left])
@@ -100,7 +100,7 @@ struct BroadcastQueueTests {
     #expect(empty.nextToProbe(except: "n0", now: now, retention: .zero) == nil)
   }
 
-  @Test func `Who is gone for long is forgotten, and only they`() throws {
+  @Test func `Only members that have been gone for longer than the retention are removed`() throws {
     var table = try table([.alive, .dead, .left, .suspect])
     for _ in 0..<4 {
       _ = table.nextToProbe(except: "n0", now: now + .seconds(30), retention: .seconds(30))
@@ -113,7 +113,7 @@ struct BroadcastQueueTests {
     #expect(table["n1"] == nil)
   }
 
-  @Test func `Random members are different ones, and each is as likely`() throws {
+  @Test func `Random members are distinct and uniformly distributed`() throws {
     let table = try table(Array(repeating: .alive, count: 10))
     var generator = SeededGenerator(seed: 7)
     var counts: [String: Int] = [:]

@@ -6,7 +6,7 @@ struct FormulasTests {
   @Test(arguments: [
     (0, 0), (1, 3), (9, 3), (10, 6), (99, 6), (100, 9), (999, 9), (1000, 12),
   ])
-  func `News is sent as often as its reach needs`(memberCount: Int, expected: Int) {
+  func `The retransmit limit grows with the cluster size`(memberCount: Int, expected: Int) {
     #expect(retransmitLimit(multiplier: 3, memberCount: memberCount) == expected)
   }
 
@@ -31,13 +31,13 @@ struct FormulasTests {
   }
 
   @Test(arguments: [
-    // multiplier 4, as in a local network
+    // Multiplier 4, as in the LAN profile.
     (4, 2, 0), (4, 3, 0), (4, 4, 2), (4, 100, 2),
-    // 6, as in a wide one
+    // Multiplier 6, as in the WAN profile.
     (6, 5, 0), (6, 6, 4),
     (3, 2, 0), (3, 3, 1), (2, 100, 0), (1, 100, 0), (0, 1, 0),
   ])
-  func `Confirmations are expected where there are others to give them`(
+  func `Confirmations are expected only if there are enough members`(
     multiplier: Int, memberCount: Int, expected: Int
   ) {
     #expect(
@@ -47,7 +47,7 @@ struct FormulasTests {
   @Test(arguments: [
     (0, 3, 0, 2, 30, 30_000), (1, 3, 2, 2, 30, 14_000), (2, 3, 3, 2, 30, 4_810),
     (3, 3, 4, 2, 30, -2_000), (4, 3, 5, 2, 30, -3_000), (5, 3, 10, 2, 30, -8_000),
-    // the local network's: after one confirmation of two
+    // The LAN profile, which expects two confirmations.
     (0, 2, 0, 4, 24, 24_000), (1, 2, 0, 4, 24, 11_381), (2, 2, 0, 4, 24, 4_000),
     (1, 2, 0, 8, 48, 22_762),
   ])
@@ -65,7 +65,7 @@ struct FormulasTests {
     (0.5, -0.6931471805599453), (1e6, 13.815510557964274), (1.4142135623730951, 0.3465735902799727),
     (1e-300, -690.7755278982137),
   ])
-  func `Logarithms are right to the last digits`(x: Double, expected: Double) {
+  func `Logarithms are accurate to double precision`(x: Double, expected: Double) {
     #expect(abs(naturalLogarithm(x) - expected) <= 4e-16 * max(1, abs(expected)))
   }
 
@@ -78,14 +78,14 @@ struct FormulasTests {
       by: "a", expectedConfirmations: count, minimum: .seconds(4), maximum: .seconds(24), now: now)
   }
 
-  @Test func `Without others a suspicion lasts its minimum`() {
+  @Test func `A suspicion that expects no confirmations lasts the minimum timeout`() {
     var suspicion = suspicion(expecting: 0)
     #expect(suspicion.deadline == now + .seconds(4))
     #expect(suspicion.confirm(by: "b") == false)
     #expect(suspicion.deadline == now + .seconds(4))
   }
 
-  @Test func `The accuser and those who said so before do not count again`() {
+  @Test func `The original accuser and duplicate confirmations do not count`() {
     var suspicion = suspicion(expecting: 2)
     #expect(suspicion.deadline == now + .seconds(24))
     #expect(suspicion.confirm(by: "a") == false)
@@ -94,11 +94,11 @@ struct FormulasTests {
     #expect(suspicion.confirm(by: "b") == false)
     #expect(suspicion.confirm(by: "c") == true)
     #expect(suspicion.deadline == now + .seconds(4))
-    // enough
+    // The expected number of confirmations has been reached.
     #expect(suspicion.confirm(by: "d") == false)
   }
 
-  @Test func `A suspicion that begins anew keeps who shares it`() {
+  @Test func `A restarted suspicion keeps its confirmations`() {
     var suspicion = suspicion(expecting: 2)
     _ = suspicion.confirm(by: "b")
     suspicion.restart(now: now + .seconds(100))

@@ -3,9 +3,10 @@ import Testing
 
 @testable import Membership
 
-/// What gossip costs and how soon it notices a death in clusters beyond what runs on one machine. The figures are printed;
-/// `METALLB_GOSSIP_NODES=1000` measures another size too, which takes minutes without optimization. One after the other: each
-/// of N nodes knows N members.
+/// Measures gossip traffic and failure detection time in clusters that are too large to run on one machine.
+///
+/// The results are printed. `METALLB_GOSSIP_NODES=1000` adds another size, which takes minutes in a debug build. The
+/// tests run serially, because each of N nodes stores N members.
 @Suite(.serialized) struct GossipFiguresTests {
   static let counts =
     [100]
@@ -25,7 +26,7 @@ import Testing
   }
 
   @Test(arguments: [SimulatedProfile.lan, .fast], counts)
-  func `Costs little and notices a death (long)`(profile: SimulatedProfile, count: Int) throws {
+  func `Low traffic and timely detection (long)`(profile: SimulatedProfile, count: Int) throws {
     var simulation = try Self.cluster(profile, count)
     try simulation.run(
       until: { simulation in
@@ -52,14 +53,14 @@ import Testing
     print(
       "gossip, \(profile.rawValue), \(count) nodes: \(rate) bytes a second and node idle,",
       "a death is known to the first after \(first), to all after \(last)")
-    // Twice what was seen with 100 nodes.
+    // The limits are twice the values measured with 100 nodes.
     #expect(rate < (profile == .lan ? 700 : 2100) || count > 100)
     #expect(last < (profile == .lan ? .seconds(35) : .seconds(5)))
   }
 }
 
-/// Members with metadata among members that have none, as upstream's have none; members with the fast profile among
-/// members with memberlist's own, which upstream's have.
+/// Clusters that mix members with metadata or the fast profile and members that, like upstream's, have no metadata and
+/// use the memberlist defaults.
 struct MixedClusterTests {
   private func mixed(_ seed: Int) throws -> Simulation {
     try Simulation.converged(nodes: 6, parameters: .lan, seed: seed) { configuration, index in
@@ -70,14 +71,14 @@ struct MixedClusterTests {
     }
   }
 
-  @Test(arguments: 0..<5) func `Members at ease keep up with fast ones`(seed: Int) throws {
+  @Test(arguments: 0..<5) func `LAN-profile members keep up with fast ones`(seed: Int) throws {
     var simulation = try mixed(seed)
     simulation.network.loss = 0.02
     simulation.run(for: .seconds(120))
     #expect(simulation.allDepartures == [])
   }
 
-  @Test(arguments: 0..<5) func `Fast members tell the others of a death`(seed: Int) throws {
+  @Test(arguments: 0..<5) func `Fast members notify the others of a death`(seed: Int) throws {
     for victim in 0...1 {
       var simulation = try mixed(seed)
       let time = simulation.now
@@ -93,7 +94,7 @@ struct MixedClusterTests {
   private static let metadata = (0..<Limits.metadata).map { UInt8(truncatingIfNeeded: $0 * 7) }
 
   @Test(arguments: SimulatedProfile.allCases, 0..<3)
-  func `Metadata of some disturbs nobody`(profile: SimulatedProfile, seed: Int) throws {
+  func `Metadata on some members is harmless`(profile: SimulatedProfile, seed: Int) throws {
     var simulation = try Simulation.converged(
       nodes: 6, parameters: profile.parameters, seed: seed
     ) { configuration, index in
@@ -109,7 +110,7 @@ struct MixedClusterTests {
       }
     }
     expectMetadata()
-    // Those without it are passed on as they came: with no metadata rather than with empty metadata.
+    // Members without metadata are forwarded as received, with nil rather than empty metadata.
     for node in simulation.nodes {
       #expect(node.core?.table["node1"]?.metadata == nil)
     }
@@ -119,12 +120,12 @@ struct MixedClusterTests {
     }
     simulation.run(for: profile.parameters.gossipInterval * 40)
     expectMetadata([1, 2, 3])
-    // Tables are exchanged a few times; nobody comes or goes.
+    // Tables are exchanged a few times, and the membership stays the same.
     simulation.run(for: .seconds(200))
     #expect(simulation.allDepartures == [])
     expectMetadata([1, 2, 3])
 
-    // Each kind is missed, and comes back.
+    // A member of each kind is detected as dead and then rejoins.
     for index in [1, 4] {
       simulation.kill(index)
       simulation.run(for: profile.parameters.probeInterval * 40)

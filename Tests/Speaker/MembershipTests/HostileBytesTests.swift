@@ -3,7 +3,7 @@ import Testing
 
 @testable import Membership
 
-/// Whatever the bytes are, reading ends, in an error or a value, and what was read can be written.
+/// Decoding arbitrary bytes terminates with an error or a value, and any decoded value can be encoded again.
 struct HostileBytesTests {
   private let samples: [[UInt8]]
   private let format: WireFormat
@@ -34,22 +34,22 @@ struct HostileBytesTests {
   }
 
   @Test(arguments: 0..<8)
-  func `Random bytes do no harm`(seed: Int) {
+  func `Random bytes do not crash the decoders`(seed: Int) {
     var generator = SeededGenerator(seed: UInt64(seed))
     for _ in 0..<2000 {
       var bytes = generator.bytes(.random(in: 0...80, using: &generator))
-      // Begin with a type that means something.
+      // Start with a valid message type.
       if let first = bytes.first { bytes[0] = first % 14 }
       read(bytes)
     }
   }
 
   @Test(arguments: 0..<8)
-  func `Changed recordings do no harm`(seed: Int) {
+  func `Mutated recordings do not crash the decoders`(seed: Int) {
     var generator = SeededGenerator(seed: UInt64(1000 + seed))
     for _ in 0..<2000 {
       guard var bytes = samples.randomElement(using: &generator) else { continue }
-      // A checksum would stop nearly everything.
+      // Remove the checksum, which would reject almost every mutation.
       if bytes.first == MessageType.checksum.rawValue { bytes.removeFirst(5) }
       for _ in 0..<Int.random(in: 1...4, using: &generator) {
         guard let index = bytes.indices.randomElement(using: &generator) else { break }
@@ -67,7 +67,7 @@ struct HostileBytesTests {
   }
 
   @Test(arguments: 0..<8)
-  func `Random codes expand or fail`(seed: Int) {
+  func `Random LZW codes decompress or throw`(seed: Int) {
     var generator = SeededGenerator(seed: UInt64(2000 + seed))
     for _ in 0..<500 {
       _ = try? LZW.expand(generator.bytes(.random(in: 0...400, using: &generator)), limit: 4096)

@@ -3,7 +3,7 @@ import Testing
 
 @testable import Membership
 
-/// Whatever somebody with the key says of a member that is there, the others see it again after one exchange of gossip.
+/// Whatever an attacker with the key claims about a live member, one gossip exchange restores the correct state.
 struct HostileStatementTests {
   private static let incarnations: [UInt32] = [
     1, 2, 3, 1 << 16, 1 << 30 - 1, 1 << 30, 1 << 30 + 1, 1 << 31 - 1, 1 << 31, 1 << 31 + 1,
@@ -13,10 +13,10 @@ struct HostileStatementTests {
   private static let truth: [UInt8] = [7]
   private static let hostile = "10.0.0.66"
 
-  /// A member `me` at 10.0.0.1 and what another one, at 10.0.0.9, sees of it.
+  /// Returns a member `me` at 10.0.0.1, and another member at 10.0.0.9 that has `me` in its table.
   private func members(seed: UInt64) throws -> (member: Bench, other: Bench) {
     var other = try Bench(seed: seed)
-    // The bench has one name for all.
+    // Replace the state machine, because `Bench` always names its member `me`.
     var configuration = Memberlist.Configuration(name: "other", address: try address("10.0.0.9"))
     configuration.parameters.compresses = false
     other.core = try Memberlist(configuration)
@@ -27,7 +27,7 @@ struct HostileStatementTests {
     return (try Bench(metadata: Self.truth, seed: seed), other)
   }
 
-  /// The other tells the member what it believes, and hears what that has to say.
+  /// Delivers the other member's broadcasts to the member, and the member's responses and broadcasts back.
   private func exchange(_ member: inout Bench, _ other: inout Bench) {
     for news in other.news {
       for case .send(let answers, to: "10.0.0.9") in member.hear(news, from: "10.0.0.9") {
@@ -43,7 +43,7 @@ struct HostileStatementTests {
   }
 
   @Test(arguments: incarnations)
-  func `A claim and a death with the same incarnation are refuted at once`(incarnation: UInt32)
+  func `Forged alive and dead messages with one incarnation are refuted`(incarnation: UInt32)
     throws
   {
     for accuser in ["x", "me"] {
@@ -58,7 +58,7 @@ struct HostileStatementTests {
   }
 
   @Test(arguments: 0..<20 as Range<UInt64>)
-  func `Any sequence of statements is refuted within one exchange`(seed: UInt64) throws {
+  func `Any sequence of forged messages is refuted within one exchange`(seed: UInt64) throws {
     var generator = SeededGenerator(seed: seed)
     for _ in 0..<500 {
       var (member, other) = try members(seed: seed)
@@ -66,7 +66,7 @@ struct HostileStatementTests {
       for _ in 0..<Int.random(in: 1...8, using: &generator) {
         let incarnation = Self.incarnations.randomElement(using: &generator) ?? 1
         let message = try statement(incarnation, &generator)
-        // Also in the name of the member itself.
+        // Sometimes spoof the member's own address.
         let source = Int.random(in: 0..<4, using: &generator) == 0 ? Bench.own : Self.hostile
         let isForBoth = Bool.random(using: &generator)
         said.append("\(message) from \(source)\(isForBoth ? " to both" : "")")
@@ -90,7 +90,7 @@ struct HostileStatementTests {
     }
   }
 
-  @Test func `Who is said to have left hears of it, unless it said so itself`() throws {
+  @Test func `A member is notified of a leave message that it did not send itself`() throws {
     let goodbye = Message.dead(Accusation(incarnation: 1, node: "b", from: "b"))
     for (source, isTold) in [(Self.hostile, true), ("10.0.0.2", false)] {
       var bench = try Bench(others: ["b"])

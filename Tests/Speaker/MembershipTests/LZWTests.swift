@@ -9,13 +9,13 @@ struct LZWTests {
     ("A", "008304 04"),
     ("AAAAAAA", "0083081c182420"),
   ])
-  func `Known texts have known codes`(text: String, code: String) throws {
+  func `Known inputs compress to known bytes`(text: String, code: String) throws {
     #expect(LZW.compress(Array(text.utf8)) == bytes(code))
     #expect(try LZW.expand(bytes(code), limit: 100) == Array(text.utf8))
   }
 
   @Test(arguments: [1, 255, 256, 257, 3838, 3839, 3840, 3841, 8191, 70_000])
-  func `Whatever is compressed expands to itself`(length: Int) throws {
+  func `Compressed data decompresses to the original`(length: Int) throws {
     var generator = SeededGenerator(seed: UInt64(length))
     let noise = generator.bytes(length)
     let letters = noise.map { $0 % 3 }
@@ -26,7 +26,7 @@ struct LZWTests {
   }
 
   @Test func `A full table is used until it is cleared`() throws {
-    // A writer that does not clear: 12-bit codes go on, nothing is added.
+    // Simulate an encoder that never clears the table: it keeps writing 12-bit codes and adds no entries.
     let input = (0..<5000).map { UInt8(truncatingIfNeeded: $0 &* 7 ^ $0 >> 5) }
     var codes: [(code: UInt32, width: UInt32)] = [(256, 9)]
     var next = 257
@@ -53,7 +53,7 @@ struct LZWTests {
     #expect(try LZW.expand(packed, limit: 6000) == expected)
   }
 
-  @Test func `A bomb stops at the limit`() throws {
+  @Test func `A decompression bomb stops at the limit`() throws {
     let bomb = LZW.compress([UInt8](repeating: 0, count: 1 << 20))
     #expect(bomb.count < 2000)
     #expect(throws: WireError.tooLarge(limit: (1 << 20) - 1)) {
@@ -62,7 +62,7 @@ struct LZWTests {
     #expect(try LZW.expand(bomb, limit: 1 << 20).count == 1 << 20)
   }
 
-  @Test func `Codes that cannot be known yet, and a missing end, are refused`() throws {
+  @Test func `Undefined codes and a missing end code are rejected`() throws {
     // clear, 258 before any literal
     #expect(throws: WireError.malformed) { try LZW.expand(bytes("000502"), limit: 100) }
     // clear, 'A', 260

@@ -2,7 +2,7 @@ import Testing
 
 @testable import Membership
 
-/// Pings, with the times of the local network's profile.
+/// Probes, with the timing of the LAN profile.
 struct MemberlistProbeTests {
   private let origin: Origin
 
@@ -18,7 +18,7 @@ struct MemberlistProbeTests {
     .suspect(Accusation(incarnation: 1, node: node, from: "me"))
   }
 
-  /// A bench whose next probe is of `b`, the one after it of `c` if that is there.
+  /// Returns a bench that probes `b` next, and then `c` if that member exists.
   private func bench(
     _ others: [String], versions: ProtocolVersions = ProtocolVersions()
   ) throws -> Bench {
@@ -31,7 +31,7 @@ struct MemberlistProbeTests {
       }
       let coming = others.map { _ in next(&ahead) }
       if coming.starts(with: ["b", "c"].prefix(others.count)) { return bench }
-      // Another round, another order: as if the members had come otherwise.
+      // Try the next position, or another seed, which gives a different probe order.
       _ = next(&bench.core.table)
       if coming.first == "b" {
         bench = try Bench(others: others, versions: versions, seed: bench.seed + 1)
@@ -40,7 +40,7 @@ struct MemberlistProbeTests {
     throw WireError.malformed
   }
 
-  @Test func `A member that answers is well, and so are we`() throws {
+  @Test func `A direct ack completes the probe and improves the health score`() throws {
     var bench = try bench(["b", "c"])
     bench.core.awareness.apply(2)
     #expect(
@@ -48,25 +48,25 @@ struct MemberlistProbeTests {
         .timer(.probe, .seconds(1)), .send([ping(1, "b")], to: "10.0.0.2"),
         .timer(.probeTimeout, .milliseconds(500)), .timer(.probeEnd, .seconds(3)),
       ])
-    // not an answer
+    // Neither message matches the probe.
     #expect(bench.hear(.ack(sequenceNumber: 2)) == [])
     #expect(bench.hear(.nack(sequenceNumber: 1)) == [])
     #expect(
       bench.hear(.ack(sequenceNumber: 1)) == [.cancel(.probeTimeout), .cancel(.probeEnd)])
     #expect(bench.core.healthScore == 1)
-    // late, or twice
+    // A late or duplicate ack is ignored.
     #expect(bench.hear(.ack(sequenceNumber: 1)) == [])
     #expect(bench.core.healthScore == 1)
   }
 
-  @Test func `Nobody is there to probe`() throws {
+  @Test func `A member that is alone sends no probes`() throws {
     var bench = try Bench()
     #expect(bench.fire(.probe) == [.timer(.probe, .seconds(1))])
     #expect(bench.fire(.probeTimeout) == [])
     #expect(bench.fire(.probeEnd) == [])
   }
 
-  @Test func `A suspect hears that it is one`() throws {
+  @Test func `A ping to a suspect member includes the suspicion`() throws {
     var bench = try bench(["b"])
     bench.hear(.suspect(Accusation(incarnation: 1, node: "b", from: "x")))
     bench.drain()
@@ -74,7 +74,7 @@ struct MemberlistProbeTests {
     #expect(effects.contains(.send([ping(1, "b"), suspect("b")], to: "10.0.0.2")))
   }
 
-  @Test func `Who does not answer is asked for by others and over TCP`() throws {
+  @Test func `An unresponsive member is pinged indirectly and over TCP`() throws {
     var bench = try bench(["b", "c", "d"])
     bench.fire(.probe)
     let effects = bench.fire(.probeTimeout, after: .milliseconds(500))
@@ -90,7 +90,7 @@ struct MemberlistProbeTests {
           1, to: "10.0.0.2",
           .ping(Ping(sequenceNumber: 1, node: "b", origin: origin))),
       ])
-    // A helper has an answer: fine, but nothing to be proud of.
+    // An indirect ack completes the probe but does not improve the health score.
     bench.core.awareness.apply(1)
     #expect(
       bench.hear(.ack(sequenceNumber: 1), from: "10.0.0.3") == [
@@ -101,7 +101,7 @@ struct MemberlistProbeTests {
   }
 
   @Test(arguments: [0, 1, 2])
-  func `Helpers that are silent as well count against us`(nacks: Int) throws {
+  func `Missing nacks worsen the health score`(nacks: Int) throws {
     var bench = try bench(["b", "c", "d"])
     bench.fire(.probe)
     bench.fire(.probeTimeout, after: .milliseconds(500))
@@ -114,7 +114,7 @@ struct MemberlistProbeTests {
     #expect(bench.news == [suspect("b")])
   }
 
-  @Test func `Without helpers a failure counts against us once`() throws {
+  @Test func `A failed probe without helpers worsens the health score by one`() throws {
     var bench = try bench(["b"])
     bench.fire(.probe)
     bench.fire(.probeTimeout, after: .milliseconds(500))
@@ -123,7 +123,7 @@ struct MemberlistProbeTests {
     #expect(bench.state("b") == .suspect)
   }
 
-  @Test func `Old members give no nacks and know no pings over TCP`() throws {
+  @Test func `Old members send no nacks and are not pinged over TCP`() throws {
     let versions = ProtocolVersions(bytes: [1, 2, 2, 0, 0, 0])
     var bench = try bench(["b", "c"], versions: versions)
     bench.fire(.probe)
@@ -137,7 +137,7 @@ struct MemberlistProbeTests {
     #expect(bench.core.healthScore == 1)
   }
 
-  @Test func `An answer over TCP saves a member`() throws {
+  @Test func `An ack over TCP prevents a suspicion`() throws {
     var bench = try bench(["b"])
     bench.fire(.probe)
     bench.fire(.probeTimeout, after: .milliseconds(500))
@@ -153,7 +153,7 @@ struct MemberlistProbeTests {
     #expect(bench.core.healthScore == 0)
   }
 
-  @Test func `A wrong answer over TCP saves nobody`() throws {
+  @Test func `A wrong response over TCP does not prevent a suspicion`() throws {
     for message in [
       StreamMessage.ack(sequenceNumber: 2), .error("no"), .user,
       .ping(Ping(sequenceNumber: 1, node: "", origin: nil)),
@@ -188,16 +188,16 @@ struct MemberlistProbeTests {
       })
   }
 
-  @Test func `A probe whose timer comes early waits for its end`() throws {
+  @Test func `A probe timer that fires early is rescheduled`() throws {
     var bench = try bench(["b"])
     bench.fire(.probe)
     #expect(
       bench.fire(.probeEnd, after: .milliseconds(999)) == [.timer(.probeEnd, .milliseconds(1))])
   }
 
-  // MARK: For others
+  // MARK: Pings from other members
 
-  @Test func `A ping is answered where it says, or to its sender`() throws {
+  @Test func `An ack goes to the origin of the ping, or else to its sender`() throws {
     var bench = try Bench()
     let other = Origin(address: try address("10.0.0.9", port: 99), node: "z")
     #expect(
@@ -211,7 +211,7 @@ struct MemberlistProbeTests {
         == [.event(.ignored(.notForUs("you"), from: try address("10.0.0.2")))])
   }
 
-  @Test func `News rides on acks as far as there is room`() throws {
+  @Test func `Broadcasts are piggybacked on acks as space allows`() throws {
     var bench = try Bench()
     let alive = try (0..<3).map {
       try Bench.alive("n\($0)", "10.0.0.1\($0)", metadata: [UInt8](repeating: 1, count: 500))
@@ -233,7 +233,7 @@ struct MemberlistProbeTests {
         wantsNack: wantsNack, origin: nil))
   }
 
-  @Test func `We ping for others and pass the answer on`() throws {
+  @Test func `An indirect ping is performed and its ack is relayed`() throws {
     var bench = try Bench()
     #expect(
       bench.hear(try request(wantsNack: true)) == [
@@ -247,7 +247,7 @@ struct MemberlistProbeTests {
     #expect(bench.fire(.relay(1)) == [])
   }
 
-  @Test func `We say when there was no answer, to those who want to know`() throws {
+  @Test func `A nack is sent on timeout only if it was requested`() throws {
     var bench = try Bench()
     bench.hear(try request(wantsNack: true))
     bench.hear(try request(wantsNack: false))
@@ -258,14 +258,14 @@ struct MemberlistProbeTests {
     #expect(bench.hear(.ack(sequenceNumber: 1)) == [])
   }
 
-  @Test func `A request without a port means our own port`() throws {
+  @Test func `An indirect ping with port 0 uses the local port`() throws {
     var bench = try Bench()
     #expect(
       bench.hear(try request(wantsNack: true, port: 0))
         .contains(.send([ping(1, "c")], to: "10.0.0.3")))
   }
 
-  @Test func `Requests have a limit`() throws {
+  @Test func `The number of concurrent indirect pings is limited`() throws {
     var bench = try Bench()
     for _ in 0..<Limits.relays { bench.hear(try request(wantsNack: true)) }
     #expect(

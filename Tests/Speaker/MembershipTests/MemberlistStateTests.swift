@@ -2,7 +2,7 @@ import Testing
 
 @testable import Membership
 
-/// The rules by which statements change what is believed.
+/// How messages change the state of members.
 struct MemberlistStateTests {
   private func accusation(
     _ node: String, by from: String = "x", _ incarnation: UInt32 = 1
@@ -12,7 +12,7 @@ struct MemberlistStateTests {
 
   // MARK: Alive
 
-  @Test func `A member begins alive and says so`() throws {
+  @Test func `A member starts alive and announces itself`() throws {
     var bench = try Bench(metadata: [7])
     let own = try #require(bench.member("me"))
     #expect(own.state == .alive)
@@ -32,7 +32,7 @@ struct MemberlistStateTests {
     #expect(fresh.start(now: bench.now, using: &bench.generator) == [])
   }
 
-  @Test func `An unknown member joins and is passed on`() throws {
+  @Test func `An unknown member joins and its announcement is forwarded`() throws {
     var bench = try Bench()
     let alive = try Bench.alive("b", "10.0.0.2", incarnation: 3, metadata: [1])
     let effects = bench.hear(.alive(alive))
@@ -53,7 +53,7 @@ struct MemberlistStateTests {
     #expect(bench.news == [])
   }
 
-  @Test func `A newer incarnation updates, and only other contents are told`() throws {
+  @Test func `A newer incarnation is accepted but reported only if the contents changed`() throws {
     var bench = try Bench(others: ["b"])
     #expect(bench.hear(.alive(try Bench.alive("b", "10.0.0.2", incarnation: 2))) == [])
     let effects = bench.hear(
@@ -62,7 +62,7 @@ struct MemberlistStateTests {
     #expect(bench.news.count == 1)
   }
 
-  @Test func `A statement without versions keeps the known ones`() throws {
+  @Test func `An alive message without versions keeps the known versions`() throws {
     var bench = try Bench(others: ["b"])
     bench.hear(.alive(try Bench.alive("b", "10.0.0.2", incarnation: 2, versions: nil)))
     #expect(bench.member("b")?.incarnation == 2)
@@ -93,7 +93,7 @@ struct MemberlistStateTests {
     #expect(bench.member("b")?.address == member.address)
   }
 
-  @Test func `A name that left may come back elsewhere at once`() throws {
+  @Test func `A name can be reused elsewhere immediately after a leave`() throws {
     var bench = try Bench(others: ["b"])
     bench.hear(.dead(accusation("b", by: "b", 5)))
     let effects = bench.hear(.alive(try Bench.alive("b", "10.0.0.99", incarnation: 1)))
@@ -104,7 +104,7 @@ struct MemberlistStateTests {
   }
 
   @Test(arguments: [Duration.zero, .seconds(10)])
-  func `A dead name may come back elsewhere after the reclaim time`(reclaim: Duration) throws {
+  func `A dead name can be reused elsewhere after the reclaim time`(reclaim: Duration) throws {
     var parameters = MemberlistParameters.lan
     parameters.deadNodeReclaim = reclaim
     var bench = try Bench(others: ["b"], parameters: parameters)
@@ -119,7 +119,7 @@ struct MemberlistStateTests {
   }
 
   @Test(arguments: [MemberState.alive, .suspect, .dead])
-  func `A name may take another address at once where it is known to live`(state: MemberState)
+  func `A name can move to its expected address immediately`(state: MemberState)
     throws
   {
     var bench = try Bench(others: ["b"])
@@ -139,13 +139,13 @@ struct MemberlistStateTests {
     #expect(bench.member("b")?.address == new)
     #expect(bench.member("b")?.incarnation == 1)
     #expect(bench.state("b") == .alive)
-    // What is still said of the machine before it changes nothing.
+    // Remaining gossip about the previous machine has no effect.
     bench.hear(.alive(try Bench.alive("b", "10.0.0.2", incarnation: 57)))
     #expect(bench.member("b")?.address == new)
     #expect(bench.state("b") == .alive)
   }
 
-  @Test func `The table does not grow without end`() throws {
+  @Test func `The size of the member table is limited`() throws {
     var bench = try Bench()
     for index in 0..<Limits.members - 1 {
       bench.hear(.alive(try Bench.alive("n\(index)", "10.1.0.1")))
@@ -158,7 +158,7 @@ struct MemberlistStateTests {
 
   // MARK: Suspect
 
-  @Test func `A suspicion is passed on, and ends in death`() throws {
+  @Test func `A suspicion is forwarded and the member is declared dead on timeout`() throws {
     var bench = try Bench(others: ["b"])
     let effects = bench.hear(.suspect(accusation("b")))
     let member = try #require(bench.member("b"))
@@ -179,11 +179,11 @@ struct MemberlistStateTests {
       ])
     #expect(bench.state("b") == .dead)
     #expect(bench.news == [.dead(accusation("b", by: "me"))])
-    // a timer that nobody cancelled
+    // A stale timer has no effect.
     #expect(bench.fire(.suspicion("b")) == [])
   }
 
-  @Test func `Others who say so too shorten a suspicion, and are passed on`() throws {
+  @Test func `Confirmations shorten a suspicion and are forwarded`() throws {
     var bench = try Bench(others: ["b", "c", "d", "e"])
     #expect(bench.hear(.suspect(accusation("b"))).first == .timer(.suspicion("b"), .seconds(24)))
     #expect(bench.hear(.suspect(accusation("b"))) == [])
@@ -198,14 +198,14 @@ struct MemberlistStateTests {
     #expect(bench.news == [.suspect(accusation("b", by: "z"))])
   }
 
-  @Test func `A late confirmation ends a suspicion at once`() throws {
+  @Test func `A late confirmation makes a suspicion expire immediately`() throws {
     var bench = try Bench(others: ["b", "c", "d", "e"])
     bench.hear(.suspect(accusation("b")))
     bench.wait(.seconds(12))
     #expect(bench.hear(.suspect(accusation("b", by: "y"))) == [.timer(.suspicion("b"), .zero)])
   }
 
-  @Test func `An objection ends a suspicion`() throws {
+  @Test func `A refutation clears a suspicion`() throws {
     var bench = try Bench(others: ["b"])
     bench.hear(.suspect(accusation("b")))
     #expect(bench.hear(.alive(try Bench.alive("b", "10.0.0.2"))) == [])
@@ -215,7 +215,7 @@ struct MemberlistStateTests {
     #expect(bench.state("b") == .alive)
   }
 
-  @Test func `Suspicions of the unknown, the gone and the past are ignored`() throws {
+  @Test func `Suspicions of unknown or dead members and of old incarnations are ignored`() throws {
     var bench = try Bench(others: ["b", "c"])
     bench.hear(.alive(try Bench.alive("c", "10.0.0.3", incarnation: 5)))
     bench.hear(.dead(accusation("b")))
@@ -230,7 +230,7 @@ struct MemberlistStateTests {
 
   // MARK: Dead
 
-  @Test func `A death is believed and passed on`() throws {
+  @Test func `A dead message is accepted and forwarded`() throws {
     var bench = try Bench(others: ["b"])
     bench.hear(.suspect(accusation("b")))
     let effects = bench.hear(.dead(accusation("b", by: "c")))
@@ -240,20 +240,20 @@ struct MemberlistStateTests {
       ])
     #expect(bench.state("b") == .dead)
     #expect(bench.news == [.dead(accusation("b", by: "c"))])
-    // again
+    // A duplicate has no effect.
     bench.drain()
     #expect(bench.hear(.dead(accusation("b", by: "c"))) == [])
     #expect(bench.news == [])
   }
 
-  @Test func `Who declares itself dead has left`() throws {
+  @Test func `A member that declares itself dead has left`() throws {
     var bench = try Bench(others: ["b"])
     let effects = bench.hear(.dead(accusation("b", by: "b")))
     #expect(bench.state("b") == .left)
     #expect(effects == [.event(.left(try #require(bench.member("b"))))])
   }
 
-  @Test func `Deaths of the unknown and of the past are ignored`() throws {
+  @Test func `Dead messages about unknown members and old incarnations are ignored`() throws {
     var bench = try Bench(others: ["b"])
     bench.hear(.alive(try Bench.alive("b", "10.0.0.2", incarnation: 2)))
     bench.drain()
@@ -263,7 +263,7 @@ struct MemberlistStateTests {
     #expect(bench.news == [])
   }
 
-  @Test func `The dead come back with a newer incarnation`() throws {
+  @Test func `A dead member rejoins with a newer incarnation`() throws {
     var bench = try Bench(others: ["b"])
     bench.hear(.dead(accusation("b")))
     #expect(bench.hear(.alive(try Bench.alive("b", "10.0.0.2"))) == [])
@@ -271,13 +271,13 @@ struct MemberlistStateTests {
     #expect(effects == [.event(.joined(try #require(bench.member("b"))))])
   }
 
-  // MARK: About ourselves
+  // MARK: Messages about the local member
 
   private func ownNews(_ incarnation: UInt32) throws -> [Message] {
     [.alive(try Bench.alive("me", Bench.own, incarnation: incarnation))]
   }
 
-  @Test func `We object to what others say of us`() throws {
+  @Test func `A member refutes suspect and dead messages about itself`() throws {
     for message in [Message.suspect(accusation("me")), .dead(accusation("me"))] {
       var bench = try Bench()
       #expect(bench.hear(message) == [.event(.refuted(incarnation: 2))])
@@ -287,7 +287,7 @@ struct MemberlistStateTests {
     }
   }
 
-  @Test func `Objections go above what others know, and old accusations do not count`() throws {
+  @Test func `A refutation uses a higher incarnation and old accusations are ignored`() throws {
     var bench = try Bench()
     #expect(
       bench.hear(.suspect(accusation("me", by: "x", 41))) == [.event(.refuted(incarnation: 42))])
@@ -298,13 +298,13 @@ struct MemberlistStateTests {
   }
 
   @Test(arguments: [.max, .max - 1, 1 << 31 + 1, 1 << 30 + 1] as [UInt32])
-  func `Accusations with an incarnation that nobody reaches change nothing`(incarnation: UInt32)
+  func `Accusations with an impossible incarnation change nothing`(incarnation: UInt32)
     throws
   {
     var bench = try Bench(others: ["b", "c"])
     for name in ["me", "b"] {
       let ignored = Bench.Effect.event(.ignored(.impossibleIncarnation(name), from: nil))
-      // Whoever repeats one about us believes it, and is told otherwise.
+      // A member that forwards such an accusation about the local member has accepted it, so it gets a correction.
       let answers = name == "me" ? [try answer(to: incarnation)] : []
       for message in [
         Message.suspect(accusation(name, by: "c", incarnation)),
@@ -318,7 +318,7 @@ struct MemberlistStateTests {
     #expect(bench.news == [])
   }
 
-  /// A higher incarnation, where there is one, for members of another make, and our own.
+  /// The expected correction: a higher incarnation for other implementations, if there is one, and the real one.
   private func answer(to incarnation: UInt32, own: UInt32 = 1) throws -> Bench.Effect {
     let numbers = incarnation < .max ? [incarnation + 1, own] : [own]
     return .send(
@@ -327,8 +327,7 @@ struct MemberlistStateTests {
   }
 
   @Test(arguments: [.max, .max - 1, 1 << 31 + 1] as [UInt32])
-  func `A table with an incarnation that nobody reaches changes nothing`(incarnation: UInt32) throws
-  {
+  func `A table with an impossible incarnation is ignored`(incarnation: UInt32) throws {
     for state in [MemberState.alive, .suspect, .dead, .left] {
       var bench = try Bench(others: ["b"])
       let rows = try [("me", Bench.own), ("b", "10.0.0.2")].map { name, host in
@@ -346,7 +345,7 @@ struct MemberlistStateTests {
     }
   }
 
-  @Test func `The highest accusation that counts is refuted, and the refutation is believed`()
+  @Test func `The highest valid accusation is refuted and the refutation is accepted`()
     throws
   {
     var (accused, other) = (try Bench(), try Bench(others: ["b"]))
@@ -354,7 +353,7 @@ struct MemberlistStateTests {
     #expect(
       accused.hear(.dead(accusation("me", by: "x", highest)))
         == [.event(.refuted(incarnation: highest + 1))])
-    // Further ones have to follow what the member says, one by one.
+    // Further accusations are valid only relative to the member's new incarnation.
     #expect(
       accused.hear(.dead(accusation("me", by: "x", highest + 1)))
         == [.event(.refuted(incarnation: highest + 2))])
@@ -366,13 +365,13 @@ struct MemberlistStateTests {
     #expect(other.state("b") == .left)
   }
 
-  @Test func `Whoever claims the last incarnation of ours does not end our refutations`() throws {
+  @Test func `A forged maximum incarnation does not prevent later refutations`() throws {
     var bench = try Bench()
     let last = Message.alive(try Bench.alive("me", Bench.own, incarnation: .max, metadata: [1]))
     for _ in 0..<2 {
       #expect(bench.hear(last, from: "10.0.0.3").last == (try answer(to: .max)))
     }
-    // Step by step it is reached all the same.
+    // The maximum can still be reached in several steps.
     for incarnation in [1 << 30, 2 << 30, 3 << 30, .max] as [UInt32] {
       bench.hear(.dead(accusation("me", by: "x", incarnation)))
     }
@@ -380,7 +379,7 @@ struct MemberlistStateTests {
     #expect(bench.state("me") == .alive)
   }
 
-  @Test func `A member of the other IP family is no member`() throws {
+  @Test func `A member in the other IP family is ignored`() throws {
     var bench = try Bench(others: ["b"])
     let address = try #require(
       MemberAddress(bytes: [0x20, 1] + Array(repeating: 1, count: 14), port: 7946))
@@ -394,7 +393,7 @@ struct MemberlistStateTests {
     #expect(effects == [])
   }
 
-  @Test func `What others repeat of us is fine, unless it is newer or different`() throws {
+  @Test func `An alive message about oneself is refuted only if newer or different`() throws {
     var bench = try Bench()
     #expect(bench.hear(.alive(try Bench.alive("me", Bench.own))) == [])
     #expect(
@@ -407,7 +406,7 @@ struct MemberlistStateTests {
     #expect(bench.news == (try ownNews(10)))
   }
 
-  @Test func `Somebody else with our name is a conflict`() throws {
+  @Test func `Another host with the local member's name is a conflict`() throws {
     var bench = try Bench()
     let effects = bench.hear(.alive(try Bench.alive("me", "10.0.0.77", incarnation: 5)))
     let claimed = try address("10.0.0.77")
@@ -436,7 +435,7 @@ struct MemberlistStateTests {
     #expect(bench.news == [])
   }
 
-  @Test func `Others are told directly of changed metadata`() throws {
+  @Test func `Other members are notified directly of changed metadata`() throws {
     var bench = try Bench(others: ["b", "c", "d"])
     let effects = bench.call { core, now, generator in
       (try? core.setMetadata([1], now: now, using: &generator)) ?? []
@@ -445,7 +444,7 @@ struct MemberlistStateTests {
     let hosts = ["10.0.0.2", "10.0.0.3", "10.0.0.4"]
     #expect(Set(effects) == Set(hosts.map { .send([news], to: $0) }))
     #expect(bench.news == [news])
-    // Also when others still know what an earlier process of this name said.
+    // This also applies when other members still hold data from a previous process with this name.
     let old = Message.alive(try Bench.alive("me", Bench.own, incarnation: 7, metadata: [2]))
     let answer = Message.alive(try Bench.alive("me", Bench.own, incarnation: 8, metadata: [1]))
     #expect(
@@ -453,7 +452,7 @@ struct MemberlistStateTests {
         == Set(hosts.map { .send([answer], to: $0) } + [.event(.refuted(incarnation: 8))]))
   }
 
-  @Test func `A configuration has limits`() throws {
+  @Test func `Invalid name, label and metadata lengths are rejected`() throws {
     var configuration = Memberlist.Configuration(name: "", address: try address(Bench.own))
     #expect(throws: Memberlist.ConfigurationError.badNameLength(0)) {
       try Memberlist(configuration)
@@ -476,7 +475,7 @@ struct MemberlistStateTests {
 
   // MARK: Leaving
 
-  @Test func `Leaving tells everybody, then those who have not heard`() throws {
+  @Test func `A leave message is sent directly to all members and then gossiped`() throws {
     var bench = try Bench(others: ["b", "c", "d"])
     bench.hear(.dead(accusation("d")))
     bench.drain()
@@ -491,7 +490,7 @@ struct MemberlistStateTests {
       ])
     #expect(bench.state("me") == .left)
     #expect(bench.news == [goodbye])
-    // By gossip to two members, and one of the dead, twice.
+    // Two gossip rounds follow. The recipients are the two live members and the dead one.
     let gossip = bench.fire(.gossip, after: .milliseconds(100))
     #expect(
       gossip.filter { if case .send([goodbye], to: _) = $0 { true } else { false } }.count == 3)
@@ -507,7 +506,7 @@ struct MemberlistStateTests {
     #expect(bench.fire(.leave, after: .seconds(1)) == [.cancel(.leave), .event(.hasLeft)])
   }
 
-  @Test func `Who leaves does not let others call it back`() throws {
+  @Test func `A leaving member refutes nothing`() throws {
     var bench = try Bench(others: ["b"])
     _ = bench.call { core, now, generator in core.leave(now: now, using: &generator) }
     bench.drain()

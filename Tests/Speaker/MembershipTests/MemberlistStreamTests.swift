@@ -25,9 +25,9 @@ struct MemberlistStreamTests {
     }
   }
 
-  // MARK: Answering
+  // MARK: Inbound streams
 
-  @Test func `A table is answered with ours, then taken in`() throws {
+  @Test func `A push-pull request gets the local table before it is merged`() throws {
     var bench = try Bench()
     let stream = try bench.accept()
     let effects = bench.receive(
@@ -41,7 +41,7 @@ struct MemberlistStreamTests {
     #expect(bench.closed(stream) == [.cancel(.stream(first))])
   }
 
-  @Test func `Rows follow the rules of their state, and the dead are only suspect`() throws {
+  @Test func `Rows are merged by state and dead rows only cause a suspicion`() throws {
     var bench = try Bench(others: ["b", "c", "d", "e", "f"])
     let stream = try bench.accept()
     _ = bench.receive(
@@ -61,7 +61,7 @@ struct MemberlistStreamTests {
       bench.news.contains(.suspect(Accusation(incarnation: 1, node: "b", from: "me"))))
   }
 
-  @Test func `Clusters whose versions do not fit are not merged`() throws {
+  @Test func `Tables with incompatible versions are not merged`() throws {
     var bench = try Bench()
     let stream = try bench.accept()
     var serf = ProtocolVersions(delegateMin: 2, delegateMax: 5, delegateCurrent: 4)
@@ -84,7 +84,7 @@ struct MemberlistStreamTests {
     ([1, 5, 2], [1, 5, 2], true), ([1, 5, 2], [3, 5, 3], false), ([1, 5, 4], [1, 3, 2], false),
     ([1, 5, 2], [2, 2, 2], true),
   ])
-  func `Versions fit where everybody understands what each one speaks`(
+  func `Versions are compatible if every member supports every version in use`(
     left: [UInt8], right: [UInt8], fits: Bool
   ) {
     let versions = [left, right].map {
@@ -96,12 +96,12 @@ struct MemberlistStreamTests {
       ])?.name
     }
     #expect((conflict([true, true]) == nil) == fits)
-    // who did not say uses version 0, which those that begin with 1 do not understand
+    // A member without versions uses version 0, which members with a minimum of 1 do not support.
     #expect(
       ProtocolVersions.conflict(among: [("l", true, versions[0]), ("r", true, nil)])?.name == "r")
   }
 
-  @Test func `A ping over TCP is answered if it is for us`() throws {
+  @Test func `A TCP ping is acknowledged only if it is addressed to this member`() throws {
     var bench = try Bench()
     let stream = try bench.accept()
     #expect(
@@ -115,7 +115,7 @@ struct MemberlistStreamTests {
       ])
   }
 
-  @Test func `What cannot be read is answered with an error`() throws {
+  @Test func `An invalid stream message gets an error response`() throws {
     var bench = try Bench()
     let stream = try bench.accept()
     #expect(
@@ -124,7 +124,7 @@ struct MemberlistStreamTests {
         .finish(stream, .error(WireError.unexpectedType(4).description)),
       ])
     #expect(bench.receive([1, 2, 3], on: stream) == [])
-    // another cluster hears nothing
+    // A member of another cluster gets no response.
     let other = try bench.accept()
     #expect(
       bench.receive(bytes("f4 03 726564 06"), on: other) == [
@@ -145,7 +145,7 @@ struct MemberlistStreamTests {
         == [.event(.ignored(.userMessage, from: try address("10.0.0.2")))])
   }
 
-  @Test func `Streams that others leave open end, and there are not too many`() throws {
+  @Test func `Inbound streams time out and their number is limited`() throws {
     var bench = try Bench()
     let stream = try bench.accept()
     #expect(bench.fire(.stream(first), after: .seconds(10)) == [.close(stream)])
@@ -157,7 +157,7 @@ struct MemberlistStreamTests {
     _ = try bench.accept()
   }
 
-  // MARK: Asking
+  // MARK: Outbound streams
 
   @Test func `Peers that are no members are asked to exchange tables`() throws {
     var bench = try Bench(others: ["b"])
@@ -172,7 +172,7 @@ struct MemberlistStreamTests {
         }))
     let isHere = Bench.Effect.event(.peerJoined(try address("10.0.0.2")))
     #expect(ask == [isHere, .timer(.stream(first), .seconds(10)), .open(1, to: "10.0.0.3", mine)])
-    // not again while that is going on
+    // No second attempt starts while the first is in progress.
     #expect(try setPeers(["10.0.0.2", "10.0.0.3"], &bench) == [isHere])
     #expect(bench.fire(.rejoin) == [.timer(.rejoin, .seconds(10))])
 
@@ -186,7 +186,7 @@ struct MemberlistStreamTests {
     #expect(bench.fire(.rejoin, after: .seconds(10)) == [.timer(.rejoin, .seconds(10))])
   }
 
-  @Test func `Many peers are asked a few at a time`() throws {
+  @Test func `The number of concurrent joins is limited`() throws {
     var bench = try Bench()
     let hosts = (1...40).map { "10.0.1.\($0)" }
     let ask = try setPeers(hosts, &bench)
@@ -194,10 +194,10 @@ struct MemberlistStreamTests {
       effects.count { if case .open = $0 { true } else { false } }
     }
     #expect(opened(ask) == Limits.joins)
-    // Each that ends makes room for the next.
+    // Each finished attempt frees a slot for the next.
     let afterFailure = bench.closed(1)
     #expect(opened(afterFailure) == 1)
-    // Who became a member meanwhile need not be asked.
+    // Peers that became members in the meantime are skipped.
     let rows = try hosts.map { try row("n\($0)", $0) } + [row("me", Bench.own)]
     let afterAnswer = bench.receive(.pushPull(PushPull(isJoin: false, rows: rows)), on: 2)
     #expect(opened(afterAnswer) == 0)
@@ -205,7 +205,7 @@ struct MemberlistStreamTests {
     #expect(joined == 1 + 40 - Limits.joins - 1)
   }
 
-  @Test func `Peers that died are asked again`() throws {
+  @Test func `Dead peers are retried`() throws {
     var bench = try Bench(others: ["b"])
     _ = try setPeers(["10.0.0.2"], &bench)
     bench.hear(.dead(Accusation(incarnation: 1, node: "b", from: "x")))
@@ -233,7 +233,7 @@ struct MemberlistStreamTests {
       try failure { $0.receive(rows, on: 1) } == .incompatible(member: "me", ProtocolVersions()))
   }
 
-  @Test func `Tables are exchanged with some member now and then`() throws {
+  @Test func `Tables are exchanged periodically with a random member`() throws {
     var bench = try Bench(others: ["b", "c"])
     bench.hear(.dead(Accusation(incarnation: 1, node: "c", from: "x")))
     let effects = bench.fire(.pushPull)
@@ -246,7 +246,7 @@ struct MemberlistStreamTests {
           false
         }
       })
-    // its failure is nobody's concern
+    // A failed periodic exchange is not reported.
     #expect(bench.closed(1) == [.cancel(.stream(first))])
     var alone = try Bench()
     #expect(alone.fire(.pushPull) == [.timer(.pushPull, .seconds(30))])
@@ -254,7 +254,7 @@ struct MemberlistStreamTests {
 
   // MARK: Gossip
 
-  @Test func `News goes to some members at each tick, until it was sent often enough`() throws {
+  @Test func `A broadcast is gossiped at each tick until it reaches the transmit limit`() throws {
     var bench = try Bench(others: ["b", "c", "d", "e", "f"])
     bench.hear(.dead(Accusation(incarnation: 1, node: "b", from: "x")))
     let news = bench.news
@@ -270,7 +270,7 @@ struct MemberlistStreamTests {
     #expect(bench.news == [])
   }
 
-  @Test func `The dead hear news for a while, those who left do not`() throws {
+  @Test func `Dead members receive gossip for a while but members that left do not`() throws {
     var bench = try Bench(others: ["b", "c"])
     bench.hear(.dead(Accusation(incarnation: 1, node: "b", from: "x")))
     bench.hear(.dead(Accusation(incarnation: 1, node: "c", from: "c")))
@@ -290,7 +290,7 @@ struct MemberlistStreamTests {
       bench.fire(.gossip) == [.timer(.gossip, .milliseconds(200))])
   }
 
-  @Test func `Only those get checksums who understand them`() throws {
+  @Test func `Checksums are sent only to members that support them`() throws {
     for (version, first) in [(5, MessageType.checksum), (4, MessageType.dead)]
       as [(UInt8, MessageType)]
     {

@@ -86,7 +86,7 @@ struct MessageTests {
   }
 
   @Test(arguments: try rows())
-  func `Each message has its bytes, both ways`(row: Row) throws {
+  func `Each message encodes to and decodes from the expected bytes`(row: Row) throws {
     #expect(row.message.encoded == row.bytes)
     let read = try message(row.bytes)
     #expect(read == row.message)
@@ -94,7 +94,7 @@ struct MessageTests {
   }
 
   @Test(arguments: try rows())
-  func `A message that is cut anywhere is truncated`(row: Row) throws {
+  func `Every incomplete prefix of a message is reported as truncated`(row: Row) throws {
     guard case .user = row.message else {
       for length in 1..<row.bytes.count {
         #expect(throws: WireError.truncated, "\(length)") {
@@ -105,8 +105,7 @@ struct MessageTests {
     }
   }
 
-  @Test func `Fields may come in any order, with others among them, in any form that fits`() throws
-  {
+  @Test func `Any field order, unknown fields and other encodings are accepted`() throws {
     // nack: an array, a map, a float and an extension among the fields; SeqNo as int64
     let odd = bytes(
       """
@@ -118,12 +117,12 @@ struct MessageTests {
     for form in ["7f", "cc7f", "cd007f", "ce0000007f", "cf000000000000007f", "d07f", "d1007f"] {
       #expect(try message(bytes("0b 81 a55365714e6f \(form)")) == .nack(sequenceNumber: 127))
     }
-    // nil is the zero of any field
+    // Nil decodes as the zero value of any field.
     #expect(try message(bytes("0b 81 a55365714e6f c0")) == .nack(sequenceNumber: 0))
     #expect(
       try message(bytes("00 82 c4044e6f6465 d90162 da00055365714e6f 05"))
         == .ping(Ping(sequenceNumber: 5, node: "b", origin: nil)))
-    // a later value of the same field counts, and names are case-sensitive
+    // The last value of a repeated field wins, and names are case-sensitive.
     #expect(
       try message(bytes("0b 83 a55365714e6f 01 a57365716e6f 03 a55365714e6f 02"))
         == .nack(sequenceNumber: 2))
@@ -145,7 +144,7 @@ struct MessageTests {
     ("a port of 17 bits", "04 81 a4506f7274 ce00010000"),
     ("an indirect ping without a target", "01 81 a55365714e6f 01"),
   ])
-  func `Nonsense is malformed`(what: String, text: String) throws {
+  func `Invalid messages are reported as malformed`(what: String, text: String) throws {
     #expect(throws: WireError.malformed, "\(what)") { try message(bytes(text)) }
   }
 
@@ -158,16 +157,16 @@ struct MessageTests {
     #expect(throws: WireError.tooLarge(limit: 512)) { try message(Message.alive(alive).encoded) }
   }
 
-  @Test func `Values that are passed over need no stack however deep they are`() throws {
+  @Test func `Skipping a deeply nested value does not overflow the stack`() throws {
     var deep = bytes("0b 82 a178") + Array(repeating: 0x91, count: 100_000) + [0xc0]
     deep += bytes("a55365714e6f 09")
     #expect(try message(deep) == .nack(sequenceNumber: 9))
-    // maps that announce four thousand million pairs, again and again
+    // Nested maps that each declare four billion pairs.
     let wide = bytes("0b 81 a178") + (0..<10_000).flatMap { _ in bytes("dfffffffff") }
     #expect(throws: WireError.truncated) { try message(wide) }
   }
 
-  @Test func `IPv4 addresses are equal in both forms, and keep theirs`() throws {
+  @Test func `Both wire forms of an IPv4 address are equal and each is preserved`() throws {
     let short = try address("10.0.0.1")
     let mapped = try #require(
       MemberAddress(bytes: Array(repeating: 0, count: 10) + [255, 255, 10, 0, 0, 1], port: 7946))

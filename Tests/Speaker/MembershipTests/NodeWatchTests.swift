@@ -2,7 +2,7 @@ import Testing
 
 @testable import Membership
 
-/// Members with memberlist's own timing that ask the kernels of silent nodes.
+/// Members that use the default memberlist timing and probe the kernels of unresponsive nodes.
 struct NodeWatchTests {
   private func cluster(
     _ count: Int, seed: Int, keys: [GossipKey] = [],
@@ -13,14 +13,14 @@ struct NodeWatchTests {
     }
     change(&simulation)
     for node in 0..<count { simulation.watchNodes(node) }
-    // Each kernel is asked once while all is well.
+    // Let each kernel be probed once while the cluster is healthy.
     simulation.run(for: .milliseconds(150) * count)
     simulation.forgetEvents()
     return simulation
   }
 
   @Test(arguments: [2, 3, 5, 30], 0..<5)
-  func `A node without power is dead for all others within a second`(
+  func `All members declare a node that loses power dead within a second`(
     count: Int, seed: Int
   ) throws {
     var simulation = try cluster(count, seed: seed)
@@ -38,7 +38,7 @@ struct NodeWatchTests {
   }
 
   @Test(arguments: [2, 3, 5], 0..<5)
-  func `A speaker that crashes is away, until it is back`(count: Int, seed: Int) throws {
+  func `A crashed speaker is away until it restarts`(count: Int, seed: Int) throws {
     var simulation = try cluster(count, seed: seed)
     simulation.kill(1)
     try simulation.run(until: { $0.judges(1, \.isAbsence) }, within: .milliseconds(700))
@@ -50,7 +50,7 @@ struct NodeWatchTests {
     #expect(simulation.verdicts.isEmpty)
   }
 
-  @Test func `A speaker that says goodbye is away at once, and dead when its node is`() throws {
+  @Test func `A speaker that leaves is away immediately and dead once its node fails`() throws {
     var simulation = try cluster(3, seed: 1)
     simulation.tell(1) { core, now, generator in core.leave(now: now, using: &generator) }
     try simulation.run(until: { $0.judges(1, \.isAbsence) }, within: .milliseconds(10))
@@ -62,7 +62,7 @@ struct NodeWatchTests {
     try simulation.run(until: { $0.judges(1, \.isDeath) }, within: .milliseconds(550))
   }
 
-  @Test func `A speaker that stays away is gone after half a minute`() throws {
+  @Test func `A speaker that stays away is gone after 30 seconds`() throws {
     var simulation = try cluster(3, seed: 2)
     simulation.kill(1)
     simulation.run(for: .seconds(29))
@@ -71,7 +71,7 @@ struct NodeWatchTests {
     #expect(simulation.judges(1) { $0 == .speakerGone })
   }
 
-  @Test func `The third crash in five minutes is the last`() throws {
+  @Test func `A speaker is gone after its third crash in five minutes`() throws {
     var simulation = try cluster(3, seed: 3)
     for crash in 1...3 {
       simulation.kill(1)
@@ -94,7 +94,7 @@ struct NodeWatchTests {
     #expect(simulation.judgements == [])
   }
 
-  @Test func `A speaker that starves again and again has not crashed`() throws {
+  @Test func `Repeated CPU starvation does not count as a crash`() throws {
     var simulation = try cluster(3, seed: 3)
     for _ in 1...5 {
       simulation.pause(1)
@@ -106,7 +106,7 @@ struct NodeWatchTests {
   }
 
   @Test(arguments: 0..<5)
-  func `A member that stood still waits for a speaker that gossip gave up meanwhile`(seed: Int)
+  func `A stalled member treats a speaker that was declared dead meanwhile as away`(seed: Int)
     throws
   {
     var simulation = try cluster(3, seed: seed)
@@ -121,7 +121,7 @@ struct NodeWatchTests {
     #expect(simulation.verdict(of: 0, about: 1)?.isAbsence == true)
   }
 
-  @Test func `Nobody dies in an hour in which a third of all datagrams get lost`() throws {
+  @Test func `An hour with 30 percent datagram loss causes no verdicts`() throws {
     var simulation = try cluster(3, seed: 1)
     simulation.network.loss = 0.3
     simulation.run(for: .seconds(3600))
@@ -129,7 +129,7 @@ struct NodeWatchTests {
   }
 
   @Test(arguments: 0..<5)
-  func `Where a firewall drops the questions, gossip decides`(seed: Int) throws {
+  func `Gossip decides when a firewall drops the probes`(seed: Int) throws {
     var simulation = try cluster(4, seed: seed) { $0.network.dropsQuestions = true }
     simulation.network.loss = 0.1
     simulation.run(for: .seconds(60))
@@ -139,7 +139,7 @@ struct NodeWatchTests {
     #expect(simulation.departures(of: 1, since: simulation.start).count == 3)
   }
 
-  @Test func `Where a firewall drops the questions, nobody waits for a speaker that restarts`()
+  @Test func `A leaving speaker is gone immediately when a firewall drops the probes`()
     throws
   {
     var simulation = try cluster(3, seed: 1) { $0.network.dropsQuestions = true }
@@ -147,7 +147,7 @@ struct NodeWatchTests {
     try simulation.run(until: { $0.judges(1) { $0 == .speakerGone } }, within: .milliseconds(400))
   }
 
-  @Test(arguments: 0..<5) func `A firewall that comes later kills nobody`(seed: Int) throws {
+  @Test(arguments: 0..<5) func `A firewall added later causes no verdicts`(seed: Int) throws {
     var simulation = try cluster(4, seed: seed)
     simulation.network.dropsQuestions = true
     simulation.run(for: .seconds(600))
@@ -155,7 +155,7 @@ struct NodeWatchTests {
   }
 
   @Test(arguments: 0..<5)
-  func `A node that is cut off for three seconds takes no other for dead`(seed: Int) throws {
+  func `A node that is isolated for three seconds declares no other node dead`(seed: Int) throws {
     var simulation = try cluster(4, seed: seed)
     simulation.network.part([0], from: [1, 2, 3])
     simulation.run(for: .seconds(3))
@@ -166,14 +166,14 @@ struct NodeWatchTests {
   }
 
   @Test(arguments: 0..<5)
-  func `A broken path between two nodes kills neither`(seed: Int) throws {
+  func `A broken path between two nodes causes no verdicts`(seed: Int) throws {
     var simulation = try cluster(4, seed: seed)
     simulation.network.part([0], from: [1])
     simulation.run(for: .seconds(60))
     #expect(simulation.judgements == [])
   }
 
-  @Test(arguments: 0..<5) func `Two nodes die within a second`(seed: Int) throws {
+  @Test(arguments: 0..<5) func `Two failures within a second are detected`(seed: Int) throws {
     var simulation = try cluster(5, seed: seed)
     simulation.cutPower(1)
     simulation.run(for: .milliseconds(150) * seed)
@@ -182,8 +182,8 @@ struct NodeWatchTests {
       until: { $0.judges(1, \.isDeath) && $0.judges(2, \.isDeath) }, within: .seconds(2))
   }
 
-  /// UDP and TCP payload. A sign has 31 bytes, and goes out 3.3 times a second.
-  @Test(arguments: [3, 30]) func `It costs less than 400 bytes a second`(count: Int) throws {
+  /// Counts UDP and TCP payload. A heartbeat has 31 bytes and is sent 3.3 times per second.
+  @Test(arguments: [3, 30]) func `Traffic stays below 400 bytes per second`(count: Int) throws {
     let key = try #require(GossipKey(bytes: Array(repeating: 7, count: 32)))
     var simulation = try cluster(count, seed: 0, keys: [key])
     simulation.run(for: .seconds(10))
@@ -209,13 +209,13 @@ extension Simulation {
     nodes[index].core?.verdicts["node\(other)"]
   }
 
-  /// Whether all running nodes have the verdict about a node.
+  /// Whether every other running node has a matching verdict about the given node.
   fileprivate func judges(_ other: Int, _ fits: (NodeVerdict) -> Bool) -> Bool {
     nodes.indices.filter { $0 != other && nodes[$0].power == .running }
       .allSatisfy { verdict(of: $0, about: other).map(fits) ?? false }
   }
 
-  /// Of any node about any other one.
+  /// The verdicts of all nodes, merged.
   fileprivate var verdicts: [String: NodeVerdict] {
     nodes.compactMap { $0.core?.verdicts }.reduce(into: [:]) { $0.merge($1) { first, _ in first } }
   }

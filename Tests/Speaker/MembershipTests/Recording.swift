@@ -35,7 +35,7 @@ struct Recording {
     }
     var segments: [Side: (frame: Int, isDialler: Bool, bySequence: [Int: [UInt8]])] = [:]
     var order: [Side] = []
-    // pcap: a header of 24 bytes, then for each frame seconds, microseconds, kept length, length.
+    // pcap format: a 24-byte header, then for each frame the seconds, microseconds, captured length and length.
     var offset = 24
     var frame = 0
     while offset + 16 <= file.count {

@@ -2,7 +2,7 @@ import Testing
 
 @testable import Membership
 
-/// Every datagram and stream of the recordings is read, and written again to the same bytes.
+/// Every recorded datagram and stream decodes, and encodes back to the same bytes.
 struct RecordingTests {
   struct File: CustomTestStringConvertible {
     var name: String
@@ -12,12 +12,12 @@ struct RecordingTests {
     /// How many messages of each kind there are, as an independent decoder counted them.
     var messages: [String: Int]
     var streams: [String: Int]
-    /// Streams with another label than ours.
+    /// The number of streams with a different label.
     var refusedStreams = 0
 
     var testDescription: String { name }
 
-    /// A format whose first key is the one that opens the message.
+    /// Returns a format whose key decrypts the message.
     func format(opening: (WireFormat) throws(WireError) -> Void) throws -> WireFormat {
       var format = WireFormat()
       format.label = Array(label.utf8)
@@ -73,7 +73,7 @@ struct RecordingTests {
   ]
 
   @Test(arguments: files)
-  func `Every datagram is read, and written again to the same bytes`(file: File) throws {
+  func `Every datagram decodes and encodes back to the same bytes`(file: File) throws {
     var counts: [String: Int] = [:]
     for datagram in try Recording(file.name, port: file.port).datagrams {
       let bytes = datagram.bytes
@@ -84,7 +84,7 @@ struct RecordingTests {
       #expect(read.problems == [], "frame \(datagram.frame)")
       for message in read.messages { counts["\(message.type)", default: 0] += 1 }
 
-      // Whether it is compressed, and with what result, follows from the message.
+      // The message alone determines whether and how it is compressed.
       let opened = try format.open(datagram: bytes)
       let hasChecksum = opened.first == MessageType.checksum.rawValue
       let parts = read.messages.map(\.encoded)
@@ -97,7 +97,7 @@ struct RecordingTests {
   }
 
   @Test(arguments: files)
-  func `Every stream is read, and written again to the same bytes`(file: File) throws {
+  func `Every stream decodes and encodes back to the same bytes`(file: File) throws {
     var counts: [String: Int] = [:]
     var refused = 0
     for stream in try Recording(file.name, port: file.port).streams {
@@ -162,7 +162,7 @@ struct RecordingTests {
     }
   }
 
-  /// Gives out the nonce that a recorded message has behind its header and its version byte.
+  /// A generator that returns the nonce of a recorded message, which follows its header and version byte.
   struct NonceReplay: RandomNumberGenerator {
     private var words: [UInt64]
 

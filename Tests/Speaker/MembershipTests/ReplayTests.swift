@@ -2,10 +2,10 @@ import Testing
 
 @testable import Membership
 
-/// Somebody without the key has kept every datagram of a cluster, and sends them again: they can be decrypted.
+/// An attacker without the key records every datagram of a cluster and replays them. They still decrypt successfully.
 struct ReplayTests {
   @Test(arguments: 0..<5)
-  func `Datagrams that are sent again change nothing`(seed: Int) throws {
+  func `Replayed datagrams change nothing`(seed: Int) throws {
     let key = try #require(GossipKey(bytes: Array(repeating: 7, count: 32)))
     let count = 3
     var simulation = try Simulation(nodes: count, parameters: .fast, seed: seed) {
@@ -14,7 +14,7 @@ struct ReplayTests {
     simulation.recording = []
     for node in 0..<count { try simulation.boot(node) }
     try simulation.run(until: { $0.isConverged }, within: .seconds(30))
-    // A goodbye, a death and a wrong accusation are among what is recorded.
+    // The recording includes a leave, a death and a false accusation.
     simulation.tell(2) { core, now, generator in core.leave(now: now, using: &generator) }
     simulation.run(for: .seconds(1))
     simulation.kill(2)
@@ -52,7 +52,7 @@ struct ReplayTests {
 }
 
 extension Simulation {
-  /// Of each node, as it is known to each.
+  /// The incarnation of each member, as seen by each node.
   fileprivate var incarnations: [[UInt32]] {
     nodes.map { $0.core?.members.sorted { $0.name < $1.name }.map(\.incarnation) ?? [] }
   }

@@ -2,13 +2,13 @@ import Testing
 
 @testable import Membership
 
-/// Whole clusters on a virtual clock, in which members crash, leave, stand still, are cut off or accused: what the others must see,
-/// and when, whatever the seed.
+/// Clusters on a virtual clock in which members crash, leave, stall, are partitioned or are falsely accused. The tests
+/// check what the other members observe and when, for any seed.
 struct SimulatedFaultTests {
   // MARK: Crashes
 
   @Test(arguments: SimulatedProfile.allCases, 0..<10)
-  func `A crash is seen by all within the time of the profile`(profile: SimulatedProfile, seed: Int)
+  func `All members detect a crash in time`(profile: SimulatedProfile, seed: Int)
     throws
   {
     let parameters = profile.parameters
@@ -23,7 +23,8 @@ struct SimulatedFaultTests {
       // A suspicion never ends before its minimum.
       let minimum = parameters.probeInterval * parameters.suspicionMultiplier
       #expect(departure.delay > minimum)
-      // Both others probe each second interval, one interval long; then come the suspicion and the news of it.
+      // Each survivor probes the node every second interval, and a probe lasts one interval. The suspicion timeout and
+      // the gossip delay follow.
       let maximum =
         minimum + parameters.probeInterval * 3 + parameters.gossipInterval * 2
       #expect(departure.delay <= maximum)
@@ -31,7 +32,7 @@ struct SimulatedFaultTests {
     #expect(simulation.allDepartures.count == 2)
   }
 
-  @Test func `The fast profile sees a crash within a second`() throws {
+  @Test func `The fast profile detects a crash within a second`() throws {
     var delays: [Duration] = []
     for seed in 0..<100 {
       var simulation = try Simulation.converged(nodes: 3, parameters: .fast, seed: seed)
@@ -48,7 +49,7 @@ struct SimulatedFaultTests {
   }
 
   @Test(arguments: [10, 30], 0..<2)
-  func `A crash is seen soon in larger clusters too`(count: Int, seed: Int) throws {
+  func `A crash is also detected quickly in larger clusters`(count: Int, seed: Int) throws {
     for profile in [SimulatedProfile.lan, .fast] {
       var simulation = try Simulation.converged(
         nodes: count, parameters: profile.parameters, seed: seed)
@@ -63,11 +64,11 @@ struct SimulatedFaultTests {
   }
 
   @Test(arguments: SimulatedProfile.allCases, 0..<2)
-  func `Who comes back is a member at once`(profile: SimulatedProfile, seed: Int) throws {
+  func `A restarted member rejoins immediately`(profile: SimulatedProfile, seed: Int) throws {
     var simulation = try Simulation.converged(
       nodes: 3, parameters: profile.parameters, seed: seed)
     simulation.kill(2)
-    // Before and after the others notice; after they have forgotten.
+    // Restart before the crash is detected, after it is detected, and after the member has been removed.
     for wait in [Duration.milliseconds(100), .seconds(5), .seconds(100)] {
       simulation.run(for: wait)
       try simulation.boot(2)
@@ -83,7 +84,7 @@ struct SimulatedFaultTests {
   // MARK: Leaving
 
   @Test(arguments: SimulatedProfile.allCases, 0..<5)
-  func `Leaving is seen at once`(profile: SimulatedProfile, seed: Int) throws {
+  func `A leave is detected immediately`(profile: SimulatedProfile, seed: Int) throws {
     var simulation = try Simulation.converged(
       nodes: 5, parameters: profile.parameters, seed: seed)
     let time = simulation.now
@@ -100,14 +101,14 @@ struct SimulatedFaultTests {
     simulation.kill(3)
     simulation.run(for: .seconds(60))
     #expect(simulation.isConverged)
-    // It may come back, also elsewhere.
+    // The member can rejoin, even at another address.
     simulation.move(3, to: try address("10.9.9.9"))
     try simulation.boot(3)
     try simulation.run(until: { $0.isConverged }, within: .seconds(2))
   }
 
   @Test(arguments: 0..<10)
-  func `Leaving is seen soon though half of all datagrams is lost`(seed: Int) throws {
+  func `A leave is detected quickly with 50 percent datagram loss`(seed: Int) throws {
     var simulation = try Simulation.converged(nodes: 5, seed: seed)
     simulation.network.loss = 0.5
     simulation.tell(3) { core, now, generator in core.leave(now: now, using: &generator) }
@@ -119,17 +120,17 @@ struct SimulatedFaultTests {
       }, within: .seconds(3))
   }
 
-  @Test func `Who is alone leaves at once`() throws {
+  @Test func `A member that is alone leaves immediately`() throws {
     var simulation = try Simulation(nodes: 1, seed: 1)
     try simulation.boot(0)
     simulation.tell(0) { core, now, generator in core.leave(now: now, using: &generator) }
     #expect(simulation.nodes[0].events.map(\.event) == [.hasLeft])
   }
 
-  // MARK: Objections
+  // MARK: Refutations
 
   @Test(arguments: SimulatedProfile.allCases, 0..<5)
-  func `Who is accused wrongly objects and stays`(profile: SimulatedProfile, seed: Int) throws {
+  func `A falsely suspected member stays`(profile: SimulatedProfile, seed: Int) throws {
     var simulation = try Simulation.converged(
       nodes: 5, parameters: profile.parameters, seed: seed)
     let accusation = Accusation(incarnation: 1, node: "node1", from: "node9")
@@ -146,7 +147,7 @@ struct SimulatedFaultTests {
   }
 
   @Test(arguments: SimulatedProfile.allCases, 0..<5)
-  func `Who is declared dead wrongly comes back`(profile: SimulatedProfile, seed: Int) throws {
+  func `A member falsely declared dead rejoins`(profile: SimulatedProfile, seed: Int) throws {
     var simulation = try Simulation.converged(
       nodes: 5, parameters: profile.parameters, seed: seed)
     simulation.inject(.dead(Accusation(incarnation: 1, node: "node1", from: "node9")), into: 0)
@@ -162,7 +163,7 @@ struct SimulatedFaultTests {
   // MARK: Partitions and pauses
 
   @Test(arguments: [20, 100], 0..<2)
-  func `Parted halves go on, and meet again`(seconds: Int, seed: Int) throws {
+  func `A partitioned cluster merges again`(seconds: Int, seed: Int) throws {
     for profile in [SimulatedProfile.lan, .fast] {
       var simulation = try Simulation.converged(
         nodes: 6, parameters: profile.parameters, seed: seed)
@@ -180,7 +181,7 @@ struct SimulatedFaultTests {
   }
 
   @Test(arguments: [1, 5, 60], [false, true])
-  func `A node that stood still comes back, and blames nobody`(
+  func `A stalled node rejoins and declares no other member dead`(
     seconds: Int, timersFirst: Bool
   ) throws {
     for profile in [SimulatedProfile.lan, .fast] {
@@ -196,19 +197,19 @@ struct SimulatedFaultTests {
           }, within: .seconds(5))
         simulation.run(for: .seconds(10))
         #expect(simulation.isConverged)
-        // Others may have taken it for dead; it lost nobody.
+        // Other members may have declared it dead, but it declared no member dead.
         #expect(!simulation.allDepartures.contains { $0.hasPrefix("node2") })
       }
     }
   }
 
   @Test(arguments: 0..<3)
-  func `A node that stood still while another was suspect does not finish it off`(
+  func `A node that stalls during a suspicion does not declare the suspect dead`(
     seed: Int
   ) throws {
     for timersFirst in [false, true] {
       var simulation = try Simulation.converged(nodes: 3, seed: seed)
-      // node1 and node2 do not see each other for long enough to be suspicious.
+      // node0 receives a suspicion of node1 and then stalls for longer than the suspicion timeout.
       simulation.inject(.suspect(Accusation(incarnation: 1, node: "node1", from: "x")), into: 0)
       simulation.pause(0)
       simulation.run(for: .seconds(20))

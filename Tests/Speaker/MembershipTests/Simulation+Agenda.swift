@@ -4,7 +4,7 @@ import Testing
 @testable import Membership
 
 extension Simulation {
-  /// What is to happen, the earliest first; what was planned first among those at the same time.
+  /// The scheduled events, ordered by time and then by insertion.
   struct Agenda {
     private struct Key {
       var time: ContinuousClock.Instant
@@ -62,7 +62,7 @@ enum SimulatedProfile: String, CaseIterable {
 }
 
 extension Simulation {
-  /// How long after a time each other running node saw a member go.
+  /// Returns how long after `time` each other node observed the departure of a member.
   func departures(
     of index: Int, since time: ContinuousClock.Instant
   ) -> [(node: Int, delay: Duration, state: MemberState)] {
@@ -92,13 +92,13 @@ extension Simulation {
 }
 
 extension Simulation {
-  /// For choices of the test itself.
+  /// The generator for the test's own random choices.
   var randomness: SeededGenerator {
     get { generator }
     set { generator = newValue }
   }
 
-  /// Lets a node hear a message as if it came from the network.
+  /// Delivers a message to a node as if it came from the network.
   mutating func inject(_ message: Message, into index: Int) {
     let format = nodes[index].core?.format ?? WireFormat()
     tell(index) { core, now, generator in

@@ -3,8 +3,8 @@ import Testing
 
 @testable import Membership
 
-/// Members with real cores on a virtual clock and a network that loses, delays and cuts off as a test wants. The same seed
-/// gives the same run.
+/// Real state machines on a virtual clock and a simulated network with configurable loss, delay and partitions. The
+/// same seed produces the same run.
 struct Simulation {
   struct Network {
     var delay: ClosedRange<Duration> = .microseconds(100)...(.milliseconds(1))
@@ -12,9 +12,9 @@ struct Simulation {
     var loss = 0.0
     /// Pairs of nodes between which datagrams do not pass, in this direction.
     var cutDatagrams: Set<Pair> = []
-    /// Pairs between which no stream can be opened or goes on.
+    /// Pairs of nodes between which streams cannot be opened or continue.
     var cutStreams: Set<Pair> = []
-    /// Whether a firewall drops connections that only ask whether a node lives.
+    /// Whether a firewall drops kernel probes.
     var dropsQuestions = false
 
     struct Pair: Hashable {
@@ -42,17 +42,17 @@ struct Simulation {
     enum Power {
       /// The process is gone: connections are refused.
       case stopped
-      /// The host is gone: nothing comes back.
+      /// The host is down and does not respond.
       case off
       case running
-      /// The process stands still; what reaches it waits.
+      /// The process is stalled, and its input is queued.
       case paused
     }
 
     var configuration: Memberlist.Configuration
     var core: Memberlist?
     var power = Power.stopped
-    /// Counts processes, so that events for an older one are dropped.
+    /// The generation of the process, used to drop events for an earlier one.
     var process = 0
     var timers: [Memberlist.Timer: Int] = [:]
     var waiting: [Occurrence] = []
@@ -98,12 +98,12 @@ struct Simulation {
   private(set) var nodes: [Node] = []
   /// The node at each address.
   private var places: [MemberAddress: Int] = [:]
-  /// Every datagram that anybody has sent, when somebody listens.
+  /// Every datagram sent so far, or nil if recording is off.
   var recording: [[UInt8]]?
   var generator: SeededGenerator
   private var agenda = Agenda()
   private var lastNumber = 0
-  /// The other end of each open stream, and when the last bytes on their way arrive there.
+  /// The other end of each open stream, and when the bytes in flight arrive there.
   private var links: [End: (other: End, busyUntil: ContinuousClock.Instant)] = [:]
 
   init(
@@ -118,7 +118,7 @@ struct Simulation {
         address: try #require(
           MemberAddress(bytes: [10, 0, UInt8(index / 250), UInt8(index % 250 + 1)], port: 7946)))
       configuration.parameters = parameters
-      // It costs most of the time, and has its own tests.
+      // Compression dominates the run time and has its own tests.
       configuration.parameters.compresses = seed == 0
       try configure(&configuration, index)
       places[configuration.address] = index
@@ -126,7 +126,7 @@ struct Simulation {
     }
   }
 
-  /// A cluster in which everybody knows everybody.
+  /// Returns a cluster in which all members have joined each other.
   static func converged(
     nodes count: Int, parameters: MemberlistParameters = .lan, seed: Int,
     configure: (inout Memberlist.Configuration, Int) throws -> Void = { _, _ in }
@@ -135,14 +135,13 @@ struct Simulation {
       nodes: count, parameters: parameters, seed: seed, configure: configure)
     for node in 0..<count { try simulation.boot(node) }
     try simulation.run(until: { $0.isConverged }, within: .seconds(30))
-    // Whatever is still being told.
+    // Let pending broadcasts drain.
     simulation.run(for: parameters.gossipInterval * 40)
     simulation.forgetEvents()
     return simulation
   }
 
-  /// A cluster in which everybody has been told of everybody. The news of thousands that join one after the other would take
-  /// hours.
+  /// Returns a cluster with prefilled member tables. Simulating thousands of individual joins would take hours.
   static func acquainted(
     nodes count: Int, parameters: MemberlistParameters = .lan, seed: Int
   ) throws -> Simulation {
@@ -179,9 +178,9 @@ struct Simulation {
 
   // MARK: Power
 
-  /// Starts the process of a node, which knows the addresses of some nodes, or of all.
+  /// Starts the process of a node with the given peers, or with all nodes as peers.
   ///
-  /// - Parameter members: whom it needs no news of.
+  /// - Parameter members: The records with which to prefill its table.
   mutating func boot(
     _ index: Int, knowing peers: Range<Int>? = nil, with members: [MemberTable.Record] = []
   ) throws {
@@ -223,7 +222,7 @@ struct Simulation {
     }
   }
 
-  /// Gives a node that does not run another address.
+  /// Changes the address of a stopped node.
   mutating func move(_ index: Int, to address: MemberAddress) {
     places[nodes[index].configuration.address] = nil
     places[address] = index
@@ -234,7 +233,7 @@ struct Simulation {
     nodes[index].power = .paused
   }
 
-  /// Lets a process go on. What reached it meanwhile comes after or before its timers.
+  /// Resumes a stalled process. Its queued input is delivered either before or after its timers.
   mutating func resume(_ index: Int, timersFirst: Bool) {
     nodes[index].power = .running
     let waiting = nodes[index].waiting
@@ -259,7 +258,7 @@ struct Simulation {
     now = end
   }
 
-  /// Runs until something holds, and fails the test when it does not in time.
+  /// Runs until a condition holds, and fails the test on timeout.
   mutating func run(
     until holds: (Simulation) -> Bool, within limit: Duration,
     sourceLocation: SourceLocation = #_sourceLocation
@@ -305,7 +304,7 @@ struct Simulation {
 
   // MARK: Events and actions
 
-  /// Calls a node's core and performs what it wants.
+  /// Calls a node's state machine and performs the resulting actions.
   mutating func tell(
     _ index: Int,
     _ event: (inout Memberlist, ContinuousClock.Instant, inout SeededGenerator) -> [Memberlist

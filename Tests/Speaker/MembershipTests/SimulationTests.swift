@@ -2,12 +2,12 @@ import Testing
 
 @testable import Membership
 
-/// Whole clusters on a virtual clock, without faults and with bad networks: what must hold whatever the seed.
+/// Invariants of clusters on a virtual clock, on healthy and on lossy networks, for any seed.
 struct SimulationTests {
   // MARK: Convergence
 
   @Test(arguments: [2, 3, 5, 20], 0..<3)
-  func `Everybody who starts finds everybody`(count: Int, seed: Int) throws {
+  func `All members discover each other`(count: Int, seed: Int) throws {
     var simulation = try Simulation(nodes: count, seed: seed)
     for node in 0..<count {
       try simulation.boot(node)
@@ -21,7 +21,7 @@ struct SimulationTests {
   }
 
   @Test(arguments: 0..<5)
-  func `Everybody finds everybody when a fifth of all datagrams is lost`(seed: Int) throws {
+  func `All members discover each other with 20 percent datagram loss`(seed: Int) throws {
     var simulation = try Simulation(nodes: 8, seed: seed)
     simulation.network.loss = 0.2
     for node in 0..<8 { try simulation.boot(node) }
@@ -32,7 +32,7 @@ struct SimulationTests {
   func `Clusters with other keys or labels stay apart`(seed: Int) throws {
     let keys = [1, 2].compactMap { GossipKey(bytes: Array(repeating: $0, count: 32)) }
     var simulation = try Simulation(nodes: 6, seed: seed) { configuration, index in
-      // 0 and 1, 2 and 3, 4 and 5
+      // The clusters are nodes 0 and 1, 2 and 3, and 4 and 5.
       configuration.keys = index < 4 ? [keys[0]] : [keys[1]]
       configuration.label = index < 2 ? "blue" : ""
     }
@@ -44,7 +44,7 @@ struct SimulationTests {
   }
 
   @Test(arguments: 0..<3)
-  func `Keys are changed without anybody noticing`(seed: Int) throws {
+  func `Key rotation causes no membership events`(seed: Int) throws {
     let keys = try [1, 2].map {
       try #require(GossipKey(bytes: Array(repeating: UInt8($0), count: 32)))
     }
@@ -67,10 +67,10 @@ struct SimulationTests {
     }
   }
 
-  // MARK: Nobody dies without a cause
+  // MARK: No false positives
 
   @Test(arguments: SimulatedProfile.allCases, 0..<2)
-  func `Nobody dies without faults`(profile: SimulatedProfile, seed: Int) throws {
+  func `No member is declared dead without faults`(profile: SimulatedProfile, seed: Int) throws {
     var simulation = try Simulation.converged(
       nodes: 5, parameters: profile.parameters, seed: seed)
     simulation.run(for: profile.parameters.probeInterval * 300)
@@ -79,7 +79,7 @@ struct SimulationTests {
   }
 
   @Test(arguments: [SimulatedProfile.lan, .fast], 0..<3)
-  func `Nobody dies when a tenth of all datagrams is lost`(profile: SimulatedProfile, seed: Int)
+  func `No member is declared dead at 10 percent loss`(profile: SimulatedProfile, seed: Int)
     throws
   {
     var simulation = try Simulation.converged(
@@ -90,7 +90,7 @@ struct SimulationTests {
   }
 
   @Test(arguments: 0..<5)
-  func `Others vouch for a node that one cannot reach`(seed: Int) throws {
+  func `Indirect pings keep a member alive when one path is broken`(seed: Int) throws {
     var simulation = try Simulation.converged(nodes: 4, seed: seed)
     simulation.network.part([0], from: [1])
     simulation.run(for: .seconds(120))
@@ -98,7 +98,7 @@ struct SimulationTests {
   }
 
   @Test(arguments: 0..<5)
-  func `TCP vouches for nodes that UDP does not reach`(seed: Int) throws {
+  func `TCP pings keep a member alive when UDP is blocked`(seed: Int) throws {
     var simulation = try Simulation.converged(nodes: 2, seed: seed)
     simulation.network.part([0], from: [1])
     simulation.network.cutStreams = []
@@ -113,7 +113,7 @@ struct SimulationTests {
   // MARK: Metadata
 
   @Test(arguments: 0..<5)
-  func `Changed metadata reaches everybody`(seed: Int) throws {
+  func `Changed metadata reaches all members`(seed: Int) throws {
     var simulation = try Simulation.converged(nodes: 10, seed: seed)
     simulation.tell(4) { core, now, generator in
       (try? core.setMetadata([1, 2, 3], now: now, using: &generator)) ?? []
@@ -126,8 +126,8 @@ struct SimulationTests {
     }
   }
 
-  /// By gossip alone, in clusters of this size one change in twenty would miss a member until tables are exchanged.
-  @Test func `Changed metadata misses nobody`() throws {
+  /// With gossip alone, one change in twenty would miss a member at this cluster size until the next push/pull.
+  @Test func `No metadata change misses a member`() throws {
     var simulation = try Simulation.converged(nodes: 9, seed: 1)
     for change in 0..<200 as Range<UInt8> {
       let index = Int(change) % 9

@@ -35,7 +35,7 @@ struct StreamDecoderTests {
     return formats
   }
 
-  @Test func `A message is read however it is wrapped and cut`() throws {
+  @Test func `A message decodes with every framing and every chunk size`() throws {
     let messages: [StreamMessage] = [
       .pushPull(try table(rows: 0)), .pushPull(try table(rows: 300, userState: 1000)),
       .ping(Ping(sequenceNumber: 3, node: "n", origin: nil)), .ack(sequenceNumber: 3),
@@ -59,7 +59,7 @@ struct StreamDecoderTests {
     }
   }
 
-  @Test func `A cut message never completes`() throws {
+  @Test func `A truncated message never completes`() throws {
     var generator = SeededGenerator(seed: 2)
     for format in try formats() {
       let sent =
@@ -73,14 +73,14 @@ struct StreamDecoderTests {
     }
   }
 
-  @Test func `Rows that are of no use are left out`() throws {
+  @Test func `Unusable rows are skipped`() throws {
     let good = StreamMessage.pushPull(try table(rows: 1)).encoded
-    // a row without an address, one in a state that is none, and an empty map
+    // A row without an address, a row with an invalid state, and an empty map.
     let odd =
       bytes("06 83 a44a6f696e c2 a54e6f646573 04 ac5573657253746174654c656e 00")
       + bytes("81 a44e616d65 a16e")
       + bytes("83 a44e616d65 a16e a441646472 a40a000001 a55374617465 09") + [0x80]
-    // 30 bytes of the good table are its header
+    // Drop the header of the valid table.
     let sent = odd + good.dropFirst(1 + 1 + 5 + 1 + 6 + 1 + 13 + 1)
     var decoder = StreamDecoder(format: WireFormat(), isDialler: true)
     #expect(
@@ -88,7 +88,7 @@ struct StreamDecoderTests {
         == .pushPull(PushPull(isJoin: false, rows: try table(rows: 1).rows)))
   }
 
-  @Test func `User messages are read to their end and thrown away`() throws {
+  @Test func `User messages are read completely and discarded`() throws {
     let header = bytes("08 81 aa557365724d73674c656e ce00400000")
     var decoder = StreamDecoder(format: WireFormat(), isDialler: false)
     #expect(try decoder.receive(header) == nil)
@@ -163,7 +163,7 @@ struct StreamDecoderTests {
   ]
 
   @Test(arguments: refusals)
-  func `What is not for us is refused with a reason`(refusal: Refusal) throws {
+  func `Invalid streams are rejected with the expected error`(refusal: Refusal) throws {
     var format = WireFormat()
     format.label = Array(refusal.label.utf8)
     if refusal.hasKey {
@@ -174,9 +174,9 @@ struct StreamDecoderTests {
     #expect(throws: refusal.error) { try decoder.receive(refusal.bytes) }
   }
 
-  @Test func `A stream that never completes a value ends at the limit`() throws {
+  @Test func `A stream that never completes a value fails at the limit`() throws {
     let heads = [
-      "06 81 a44a6f696e",  // a header whose value does not come
+      "06 81 a44a6f696e",  // a header with a missing value
       "06 81 a54e6f646573 7f 8f",  // a row of many pairs
       "0d 8f",  // an error with many pairs
       "09 82 a4416c676f 00 a3427566 db00400000",  // a buffer of 4 MiB
@@ -193,7 +193,7 @@ struct StreamDecoderTests {
     }
   }
 
-  @Test func `Many small rows end at the limit too`() throws {
+  @Test func `Many small rows also fail at the limit`() throws {
     var decoder = StreamDecoder(format: WireFormat(), isDialler: false)
     #expect(throws: WireError.tooLarge(limit: Limits.streamMessage)) {
       _ = try decoder.receive(bytes("06 81 a54e6f646573 ce7fffffff"))

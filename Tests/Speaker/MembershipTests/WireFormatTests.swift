@@ -21,7 +21,7 @@ struct WireFormatTests {
 
   // MARK: Keys and encryption
 
-  @Test func `A secret is padded with the digest of nothing, or cut`() throws {
+  @Test func `A secret is padded with the digest of the empty string or truncated`() throws {
     #expect(
       GossipKey(secret: secret) == GossipKey(bytes: secret + bytes("e3b0c44298fc1c149afb")))
     let long = (0..<40).map { UInt8($0) }
@@ -35,7 +35,7 @@ struct WireFormatTests {
     }
   }
 
-  @Test func `A key does not print itself`() throws {
+  @Test func `Printing a key does not reveal its bytes`() throws {
     let key = try key(0x41)
     var dumped = ""
     dump(key, to: &dumped)
@@ -45,7 +45,7 @@ struct WireFormatTests {
     }
   }
 
-  @Test func `A sealed datagram has its bytes`() throws {
+  @Test func `A sealed datagram has the expected bytes`() throws {
     let cipher = try #require(GossipCipher(keys: [GossipKey(secret: secret)]))
     let sealed = bytes(
       """
@@ -57,7 +57,7 @@ struct WireFormatTests {
     #expect(try cipher.open(sealed[...], authenticating: []) == ack.encoded)
   }
 
-  @Test func `A sealed stream message has its bytes, and authenticates its header`() throws {
+  @Test func `A sealed stream message matches its bytes and authenticates its header`() throws {
     let cipher = try #require(GossipCipher(keys: [GossipKey(secret: secret)]))
     let header = WireFormat.encryptedHeader(length: 47)
     #expect(header == bytes("0a 0000002f"))
@@ -89,7 +89,7 @@ struct WireFormatTests {
     }
   }
 
-  @Test func `The first key encrypts, each one decrypts`() throws {
+  @Test func `The first key encrypts and any key decrypts`() throws {
     let (old, new) = (try key(1), try key(2, length: 24))
     var generator = SeededGenerator(seed: 1)
     let sender = format(keys: [new, old])
@@ -99,7 +99,7 @@ struct WireFormatTests {
     #expect(throws: WireError.notDecryptable) { try format(keys: [old]).messages(of: sent) }
   }
 
-  @Test func `Any changed bit of a sealed datagram is noticed`() throws {
+  @Test func `Any flipped bit in a sealed datagram is detected`() throws {
     let format = format(label: "blue", keys: [try key(1)])
     var generator = SeededGenerator(seed: 2)
     let sent = format.datagram(ack.encoded, withChecksum: true, using: &generator)
@@ -113,7 +113,7 @@ struct WireFormatTests {
     }
   }
 
-  @Test func `With a key, messages in clear pass only if that is allowed`() throws {
+  @Test func `With a key, unencrypted messages are accepted only if verification is off`() throws {
     var guarded = format(keys: [try key(1)])
     var generator = SeededGenerator(seed: 3)
     let clear = WireFormat().datagram(ack.encoded, withChecksum: true, using: &generator)
@@ -125,7 +125,7 @@ struct WireFormatTests {
     #expect(guarded.datagramOverhead == 0)
   }
 
-  @Test func `Overheads are what the budget counts`() throws {
+  @Test func `The datagram overhead includes the label and encryption`() throws {
     #expect(WireFormat().datagramOverhead == 0)
     #expect(format(label: "blue").datagramOverhead == 6)
     #expect(format(label: "blue", keys: [try key(1)]).datagramOverhead == 35)
@@ -134,7 +134,7 @@ struct WireFormatTests {
 
   // MARK: Checksums, labels, compounds
 
-  @Test func `A checksum has its bytes, and is checked`() throws {
+  @Test func `A checksum has the expected bytes and is verified`() throws {
     var generator = SeededGenerator(seed: 4)
     let sent = WireFormat().datagram(ack.encoded, withChecksum: true, using: &generator)
     #expect(sent == bytes("0c41a888da") + ack.encoded)
@@ -146,7 +146,7 @@ struct WireFormatTests {
     }
   }
 
-  @Test func `A label must be ours`() throws {
+  @Test func `The label must match the local label`() throws {
     var generator = SeededGenerator(seed: 5)
     let blue = format(label: "blue")
     let sent = blue.datagram(ack.encoded, withChecksum: false, using: &generator)
@@ -161,7 +161,7 @@ struct WireFormatTests {
     #expect(throws: WireError.truncated) { try blue.messages(of: bytes("f4")) }
   }
 
-  @Test func `A compound has its bytes`() throws {
+  @Test func `A compound message has the expected bytes`() throws {
     let ping = Message.ping(
       Ping(
         sequenceNumber: 1, node: "node2",
@@ -171,7 +171,7 @@ struct WireFormatTests {
     #expect(try WireFormat().messages(of: compound).messages == [ping, ack])
   }
 
-  @Test func `Whole parts of a cut compound count`() throws {
+  @Test func `The complete parts of a truncated compound message are decoded`() throws {
     let nack = Message.nack(sequenceNumber: 2)
     let compound = CompoundMessage.encode([ack.encoded, nack.encoded, ack.encoded])
     let headLength = 2 + 6
@@ -190,7 +190,7 @@ struct WireFormatTests {
         == [.truncated])
   }
 
-  @Test func `A bad part does not hurt its neighbours`() throws {
+  @Test func `An invalid part does not affect the other parts`() throws {
     let compound = CompoundMessage.encode([
       ack.encoded, [MessageType.nack.rawValue, 0xc1], [], [99, 1], [MessageType.pushPull.rawValue],
       [MessageType.checksum.rawValue, 0, 0, 0, 0, 0], ack.encoded,
@@ -220,7 +220,7 @@ struct WireFormatTests {
     #expect(plain.datagram(repetitive, withChecksum: false, using: &generator) == repetitive)
   }
 
-  @Test func `Compounds within compounds end at the limit`() throws {
+  @Test func `The nesting depth of messages is limited`() throws {
     var nested = ack.encoded
     for depth in 0...Limits.datagramNesting {
       #expect(
@@ -232,7 +232,7 @@ struct WireFormatTests {
     #expect(read.problems == [.nestedTooDeep])
   }
 
-  @Test func `All that a datagram expands to is limited together`() throws {
+  @Test func `The decompression limit applies to the whole datagram`() throws {
     let bomb = CompressedMessage.encode(
       [MessageType.user.rawValue] + [UInt8](repeating: 0, count: 100 << 10))
     let read = try WireFormat().messages(
@@ -241,7 +241,7 @@ struct WireFormatTests {
     #expect(read.problems.count == 98)
   }
 
-  @Test func `A compressed message must be just that`() throws {
+  @Test func `Malformed compressed messages are rejected`() throws {
     func problems(_ text: String) throws -> [WireError] {
       try WireFormat().messages(of: bytes(text)).problems
     }

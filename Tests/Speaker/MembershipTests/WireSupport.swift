@@ -16,7 +16,7 @@ func address(_ text: String, port: UInt16 = 7946) throws -> MemberAddress {
     MemberAddress(bytes: text.split(separator: ".").compactMap { UInt8($0) }, port: port))
 }
 
-/// Reads a message from its type byte on.
+/// Decodes a message that starts with its type byte.
 func message(_ bytes: [UInt8]) throws -> Message {
   let type = try #require(bytes.first.flatMap(MessageType.init(rawValue:)))
   let body = bytes.dropFirst()

@@ -6,7 +6,8 @@ import Testing
 
 @testable import MembershipTransport
 
-/// A cluster with Prometheus' Alertmanager (from Debian): memberlist in clear, with user messages and user state of its own.
+/// A cluster with Debian's Prometheus Alertmanager, which uses unencrypted memberlist with its own user messages and
+/// user state.
 @Suite(
   .enabled(
     if: TestProcess.isInstalled("prometheus-alertmanager"),
@@ -61,7 +62,7 @@ struct AlertmanagerTests {
     }
   }
 
-  /// Whether an Alertmanager counts us as a peer.
+  /// Waits until an Alertmanager does or does not list our member as a peer.
   private func awaitKnowledge(_ number: UInt8, _ isKnown: Bool) async throws {
     try await awaitStatus(number, contains: "\"name\":\"ours\"", isKnown)
   }
@@ -79,7 +80,7 @@ struct AlertmanagerTests {
     return configuration
   }
 
-  @Test func `Joins, foreign messages, deaths, goodbyes and returns`() async throws {
+  @Test func `Membership changes and user messages work with Alertmanager`() async throws {
     try writeConfiguration()
     defer { try? FileManager.default.removeItem(at: folder) }
     try await TestProcess.run(command(1)) { try await meet() }
@@ -99,11 +100,11 @@ struct AlertmanagerTests {
     try await WatchedMember.run(configuration, peers: peers) { _ in
       try await awaitKnowledge(1, true)
     }
-    // gone without a word
+    // This time the member stopped without leaving.
     try await awaitKnowledge(1, false)
   }
 
-  /// A second one comes, talks, dies, and comes back under a new name.
+  /// A second Alertmanager joins, user messages are exchanged, and it dies and rejoins under a new name.
   private func watchSecond(_ ours: WatchedMember) async throws {
     let address = try block.member(2, port: 9094)
     try await TestProcess.run(command(2, join: 1)) {

@@ -8,7 +8,7 @@ import Testing
 
 @testable import MembershipTransport
 
-/// What goes wrong on a socket of a member that runs: it goes on.
+/// A running member survives socket errors.
 @Suite(.timeLimit(.minutes(2)))
 struct FailingSocketTests {
   private let block = LoopbackBlock()
@@ -20,16 +20,16 @@ struct FailingSocketTests {
     return configuration
   }
 
-  /// Whether others can still join the member at host 1.
+  /// Checks that another member can still join the member at host 1.
   private func isWell() async throws {
     try await WatchedMember.run(configuration(2), peers: [block.member(1)]) { other in
       try await other.sees { $0.present.contains { $0.name == "node1" } }
     }
   }
 
-  /// The kernel refuses both: nothing leaves a loopback address, and broadcasts need an option.
+  /// The kernel rejects both destinations: a loopback source cannot reach other hosts, and broadcast needs an option.
   @Test(arguments: ["192.0.2.14", "255.255.255.255"])
-  func `Datagrams that the kernel refuses end nothing`(host: String) async throws {
+  func `Send errors do not stop the member`(host: String) async throws {
     let stranger = try #require(IPAddress(host))
     try await WatchedMember.run(configuration(1)) { member in
       // `{Addr, Incarnation, Node, Port, Vsn}`: a member at that address, which is pinged from then on.
@@ -51,7 +51,7 @@ struct FailingSocketTests {
     }
   }
 
-  @Test func `Members of different IP families leave each other alone`() async throws {
+  @Test func `Members in different IP families ignore each other`() async throws {
     var configuration = MembershipConfiguration(
       name: "six", bindAddress: try #require(IPAddress("::1")), port: 0)
     configuration.parameters = .fast
@@ -69,10 +69,10 @@ struct FailingSocketTests {
     }
   }
 
-  @Test func `A listening socket that is lost is opened again`() async throws {
+  @Test func `A lost listening socket is reopened`() async throws {
     try await WatchedMember.run(configuration(1)) { member in
       let socket = try #require(try Self.listeningSocket(at: block.host(1)))
-      // From now on it accepts nothing.
+      // After this, the socket accepts no connections.
       #expect(shutdown(socket, CInt(SHUT_RDWR)) == 0)
       try await TestProcess.until("the loss is counted") {
         member.metric("metallb_memberlist_socket_losses_total") == 1

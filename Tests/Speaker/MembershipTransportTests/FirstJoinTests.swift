@@ -17,14 +17,14 @@ struct FirstJoinTests {
     try #require(MemberAddress(bytes: [10, 0, 0, number], port: 7946))
   }
 
-  @Test func `Without peers it is over at once`() {
+  @Test func `The join settles immediately without peers`() {
     var join = FirstJoin(timeouts: timeouts)
     #expect(!join.isSettled)
     #expect(join.begin([]) == .settled)
     #expect(join.isSettled)
   }
 
-  @Test func `It is over when all have answered or failed`() throws {
+  @Test func `The join settles when all peers have responded or failed`() throws {
     var join = FirstJoin(timeouts: timeouts)
     #expect(join.begin(peers) == .waitAtMost(.seconds(3)))
     #expect(join.failed(try peer(1)) == .wait)
@@ -32,7 +32,7 @@ struct FirstJoinTests {
     #expect(join.failed(try peer(3)) == .settled)
   }
 
-  @Test func `The first answer shortens the wait once`() throws {
+  @Test func `Only the first response shortens the wait`() throws {
     var join = FirstJoin(timeouts: timeouts)
     _ = join.begin(peers)
     #expect(join.answered(try peer(1)) == .waitAtMost(.milliseconds(500)))
@@ -42,13 +42,13 @@ struct FirstJoinTests {
     #expect(join.isSettled)
   }
 
-  @Test func `It ends when nobody answers`() {
+  @Test func `The join settles on timeout when no peer responds`() {
     var join = FirstJoin(timeouts: timeouts)
     _ = join.begin(peers)
     #expect(join.timeIsOver() == .settled)
   }
 
-  @Test func `Afterwards nothing matters any more`() throws {
+  @Test func `Events after settling have no effect`() throws {
     var join = FirstJoin(timeouts: timeouts)
     _ = join.begin([])
     #expect(join.begin(peers) == .wait)
@@ -58,7 +58,7 @@ struct FirstJoinTests {
     #expect(join.isSettled)
   }
 
-  @Test func `Answers of strangers and before the beginning are no answers`() throws {
+  @Test func `Events from unknown peers or before the start are ignored`() throws {
     var join = FirstJoin(timeouts: timeouts)
     #expect(join.answered(try peer(1)) == .wait)
     #expect(join.timeIsOver() == .wait)

@@ -31,7 +31,7 @@ struct LoopbackBlock {
   }
 }
 
-/// A member of ours, with a way to wait until it sees something.
+/// A member under test, with methods that wait for a view or an event.
 final class WatchedMember: Sendable {
   private struct Watch {
     var view = MembershipView()
@@ -72,9 +72,9 @@ final class WatchedMember: Sendable {
     ) { board.note($0, $1) }
   }
 
-  /// Runs a member as long as `body` does, and ends it without a goodbye.
+  /// Runs a member for the duration of `body`, then stops it without leaving the cluster.
   ///
-  /// - Parameter peers: nil for one that is not told yet, and does not settle before.
+  /// - Parameter peers: The initial peers. If nil, the member does not settle until the test sets them.
   static func run<Result: Sendable>(
     _ configuration: MembershipConfiguration, peers: Set<MemberAddress>? = [],
     _ body: (WatchedMember) async throws -> Result
@@ -98,12 +98,12 @@ final class WatchedMember: Sendable {
   var view: MembershipView { node.view }
   var names: Set<String> { Set(view.present.map(\.name)) }
 
-  /// Returns once the view is as wanted.
+  /// Waits until the view satisfies a condition.
   func sees(_ holds: @escaping @Sendable (MembershipView) -> Bool) async throws {
     await wait { holds($0.view) }
   }
 
-  /// Returns once an event has come, since the last ``forgetEvents()``.
+  /// Waits until a matching event has occurred since the last ``forgetEvents()``.
   func hears(_ fits: @escaping @Sendable (Memberlist.Event) -> Bool) async throws {
     await wait { $0.events.contains(where: fits) }
   }
@@ -125,7 +125,7 @@ final class WatchedMember: Sendable {
     }
   }
 
-  /// The value of a counter or gauge, over all of its labels that contain `label`.
+  /// Returns the sum of all series of a metric that contain `label`.
   func metric(_ name: String, label: String = "") -> Double {
     registry.render().split(separator: "\n").reduce(0) { sum, line in
       guard line.hasPrefix("\(name) ") || line.hasPrefix("\(name){"),

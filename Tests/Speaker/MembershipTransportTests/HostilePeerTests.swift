@@ -7,7 +7,7 @@ import Testing
 
 @testable import MembershipTransport
 
-/// Peers that send what nobody should, over real sockets: the member stays up, stays itself, and keeps its bounds.
+/// Malicious input over real sockets. The member keeps running, keeps its state and stays within its limits.
 @Suite(.timeLimit(.minutes(2)))
 struct HostilePeerTests {
   private let block = LoopbackBlock()
@@ -27,7 +27,7 @@ struct HostilePeerTests {
     get throws { try SocketAddress(ipAddress: "\(block.host(1))", port: 7946) }
   }
 
-  /// Whether somebody else can still join the member at host 1.
+  /// Checks that another member can still join the member at host 1.
   private func isWell(keys: [GossipKey] = []) async throws {
     let other = try configuration(2) { $0.keys = keys }
     try await WatchedMember.run(other, peers: [block.member(1)]) { other in
@@ -42,7 +42,7 @@ struct HostilePeerTests {
     for bytes in datagrams {
       let envelope = AddressedEnvelope(
         remoteAddress: try target, data: ByteBuffer(bytes: bytes))
-      // What is too long for a datagram does not leave this machine.
+      // Sending fails for payloads that are too large for a datagram.
       try? await channel.writeAndFlush(envelope)
     }
     try await channel.close()
@@ -53,8 +53,8 @@ struct HostilePeerTests {
       .connect(to: target).get()
   }
 
-  @Test func `Datagrams of every bad kind are counted and change nothing`() async throws {
-    // Compound messages inside each other, deeper than anybody packs them.
+  @Test func `Invalid datagrams of every kind are counted and change nothing`() async throws {
+    // Compound messages nested more deeply than any legitimate sender nests them.
     var nested: [UInt8] = [0, 0x80]
     for _ in 0..<40 {
       nested = [7, 1, UInt8(nested.count >> 8), UInt8(nested.count & 0xff)] + nested
@@ -66,9 +66,9 @@ struct HostilePeerTests {
     let bad: [[UInt8]] =
       [
         [], [0], [255], [9, 0x81], nested,
-        // a checksum that does not fit
+        // A wrong checksum.
         [12, 1, 2, 3, 4, 0, 0x80],
-        // an alive with 2³² entries announced
+        // An alive message that declares about 2³² entries.
         [4, 0xdf, 0xff, 0xff, 0xff, 0xff],
         Array(repeating: 7, count: 60_000),
       ] + noise
@@ -84,10 +84,10 @@ struct HostilePeerTests {
     }
   }
 
-  @Test func `With a key nothing in clear and nothing replayed with other bytes counts`()
+  @Test func `With a key, unencrypted and forged datagrams are rejected`()
     async throws
   {
-    // An alive message in clear: `{Addr, Incarnation, Meta, Node, Port, Vsn}` of an intruder.
+    // An intruder's unencrypted alive message: `{Addr, Incarnation, Meta, Node, Port, Vsn}`.
     let alive: [UInt8] =
       [4, 0x86, 0xa4] + Array("Addr".utf8) + [0xa4, 10, 0, 0, 1, 0xab]
       + Array("Incarnation".utf8)
@@ -102,45 +102,45 @@ struct HostilePeerTests {
       #expect(member.names == ["node1"])
       try await isWell(keys: [Self.key])
     }
-    // The same without a key is a member: the message itself is right.
+    // Without a key the same message adds a member, which shows that it is otherwise valid.
     try await WatchedMember.run(configuration()) { member in
       try await send([alive])
       try await member.sees { $0.present.contains { $0.name == "bad" } }
     }
   }
 
-  @Test func `Silent and slow connections end, and do not keep others out`() async throws {
+  @Test func `Idle and slow connections time out and do not block other members`() async throws {
     try await WatchedMember.run(configuration()) { member in
       let silent = try await (0..<StreamTable.perHost).asyncMap { _ in try await connect() }
       let slow = silent[0]
       try await slow.writeAndFlush(ByteBuffer(bytes: [6, 0x83]))
-      // This host has no more places; others have.
+      // This host has reached its connection limit, which does not affect other hosts.
       let refused = try await connect()
       try await refused.closeFuture.get()
       #expect(member.metric("metallb_memberlist_streams_refused_total") >= 1)
-      // Each ends after the stream timeout, which nobody outside can lengthen.
+      // Each connection is closed after the stream timeout, which a peer cannot extend.
       for channel in silent { try await channel.closeFuture.get() }
       try await isWell()
     }
   }
 
-  @Test func `Messages beyond the limits end their connection`() async throws {
+  @Test func `A message that exceeds the limits closes its connection`() async throws {
     try await WatchedMember.run(configuration()) { member in
       for start: [UInt8] in [
-        // a table of 2³¹ rows with a user state of 2³¹ bytes
+        // a table that declares 2³¹ rows
         [6, 0x83, 0xa5] + Array("Nodes".utf8) + [0xce, 0x7f, 0xff, 0xff, 0xff],
-        // a compressed message without end
+        // an endless compressed message
         [9, 0x82, 0xa4] + Array("Algo".utf8) + [0, 0xa3] + Array("Buf".utf8)
           + [0xdb, 0x7f, 0xff, 0xff, 0xff],
-        // an error text that is longer than any
+        // an oversized error text
         [13, 0x81, 0xa5] + Array("Error".utf8) + [0xdb, 0, 0xff, 0xff, 0xff],
-        // encrypted, where nobody has a key
+        // an encrypted message, although no key is configured
         [10, 0x7f, 0xff, 0xff, 0xff],
         [77],
       ] {
         let channel = try await connect()
         try? await channel.writeAndFlush(ByteBuffer(bytes: start))
-        // As fast as it takes them, until it has had enough.
+        // Send as fast as possible until the member closes the connection.
         let chunk = ByteBuffer(bytes: [UInt8](repeating: 0x41, count: 64 << 10))
         for _ in 0..<200 where channel.isActive { try? await channel.writeAndFlush(chunk) }
         try? await channel.close()
@@ -150,7 +150,7 @@ struct HostilePeerTests {
     }
   }
 
-  @Test func `A flood of connections leaves the member in reach`() async throws {
+  @Test func `The member stays reachable after a connection flood`() async throws {
     try await WatchedMember.run(configuration()) { member in
       try await withThrowingTaskGroup(of: Void.self) { group in
         for _ in 0..<300 {

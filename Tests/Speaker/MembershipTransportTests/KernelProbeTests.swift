@@ -5,7 +5,7 @@ import Testing
 
 @testable import MembershipTransport
 
-/// Questions to the kernel of this machine, without an event loop.
+/// Probes of the local kernel, without an event loop.
 @Suite(.timeLimit(.minutes(1))) struct KernelProbeTests {
   private let block = LoopbackBlock()
 
@@ -17,11 +17,11 @@ import Testing
     return probe.outcome
   }
 
-  @Test func `A node without a speaker refuses`() throws {
+  @Test func `A node without a speaker refuses the probe`() throws {
     #expect(try ask() == .answer(.refused))
   }
 
-  @Test func `The node of a speaker that stands still answers more questions than its queue holds`()
+  @Test func `The node of a stalled speaker accepts more probes than its listen backlog holds`()
     async throws
   {
     let loop = MultiThreadedEventLoopGroup.singleton.next()
@@ -30,7 +30,7 @@ import Testing
       $0.eventLoop.makeSucceededVoidFuture()
     }
     defer { streams.close(promise: nil) }
-    // From here on it accepts no connection.
+    // Stop accepting connections.
     try await streams.setOption(.autoRead, value: false).get()
     for _ in 0..<5000 { try #require(try ask() == .answer(.accepted)) }
   }

@@ -4,7 +4,7 @@ import Testing
 
 @testable import MembershipTransport
 
-/// Members of ours among themselves, over real sockets on the loopback interface.
+/// Clusters of our own members, over real sockets on the loopback interface.
 @Suite(.timeLimit(.minutes(2)))
 struct MembershipNodeTests {
   private let block = LoopbackBlock()
@@ -19,7 +19,7 @@ struct MembershipNodeTests {
     return configuration
   }
 
-  @Test func `Alone it is settled and knows itself`() async throws {
+  @Test func `A member without peers is settled and lists itself`() async throws {
     try await WatchedMember.run(configuration(1)) { member in
       #expect(member.names == ["node1"])
       #expect(member.view.isSettled)
@@ -27,7 +27,7 @@ struct MembershipNodeTests {
     }
   }
 
-  @Test func `Members find each other, share metadata, and see a goodbye`() async throws {
+  @Test func `Members discover each other, share metadata and observe a leave`() async throws {
     let addresses = Set(try (1...3).map { try block.member($0) })
     let second = try configuration(2) { $0.metadata = Array("two".utf8) }
     let third = try configuration(3)
@@ -47,14 +47,14 @@ struct MembershipNodeTests {
             try await member.sees { $0.members.contains { $0.state == .left } }
           }
         }
-        // Nobody took the end after the goodbye for a death.
+        // Stopping after the leave message was not treated as a death.
         #expect(first.view.members.first { $0.name == "node3" }?.state == .left)
       }
     }
   }
 
-  /// It would wait for an answer to a question that it need not ask.
-  @Test func `Whoever was found before it knew its peers is settled as soon as it does`()
+  /// Otherwise it would wait for a response to a join request that it never needs to send.
+  @Test func `A member that was joined by its peers settles as soon as they are configured`()
     async throws
   {
     let addresses = Set(try (1...2).map { try block.member($0) })
@@ -65,7 +65,7 @@ struct MembershipNodeTests {
         try await second.sees { $0.present.count == 2 }
         #expect(!second.view.isSettled)
         second.node.setPeers(addresses)
-        // Metadata may overtake the peers once, and not twice.
+        // One metadata change may be applied before the peers are, but not two.
         for word in [7, 8] as [UInt8] {
           second.node.setMetadata([word])
           try await second.sees { $0.members.contains { $0.metadata == [word] } }
@@ -75,7 +75,7 @@ struct MembershipNodeTests {
     }
   }
 
-  @Test func `What a member says of itself is in its own view, too`() async throws {
+  @Test func `A member's own metadata appears in its view`() async throws {
     try await WatchedMember.run(configuration(1)) { member in
       member.node.setMetadata([1, 2, 3])
       try await member.sees { $0.present.map(\.metadata) == [[1, 2, 3]] }
@@ -84,7 +84,7 @@ struct MembershipNodeTests {
     }
   }
 
-  @Test func `A death is seen, and a return`() async throws {
+  @Test func `A death and a rejoin are detected`() async throws {
     let addresses = Set(try (1...2).map { try block.member($0) })
     let second = try configuration(2)
     try await WatchedMember.run(configuration(1), peers: addresses) { first in
@@ -97,7 +97,7 @@ struct MembershipNodeTests {
     }
   }
 
-  @Test func `Keys are changed in three steps without losing anybody`() async throws {
+  @Test func `Keys are rotated in three steps without losing a member`() async throws {
     let (old, new) = (GossipKey(secret: Array("old".utf8)), GossipKey(secret: Array("new".utf8)))
     let addresses = Set(try (1...2).map { try block.member($0) })
     let second = try configuration(2) { $0.keys = [old, new] }
@@ -119,7 +119,7 @@ struct MembershipNodeTests {
     }
   }
 
-  @Test func `Another key and another label keep strangers out`() async throws {
+  @Test func `Members with a different key or label cannot join`() async throws {
     let key = GossipKey(secret: Array("right".utf8))
     let addresses = Set(try (1...3).map { try block.member($0) })
     let wrongKey = try configuration(2) { $0.keys = [GossipKey(secret: Array("wrong".utf8))] }
@@ -156,7 +156,7 @@ struct MembershipNodeTests {
     }
   }
 
-  @Test func `Bound to all addresses, it tells others one that they can reach`() throws {
+  @Test func `A member bound to the wildcard address advertises a reachable address`() throws {
     let addresses = try [
       "127.0.0.1", "::1", "172.17.0.1", "192.168.1.5", "203.0.113.9", "fe80::1", "2001:db8::7",
     ].map { try #require(IPAddress($0)) }
@@ -164,9 +164,9 @@ struct MembershipNodeTests {
     #expect(
       IPAddress.toAdvertise(boundTo: .ipv4, of: addresses, towardsOthers: [.ipv4: routed])
         == routed)
-    // Without a route, the first private one.
+    // Without a route, the first private address is chosen.
     #expect(IPAddress.toAdvertise(boundTo: .ipv4, of: addresses, towardsOthers: [:]) == bridge)
-    // IPv6 goes first where both can be used, whatever its scope.
+    // IPv6 is preferred if both families are usable, regardless of scope.
     #expect(
       IPAddress.toAdvertise(boundTo: .ipv6, of: addresses, towardsOthers: [.ipv4: routed])
         == global)
@@ -180,7 +180,7 @@ struct MembershipNodeTests {
   }
 
   @Test(arguments: ["0.0.0.0", "::"])
-  func `Bound to all addresses, it is reached by the loopback address`(text: String) async throws {
+  func `A wildcard-bound member is reachable on loopback`(text: String) async throws {
     var first = MembershipConfiguration(
       name: "one", bindAddress: try #require(IPAddress(text)), port: 0)
     first.parameters = .fast
@@ -197,7 +197,7 @@ struct MembershipNodeTests {
     }
   }
 
-  @Test func `A port that is taken is named in the error`() async throws {
+  @Test func `The error for a port in use names the port`() async throws {
     try await WatchedMember.run(configuration(1)) { _ in
       let second = WatchedMember(try configuration(1) { $0.name = "second" })
       let error = await #expect(throws: MembershipError.self) { try await second.node.run() }
@@ -205,7 +205,7 @@ struct MembershipNodeTests {
     }
   }
 
-  @Test func `Metadata of the full size reaches the others through encryption`() async throws {
+  @Test func `Metadata of the maximum size reaches other members with encryption`() async throws {
     let metadata = (0..<Limits.metadata).map { UInt8(truncatingIfNeeded: $0 &* 151) }
     let addresses = Set(try (1...2).map { try block.member($0) })
     let second = try configuration(2) {

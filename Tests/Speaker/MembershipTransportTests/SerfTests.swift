@@ -6,7 +6,7 @@ import Testing
 
 @testable import MembershipTransport
 
-/// A cluster with Serf (HashiCorp's, from Debian): memberlist with encryption, metadata and user messages of its own.
+/// A cluster with Debian's HashiCorp Serf, which uses memberlist with encryption, metadata and user messages.
 @Suite(
   .enabled(if: TestProcess.isInstalled("serf"), "needs the Debian package serf"),
   .timeLimit(.minutes(3)))
@@ -27,7 +27,7 @@ struct SerfTests {
     return command
   }
 
-  /// Serf refuses members without versions of its own protocol.
+  /// Serf rejects members that do not specify Serf's delegate versions.
   private func ours(_ number: UInt8, keys: [[UInt8]] = []) throws -> MembershipConfiguration {
     var configuration = MembershipConfiguration(
       name: "ours", bindAddress: try block.host(number))
@@ -40,7 +40,7 @@ struct SerfTests {
     return configuration
   }
 
-  /// What a Serf agent says of a member: `alive`, `left`, `failed`; nil when it does not know it.
+  /// Returns a member's status at a Serf agent (`alive`, `left` or `failed`), or nil if the agent does not list it.
   private func status(of name: String, at number: UInt8) async throws -> String? {
     let output = try await TestProcess.run(
       "serf", "members", "-rpc-addr=\(try block.host(number)):7373")
@@ -55,7 +55,7 @@ struct SerfTests {
   }
 
   @Test(arguments: [true, false])
-  func `Joins, deaths, goodbyes and returns are seen by both`(isEncrypted: Bool) async throws {
+  func `Both sides observe joins, deaths, leaves and rejoins`(isEncrypted: Bool) async throws {
     let keys = isEncrypted ? [Self.first] : []
     try await TestProcess.run(command(1, key: keys.first)) {
       try await isRunning(1)
@@ -68,14 +68,14 @@ struct SerfTests {
 
         try await TestProcess.run(command(2, join: 1, key: keys.first)) {
           try await ours.sees { $0.present.count == 3 }
-          // Serf's own events are user messages to us.
+          // Serf events arrive as user messages.
           try await TestProcess.run(
             "serf", "event", "-rpc-addr=\(try block.host(2)):7373", "deploy", "now")
           try await TestProcess.until("a user message") {
             ours.metric("metallb_memberlist_ignored_total", label: "userMessage") > 0
           }
         }
-        // killed
+        // The second agent has been killed.
         try await ours.sees { $0.members.contains { $0.name == "serf2" && $0.state == .dead } }
         try await TestProcess.run(command(2, join: 1, key: keys.first)) {
           try await ours.sees { $0.present.count == 3 }
@@ -84,12 +84,12 @@ struct SerfTests {
           try await ours.sees { $0.members.contains { $0.name == "serf2" && $0.state == .left } }
         }
         await ours.node.leave()
-        // Serf calls failed whoever leaves without the message that its own members send first.
+        // Serf reports a member as failed if it leaves without first sending Serf's own leave message.
         try await TestProcess.until("serf sees us leave") {
           try await status(of: "ours", at: 1) == "failed"
         }
       }
-      // Back, and then gone without a word.
+      // Rejoin, and then stop without leaving.
       try await WatchedMember.run(ours(3, keys: keys), peers: peers) { ours in
         try await ours.sees { $0.present.count == 2 }
         try await TestProcess.until("serf sees us again") {
@@ -102,7 +102,7 @@ struct SerfTests {
     }
   }
 
-  @Test func `A wrong key is refused by both, and a receive-only key is understood`() async throws {
+  @Test func `Joining requires that the primary key is one that Serf has`() async throws {
     try await TestProcess.run(command(1, key: Self.second)) {
       try await isRunning(1)
       let peers: Set<MemberAddress> = [try block.member(1)]
@@ -110,7 +110,7 @@ struct SerfTests {
         #expect(ours.names == ["ours"])
         #expect(ours.metric("metallb_memberlist_join_failures_total") > 0)
         #expect(try await status(of: "ours", at: 1) == nil)
-        // With the key in second place we read what Serf sends, and Serf does not read us.
+        // With Serf's key in second position, our member can decrypt Serf's messages, but not vice versa.
         let keys = try [Self.first, Self.second].map { try #require(GossipKey(bytes: $0)) }
         let failures = ours.metric("metallb_memberlist_join_failures_total")
         ours.node.setKeys(keys)
@@ -120,7 +120,7 @@ struct SerfTests {
           ours.metric("metallb_memberlist_join_failures_total") > failures
         }
         #expect(ours.names == ["ours"])
-        // In first place both understand each other.
+        // With the key in first position, both directions work.
         ours.node.setKeys(keys.reversed())
         ours.node.setPeers([])
         ours.node.setPeers(peers)
@@ -132,7 +132,7 @@ struct SerfTests {
     }
   }
 
-  @Test func `Serf changes its key while we know both`() async throws {
+  @Test func `Serf can rotate its key while our member has both keys`() async throws {
     try await TestProcess.run(command(1, key: Self.first)) {
       try await isRunning(1)
       let peers: Set<MemberAddress> = [try block.member(1)]
@@ -141,12 +141,12 @@ struct SerfTests {
       try await WatchedMember.run(ours(3, keys: [Self.first, Self.second]), peers: peers) {
         ours in
         try await ours.sees { $0.present.count == 2 }
-        // Serf asks all members and complains that we do not answer such questions; it changes its own ring all the same.
+        // Serf queries all members and fails because ours does not respond, but it still changes its own keyring.
         for step in ["-install", "-use"] {
           _ = try? await TestProcess.run("serf", "keys", rpc, step, newKey)
         }
         ours.forgetEvents()
-        // What Serf says from now on is encrypted with the new key.
+        // From now on, Serf encrypts with the new key.
         try await TestProcess.run("serf", "tags", rpc, "-set", "colour=blue")
         try await ours.hears { event in
           if case .updated(let member) = event { member.name == "serf1" } else { false }
