@@ -1,10 +1,11 @@
-/// The output of ``SessionTable``, in order. A session is named by its local discriminator.
+/// An action that ``SessionTable`` asks its caller to perform, in order. Sessions are identified by local
+/// discriminator.
 package enum Action: Hashable, Sendable {
-  /// Send a packet to the port of that kind at the peer's address.
+  /// Send a packet to the peer, on the port for the given kind of session.
   case send(ControlPacket, session: UInt32, kind: SessionKind)
-  /// Send a packet that the peer returns; see ``EchoFrame``.
+  /// Send an echo packet, which the peer loops back. See ``EchoFrame``.
   case sendEcho(session: UInt32)
   case report(SessionReport)
-  /// The session is over: close its socket.
+  /// The session was removed, so close its socket.
   case close(session: UInt32)
 }

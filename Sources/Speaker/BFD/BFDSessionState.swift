@@ -3,19 +3,19 @@ package enum BFDSessionState: UInt8, Hashable, Sendable, CaseIterable {
   /// Held down by an administrator.
   case adminDown = 0
   case down = 1
-  /// This end receives packets of the other one, which has not confirmed that it receives ours.
+  /// This end receives packets from the peer, but the peer has not yet confirmed that it receives packets too.
   case initialize = 2
   case up = 3
 
-  /// From the two bits of a packet.
+  /// Creates a state from the 2-bit field of a packet.
   init(bits: UInt8) {
     self = Self(rawValue: bits & 3) ?? .adminDown
   }
 }
 
-/// Why a session left the state Up (RFC 5880 §4.1). Values that are not assigned survive decoding.
+/// The reason why a session left the Up state (RFC 5880 §4.1). Unassigned values are preserved when decoding.
 package struct Diagnostic: Hashable, Sendable, RawRepresentable {
-  /// 5 bits.
+  /// The 5-bit code.
   package let rawValue: UInt8
 
   package init(rawValue: UInt8) {
@@ -32,7 +32,7 @@ package struct Diagnostic: Hashable, Sendable, RawRepresentable {
   package static let administrativelyDown = Diagnostic(rawValue: 7)
   package static let reverseConcatenatedPathDown = Diagnostic(rawValue: 8)
 
-  /// Whether packets get lost somewhere, as far as the sender can tell.
+  /// Whether the sender detected a failure of the path.
   var isPathFault: Bool {
     switch self {
     case .detectionTimeExpired, .echoFailed, .forwardingPlaneReset, .pathDown,
@@ -44,7 +44,7 @@ package struct Diagnostic: Hashable, Sendable, RawRepresentable {
 }
 
 extension BFDSessionState: CustomStringConvertible {
-  /// As RFC 5880 and routers print it.
+  /// The name that RFC 5880 and routers use.
   package var description: String {
     switch self {
     case .adminDown: "AdminDown"

@@ -15,9 +15,9 @@ package struct ControlPacket: Hashable, Sendable {
   /// Asks the peer for a packet with ``isFinal``.
   package var isPoll: Bool
   package var isFinal: Bool
-  /// BFD goes on while the control plane restarts.
+  /// Whether BFD keeps running while the control plane restarts.
   package var isControlPlaneIndependent: Bool
-  /// Asks the other end to send only answers to polls.
+  /// Asks the peer to stop periodic packets and only respond to polls.
   package var isDemand: Bool
   package var detectMult: UInt8
   package var myDiscr: UInt32
@@ -60,7 +60,7 @@ package struct ControlPacket: Hashable, Sendable {
     static let multipoint: UInt8 = 0x01
   }
 
-  /// Reads a packet and checks it as far as that needs no session (RFC 5880 §6.8.6). What follows it is ignored.
+  /// Decodes a packet and applies the checks of RFC 5880 §6.8.6 that need no session. Trailing bytes are ignored.
   package init(decoding bytes: RawSpan) throws(DroppedPacket) {
     guard bytes.byteCount >= Self.length else { throw .truncated }
     let head = Self.word(0, of: bytes)
@@ -71,7 +71,7 @@ package struct ControlPacket: Hashable, Sendable {
     detectMult = UInt8(truncatingIfNeeded: head >> 8)
     guard detectMult != 0 else { throw .detectMult }
     guard flags & Flag.multipoint == 0 else { throw .multipoint }
-    // No session here uses authentication.
+    // Authentication is not supported.
     guard flags & Flag.authentication == 0 else { throw .authentication }
     diagnostic = Diagnostic(rawValue: UInt8(truncatingIfNeeded: head >> 24 & 0x1f))
     state = BFDSessionState(bits: flags >> 6)

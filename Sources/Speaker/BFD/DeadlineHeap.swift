@@ -1,4 +1,4 @@
-/// The next deadline of each slot, the earliest first: a binary heap in which every slot stands at most once.
+/// A binary min-heap of the next deadline of each slot. Each slot appears at most once.
 struct DeadlineHeap: Sendable {
   typealias Instant = ContinuousClock.Instant
 

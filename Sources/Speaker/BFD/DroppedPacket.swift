@@ -1,22 +1,24 @@
-/// Why a Control packet had no effect (RFC 5880 §6.8.6, RFC 5881 §5, RFC 5883 §5). The names are values of a metric's label.
+/// The reason why a Control packet was dropped (RFC 5880 §6.8.6, RFC 5881 §5, RFC 5883 §5).
+///
+/// The raw values are used as metric label values.
 package enum DroppedPacket: String, Error, Hashable, Sendable, CaseIterable {
   /// Shorter than 24 bytes.
   case truncated
   case version
-  /// The length field does not fit the packet.
+  /// The length field does not match the packet.
   case length
   case detectMult
   case multipoint
-  /// Authentication is on at the other end.
+  /// The peer has authentication enabled.
   case authentication
-  /// My Discriminator is 0, or Your Discriminator although the session is not down.
+  /// My Discriminator is 0, or Your Discriminator is 0 although the state is neither Down nor AdminDown.
   case discriminator
-  /// From an address that no session has, or to a discriminator that no session of that address has.
+  /// No session matches the source address and discriminator.
   case noSession
-  /// It passed more routers than the session allows.
+  /// The TTL shows that the packet crossed more routers than the session allows.
   case timeToLive
-  /// It is single hop and the session is up as multihop, or the other way round.
+  /// The packet is single-hop and the session is multihop, or vice versa.
   case otherKind
-  /// An administrator holds the session down at this end.
+  /// The local session is administratively down.
   case administrativelyDown
 }

@@ -2,9 +2,9 @@ package import NetworkAddresses
 
 /// An Ethernet frame that carries BFD over UDP, without a VLAN tag, IPv4 options or IPv6 extension headers.
 ///
-/// An echo packet (RFC 5880 §6.8.8, RFC 5881 §4) is addressed to its own sender, so that the peer's kernel forwards it back.
-/// No routing table does that, so whole frames are sent and received. Everything that an echo's frame needs is in a frame that
-/// the peer sent.
+/// An echo packet (RFC 5880 §6.8.8, RFC 5881 §4) is addressed to its own sender, so that the peer's kernel forwards it
+/// back. The local routing table would never send such a packet to the peer, so complete frames are sent and received.
+/// All addresses for an echo frame are taken from a frame that the peer sent.
 package struct EchoFrame: Hashable, Sendable {
   package var destinationHardwareAddress: MACAddress
   package var sourceHardwareAddress: MACAddress
@@ -14,14 +14,14 @@ package struct EchoFrame: Hashable, Sendable {
   package var content: Content
 
   package enum Content: Hashable, Sendable {
-    /// The payload names the session by its local discriminator at the sender.
+    /// An echo packet. Its payload identifies the session by the sender's local discriminator.
     case echo(session: UInt32)
     case control
   }
 
   package static let port: UInt16 = 3785
 
-  /// Nil for everything else.
+  /// Decodes a frame. Returns nil unless it contains an echo packet or a single-hop Control packet.
   package init?(decoding frame: RawSpan) {
     guard let etherType = frame.number(at: 12, as: UInt16.self) else { return nil }
     let isIPv4 = etherType == 0x0800
@@ -63,7 +63,7 @@ package struct EchoFrame: Hashable, Sendable {
     content = .echo(session: session)
   }
 
-  /// Appends an echo packet's frame. Its payload: version 1, length 8, 2 bytes reserved, the discriminator.
+  /// Appends the frame of an echo packet. The payload is version 1, length 8, two reserved bytes and the discriminator.
   package func encode(into bytes: inout [UInt8]) {
     guard case .echo(let session) = content else { return }
     var datagram: [UInt8] = []
@@ -76,7 +76,7 @@ package struct EchoFrame: Hashable, Sendable {
     // The pseudo-header ends with the length and the protocol (RFC 768, RFC 8200 §8.1).
     let pseudoHeader = source.bytes + destination.bytes + [0, 16, 0, 17]
     let checksum = Self.checksum(pseudoHeader + datagram)
-    // 0 would mean that there is none.
+    // A checksum of 0 would mean that there is no checksum.
     datagram.replaceSubrange(6..<8, with: Self.bytes(checksum == 0 ? 0xffff : checksum))
 
     bytes += destinationHardwareAddress.bytes + sourceHardwareAddress.bytes
@@ -110,7 +110,7 @@ package struct EchoFrame: Hashable, Sendable {
 }
 
 extension RawSpan {
-  /// In network byte order; nil past the end.
+  /// Reads a number in network byte order. Returns nil if it is out of bounds.
   fileprivate func number<Number: FixedWidthInteger & BitwiseCopyable>(
     at offset: Int, as type: Number.Type
   ) -> Number? {
@@ -118,7 +118,7 @@ extension RawSpan {
     return Number(bigEndian: unsafeLoadUnaligned(fromByteOffset: offset, as: type))
   }
 
-  /// Empty past the end.
+  /// Copies a range of bytes. Returns an empty array if it is out of bounds.
   fileprivate func array(_ range: Range<Int>) -> [UInt8] {
     guard range.upperBound <= byteCount else { return [] }
     return extracting(range).withUnsafeBytes { Array($0) }

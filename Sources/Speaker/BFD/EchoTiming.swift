@@ -1,7 +1,7 @@
-/// When a session sends echo packets, and when their absence ends it (RFC 5880 §6.8.8, §6.8.9).
+/// The transmit and detection timers for echo packets (RFC 5880 §6.8.8, §6.8.9).
 ///
-/// Absence counts only after the first echo has come back: a firewall that drops all echoes does not keep the session
-/// down, as Control packets watch the path, too.
+/// The detection timer starts only after the first echo has returned. A firewall that drops all echoes therefore does
+/// not keep the session down, and Control packets still monitor the path.
 struct EchoTiming: Hashable, Sendable {
   typealias Instant = ContinuousClock.Instant
 
@@ -30,7 +30,7 @@ struct EchoTiming: Hashable, Sendable {
     deadline = interval.map { now + .microseconds(Int64($0) * Int64(multiplier)) }
   }
 
-  /// Ignores absence until the next echo comes back.
+  /// Suspends the detection timer until the next echo returns.
   mutating func suspend() {
     deadline = nil
   }

@@ -1,17 +1,18 @@
-/// One BFD session (RFC 5880 §6.8), asynchronous mode. State variables have the names of §6.8.1.
+/// One BFD session in asynchronous mode (RFC 5880 §6.8). The state variables are named as in §6.8.1.
 ///
 ///     Down ── Down received ──► Init ── Init or Up received ──► Up
 ///     Down ── Init received ──────────────────────────────────► Up
 ///     Up ── Down or AdminDown received, or silence ───────────► Down
 ///     Init ── AdminDown received, or silence ─────────────────► Down
 ///
-/// Packets and the time come in, ``Action``s go out; ``deadline`` says when to call again.
+/// The caller passes in packets and the current time, performs the resulting ``Action``s, and calls again at
+/// ``deadline``.
 struct Session: Sendable {
   typealias Instant = ContinuousClock.Instant
 
   let localDiscr: UInt32
   private(set) var settings: SessionSettings
-  /// The present kind: that of the settings, or that of the peer.
+  /// The current kind, which is either the configured one or the one adopted from the peer.
   private(set) var kind: SessionKind
   private(set) var sessionState = BFDSessionState.down
   private(set) var localDiag = Diagnostic.none
@@ -25,7 +26,7 @@ struct Session: Sendable {
   private var detectionDeadline: Instant?
   /// The number of packets of the other kind since the last one of this kind.
   private var foreignPackets = 0
-  /// The number of AdminDown packets that are still to be sent before the session is over.
+  /// The number of AdminDown packets that remain to be sent before the session is removed.
   private var farewells = 0
 
   /// The contents of the peer's last packet.
@@ -66,7 +67,7 @@ struct Session: Sendable {
     if !settings.isPassive { timing.nextTransmission = now }
   }
 
-  /// When ``advance(now:using:into:)`` has something to do.
+  /// The time at which ``advance(now:using:into:)`` must be called next.
   var deadline: Instant? {
     var earliest = timing.nextTransmission
     for other in [detectionDeadline, echo.nextTransmission, echo.deadline] {
@@ -76,11 +77,11 @@ struct Session: Sendable {
     return earliest
   }
 
-  /// True after the last AdminDown, or at once without a known peer.
+  /// Whether shutdown is complete: the last AdminDown packet has been sent, or there was no peer to notify.
   var isOver: Bool { sessionState == .adminDown && farewells == 0 }
   var isLeaving: Bool { sessionState == .adminDown }
 
-  /// The time for which the peer may be silent (§6.8.4). Nil while it is unknown.
+  /// The detection time (§6.8.4), or nil while the peer is unknown.
   var detectionTime: Duration? {
     guard remote.discr != 0 else { return nil }
     let interval = max(timing.receiveInterval, remote.desiredMinTxInterval)
@@ -89,9 +90,10 @@ struct Session: Sendable {
 
   // MARK: Packets
 
-  /// Whether a packet of a kind counts. While the session is down, it adopts the kind of the peer: for iBGP on one link,
-  /// FRR uses single hop and BIRD multihop. The end with multihop waits longer, so that two ends do not keep swapping
-  /// kinds.
+  /// Returns whether a packet of the given kind is accepted.
+  ///
+  /// A session that is down adopts the kind of its peer, because for iBGP on a shared link FRR uses single-hop and BIRD
+  /// uses multihop. The multihop end waits longer before it switches, so that two ends do not keep swapping kinds.
   mutating func accepts(_ arriving: SessionKind) -> Bool {
     guard arriving != kind else {
       foreignPackets = 0
@@ -117,8 +119,8 @@ struct Session: Sendable {
     if packet.isFinal { timing.endPoll() }
     let oldState = sessionState
     let event = react(to: packet.state, now: now)
-    // After the peer has announced a shorter interval, its next packet may still come at the old one: some routers let
-    // the running timer expire.
+    // After the peer announces a shorter interval, its next packet may still arrive at the old one, because some
+    // routers let the running timer expire first.
     detectionDeadline = detectionTime.map { now + max($0, previousDetectionTime) }
     reschedule(now: now, using: &generator)
     if packet.isPoll {
@@ -167,7 +169,7 @@ struct Session: Sendable {
 
   // MARK: Time
 
-  /// Does what is due.
+  /// Runs the timers that are due.
   mutating func advance(
     now: Instant, using generator: inout some RandomNumberGenerator, into actions: inout [Action]
   ) {
@@ -189,7 +191,7 @@ struct Session: Sendable {
     }
   }
 
-  /// No Control packets (§6.8.4) or no echoes came for too long.
+  /// Handles the expiry of the detection time for Control packets (§6.8.4) or echo packets.
   private mutating func fail(
     _ reason: DownReason, _ diagnostic: Diagnostic, now: Instant,
     using generator: inout some RandomNumberGenerator, into actions: inout [Action]
@@ -226,7 +228,7 @@ struct Session: Sendable {
     counters.controlPacketsSent += 1
     let packet = ControlPacket(
       diagnostic: localDiag, state: sessionState,
-      // §6.5: never both.
+      // §6.5: Poll and Final are never both set.
       isPoll: timing.isPolling && !isFinal, isFinal: isFinal,
       detectMult: max(1, settings.detectMultiplier), myDiscr: localDiscr, yourDiscr: remote.discr,
       desiredMinTxInterval: timing.desiredMinTxInterval,
@@ -236,11 +238,12 @@ struct Session: Sendable {
     actions.append(.send(packet, session: localDiscr, kind: kind))
   }
 
-  /// Adapts the timers of Control and echo packets to the peer's present intervals.
+  /// Adapts the Control and echo timers to the peer's current intervals.
   private mutating func reschedule(
     now: Instant, using generator: inout some RandomNumberGenerator
   ) {
-    // §6.8.7: a passive end waits, 0 asks for silence, and so does demand mode once both ends are up.
+    // §6.8.7: no periodic packets are sent by a passive end without a peer, if the peer's Required Min RX Interval is
+    // 0, or in demand mode once both ends are up.
     let isSilent =
       settings.isPassive && remote.discr == 0 || remote.minRxInterval == 0
       || remote.demandMode && sessionState == .up && remote.state == .up && !timing.isPolling
@@ -265,13 +268,13 @@ struct Session: Sendable {
 
   // MARK: Echoes
 
-  /// One came back.
+  /// Handles an echo packet that returned.
   mutating func receivedEcho(now: Instant) {
     counters.echoPacketsReceived += 1
     echo.received(now: now, multiplier: settings.detectMultiplier)
   }
 
-  /// No echo has left this host, so none can come back.
+  /// Handles an echo packet that could not be sent, so that its absence does not take the session down.
   mutating func couldNotEcho() {
     counters.echoPacketsSent -= 1
     echo.suspend()
@@ -279,7 +282,7 @@ struct Session: Sendable {
 
   // MARK: Administration
 
-  /// Changes the settings, with the same key. The peer learns of them at once.
+  /// Applies new settings with the same key and notifies the peer immediately.
   mutating func update(
     _ new: SessionSettings, now: Instant, using generator: inout some RandomNumberGenerator,
     into actions: inout [Action]
@@ -291,7 +294,7 @@ struct Session: Sendable {
     if timing.nextTransmission != nil { transmit(now: now, using: &generator, into: &actions) }
   }
 
-  /// Ends the session. A known peer is told several times, as packets get lost.
+  /// Shuts the session down. A known peer is sent AdminDown several times in case of packet loss.
   mutating func leave(now: Instant) {
     guard !isLeaving else { return }
     farewells = remote.discr == 0 ? 0 : Self.farewellCount

@@ -14,15 +14,15 @@ package struct SessionReport: Hashable, Sendable {
   }
 }
 
-/// Why a session is not up any more.
+/// The reason why a session went down.
 package enum DownReason: String, Hashable, Sendable, CaseIterable {
   /// The path is broken, or the peer is gone.
   case detectionTimeExpired
   case echoFailed
-  /// The peer reports a fault of the path: most often it receives nothing from this end.
+  /// The peer reports a path failure, usually because it receives no packets from this end.
   case neighborSignaledDown
-  /// The peer is down without a fault: its session restarted, and packets arrive.
+  /// The peer is down without reporting a path failure. Its session restarted, and packets still arrive.
   case neighborRestarted
-  /// The peer's administrator switched BFD off, which says nothing about the path (RFC 5882 §4.2): BGP stays up.
+  /// The peer's administrator disabled BFD. This implies nothing about the path (RFC 5882 §4.2), so BGP stays up.
   case neighborAdministrativelyDown
 }

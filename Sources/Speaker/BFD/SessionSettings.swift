@@ -1,10 +1,10 @@
 package import NetworkAddresses
 
-/// Whether the other end is on the same link, or behind routers. The two use different ports.
+/// Whether the peer is directly connected or reached through routers. The two kinds use different ports.
 package enum SessionKind: Hashable, Sendable, CaseIterable {
-  /// RFC 5881: packets count only when no router has forwarded them.
+  /// Single-hop BFD (RFC 5881), which accepts only packets that no router has forwarded.
   case singleHop
-  /// RFC 5883
+  /// Multihop BFD (RFC 5883).
   case multihop
 
   /// The destination port of Control packets, over UDP.
@@ -19,9 +19,9 @@ package enum SessionKind: Hashable, Sendable, CaseIterable {
 /// The identity of a session.
 package struct SessionKey: Hashable, Sendable {
   package var peer: IPAddress
-  /// This end's address. Nil leaves it to the kernel.
+  /// The local address. If nil, the kernel chooses it.
   package var local: IPAddress?
-  /// The interface behind which the peer is; needed for a link-local address.
+  /// The interface through which the peer is reached. Required for a link-local address.
   package var interface: String?
   package var vrf: String?
 
@@ -35,25 +35,26 @@ package struct SessionKey: Hashable, Sendable {
   }
 }
 
-/// The settings of a session. A change of anything but the key and the kind leaves the session up.
+/// The settings of a session. Changing anything except the key or the kind keeps the session up.
 package struct SessionSettings: Hashable, Sendable {
   package var key: SessionKey
-  /// The kind to begin with. While the session is not up, it follows the kind of the peer.
+  /// The initial kind. While the session is down, it adopts the kind that the peer uses.
   package var kind: SessionKind
   /// The shortest interval between packets that this end can receive.
   package var receiveInterval: Duration = .milliseconds(300)
-  /// The interval at which this end wants to send.
+  /// The desired interval between sent packets.
   package var transmitInterval: Duration = .milliseconds(300)
   /// The number of missing packets after which the peer takes the session down.
   package var detectMultiplier: UInt8 = 3
-  /// Sends packets that the peer's kernel returns (single hop only), and invites the peer to do the same.
+  /// Whether to send echo packets (single-hop only), and to allow the peer to send them.
   package var isEchoing = false
   package var echoInterval: Duration = .milliseconds(50)
-  /// Whether this host returns the peer's echo packets, which its kernel does when it forwards.
+  /// Whether this host loops back the peer's echo packets, which the kernel does if IP forwarding is enabled.
   package var returnsEchoes = true
-  /// Waits for the peer to begin.
+  /// Whether to wait for the peer to send the first packet.
   package var isPassive = false
-  /// The lowest TTL of multihop packets; 255 means the same link. Nil takes any, as BIRD sends 64.
+  /// The minimum TTL of multihop packets, where 255 allows only the same link. Nil accepts any TTL, since BIRD sends
+  /// 64.
   package var minimumTimeToLive: UInt8?
 
   package init(_ key: SessionKey, kind: SessionKind = .singleHop) {

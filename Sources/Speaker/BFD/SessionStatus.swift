@@ -1,4 +1,4 @@
-/// Packets and events of one session since it was made.
+/// The packet and event counters of a session since it was created.
 package struct SessionCounters: Hashable, Sendable {
   package var controlPacketsReceived = 0
   package var controlPacketsSent = 0
@@ -8,7 +8,7 @@ package struct SessionCounters: Hashable, Sendable {
   package var downEvents = 0
   /// Packets of the peer that were dropped.
   package var dropped = 0
-  /// Control packets that the kernel did not take.
+  /// Control packets that could not be sent.
   package var sendErrors = 0
 
   package init() {}
@@ -17,11 +17,11 @@ package struct SessionCounters: Hashable, Sendable {
 /// The state of a session at one moment.
 package struct SessionStatus: Hashable, Sendable {
   package var key: SessionKey
-  /// The kind of the session, which may be the peer's choice.
+  /// The kind of the session, which may have been adopted from the peer.
   package var kind: SessionKind
   package var state: BFDSessionState
   package var since: ContinuousClock.Instant
-  /// Why the session went down last; none while it is up.
+  /// The reason why the session last went down, or `none` while it is up.
   package var diagnostic: Diagnostic
   package var remoteState: BFDSessionState
   package var remoteDiagnostic: Diagnostic
@@ -32,14 +32,14 @@ package struct SessionStatus: Hashable, Sendable {
   package var counters: SessionCounters
   /// The last dropped packet of the peer.
   package var lastDrop: Drop?
-  /// The reason why this end cannot send or listen, in words.
+  /// A human-readable reason why this end cannot send or listen.
   package var problem: String?
-  /// The UDP port that the session needs and another program of this host uses.
+  /// The UDP port that the session needs, if another process on this host is using it.
   package var takenPort: UInt16?
 
   package struct Drop: Hashable, Sendable {
     package var reason: DroppedPacket
-    /// With which TTL or hop limit it arrived.
+    /// The TTL or hop limit of the packet.
     package var timeToLive: Int32
 
     package init(reason: DroppedPacket, timeToLive: Int32) {

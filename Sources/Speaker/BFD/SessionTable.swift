@@ -1,19 +1,22 @@
 package import NetworkAddresses
 
-/// Bidirectional Forwarding Detection: finds out within milliseconds that a neighbour cannot be reached, or does not reach
-/// this host, by small packets in both directions (RFC 5880), over one hop (RFC 5881) or several (RFC 5883).
+/// All Bidirectional Forwarding Detection (BFD) sessions of a process.
 ///
-/// This table holds all sessions of a process. Settings, packets and the time go in; what is to be done comes out as
-/// ``Action``s, and ``deadline`` says when to call ``advance(now:using:into:)`` next. It has no sockets and no clock:
-/// `BFDTransport` drives it. Each ``Session`` follows the RFC alone; the table finds the session of a packet.
+/// BFD (RFC 5880) exchanges small packets to detect within milliseconds that the path to or from a neighbor has failed,
+/// over one hop (RFC 5881) or several (RFC 5883).
 ///
-/// Real routers need more than the RFCs (`Session`, `SessionTiming`): a shorter interval changes a running timer at once, a
-/// peer gets time to do the same, and a session that is down adopts the kind of its peer. Left out: authentication, demand
-/// mode of this end (that of the peer is honoured), multipoint.
+/// The table has no sockets and no clock. `BFDTransport` passes in settings, packets and the current time, performs the
+/// resulting ``Action``s, and calls ``advance(now:using:into:)`` at ``deadline``. Each ``Session`` implements the RFC's
+/// state machine, and the table dispatches packets to sessions.
+///
+/// Interoperating with real routers requires three additions to the RFCs (see `Session` and `SessionTiming`): a shorter
+/// interval applies to a running timer immediately, the peer gets extra time to do the same, and a session that is down
+/// adopts the kind of its peer. Authentication, multipoint and local demand mode are not implemented. The peer's demand
+/// mode is honored.
 package struct SessionTable: Sendable {
   package typealias Instant = ContinuousClock.Instant
 
-  /// Sessions keep their place; free ones are used again.
+  /// The sessions by slot. A session keeps its slot, and free slots are reused.
   private var sessions: [Entry?] = []
   private var free: [Int] = []
   private var deadlines = DeadlineHeap()
@@ -22,7 +25,7 @@ package struct SessionTable: Sendable {
   private var slotsByPeer: [IPAddress: [Int]] = [:]
   private var interfaces: [String: Int32] = [:]
 
-  /// Packets without effect.
+  /// The number of dropped packets by reason.
   package private(set) var dropped: [DroppedPacket: Int] = [:]
 
   private struct Entry {
@@ -36,7 +39,7 @@ package struct SessionTable: Sendable {
   package struct Arrival: Hashable, Sendable {
     package var source: IPAddress
     package var destination: IPAddress
-    /// By the port to which it was sent.
+    /// The kind of session, as determined by the destination port.
     package var kind: SessionKind
     /// The index of the interface.
     package var interface: Int32
@@ -61,18 +64,20 @@ package struct SessionTable: Sendable {
 
   package var isEmpty: Bool { slotsByDiscriminator.isEmpty }
 
-  /// When ``advance(now:using:into:)`` has something to do; nil when nothing is planned.
+  /// The time at which ``advance(now:using:into:)`` must be called next, or nil if no timer is running.
   package var deadline: Instant? { deadlines.first?.due }
 
-  /// The indices of interfaces by name. A session that names an interface takes packets from there only.
+  /// Sets the interface indices by name. A session that specifies an interface accepts packets only from that
+  /// interface.
   package mutating func setInterfaces(_ interfaces: [String: Int32]) {
     self.interfaces = interfaces
   }
 
   // MARK: Sessions
 
-  /// Replaces the settings of all sessions; the first of several with one key counts. Sessions that stay keep their state and
-  /// negotiate new intervals. Peers of removed sessions are told AdminDown.
+  /// Replaces the settings of all sessions. If several have the same key, the first is used.
+  ///
+  /// Existing sessions keep their state and negotiate the new intervals. Peers of removed sessions are sent AdminDown.
   package mutating func setSessions(
     _ wanted: [SessionSettings], now: Instant, using generator: inout some RandomNumberGenerator,
     into actions: inout [Action]
@@ -93,7 +98,7 @@ package struct SessionTable: Sendable {
     }
   }
 
-  /// Ends all sessions. Each peer is told AdminDown three times within 100 ms, after which the table is empty.
+  /// Shuts down all sessions. Each peer is sent AdminDown three times within 100 ms, after which the table is empty.
   package mutating func end(
     now: Instant, using generator: inout some RandomNumberGenerator, into actions: inout [Action]
   ) {
@@ -104,7 +109,7 @@ package struct SessionTable: Sendable {
     _ settings: SessionSettings, now: Instant, using generator: inout some RandomNumberGenerator,
     into actions: inout [Action]
   ) {
-    // The peer has received one AdminDown; another one would end the new session.
+    // The peer has already been sent one AdminDown. Another one would take the new session down.
     for slot in slotsByPeer[settings.key.peer] ?? [] where sessions[slot]?.session.isLeaving == true
     {
       remove(slot, into: &actions)
@@ -142,7 +147,7 @@ package struct SessionTable: Sendable {
     }
   }
 
-  /// §6.8.1: unique, not 0, and random, so that an attacker cannot guess it.
+  /// Returns a discriminator that is unique, nonzero and random, so that an attacker cannot guess it (§6.8.1).
   private func unusedDiscriminator(_ generator: inout some RandomNumberGenerator) -> UInt32 {
     while true {
       let candidate = UInt32.random(in: 1...UInt32.max, using: &generator)
@@ -152,8 +157,9 @@ package struct SessionTable: Sendable {
 
   // MARK: Time
 
-  /// Runs all timers that are due. The caller hands over received packets first, so that a busy host does not take its own
-  /// delay for the peer's silence.
+  /// Runs all timers that are due.
+  ///
+  /// Pass in received packets first, so that a delay on a busy host is not mistaken for a failure of the peer.
   package mutating func advance(
     now: Instant, using generator: inout some RandomNumberGenerator, into actions: inout [Action]
   ) {
@@ -182,7 +188,7 @@ package struct SessionTable: Sendable {
     }
   }
 
-  /// Finds the session by discriminator, or by address while the peer does not know the discriminator (§6.3).
+  /// Finds the session by discriminator, or by address if the peer has not learned the discriminator yet (§6.3).
   private func slot(
     of packet: ControlPacket, _ arrival: Arrival
   ) throws(DroppedPacket) -> Int {
@@ -233,23 +239,23 @@ package struct SessionTable: Sendable {
 
   // MARK: Echoes
 
-  /// An echo packet of this session came back.
+  /// Records that an echo packet of a session returned.
   package mutating func receivedEcho(session discriminator: UInt32, now: Instant) {
     guard let slot = slotsByDiscriminator[discriminator] else { return }
     sessions[slot]?.session.receivedEcho(now: now)
     deadlines.set(slot, due: sessions[slot]?.session.deadline)
   }
 
-  /// An ``Action/sendEcho(session:)`` could not be done.
+  /// Records that an ``Action/sendEcho(session:)`` failed.
   package mutating func couldNotEcho(session discriminator: UInt32) {
     guard let slot = slotsByDiscriminator[discriminator] else { return }
     sessions[slot]?.session.couldNotEcho()
     deadlines.set(slot, due: sessions[slot]?.session.deadline)
   }
 
-  // MARK: Looking
+  // MARK: Status
 
-  /// All sessions, by peer.
+  /// The status of all sessions, sorted by peer.
   package var statuses: [SessionStatus] {
     sessions.compactMap { entry in
       entry.map { SessionStatus($0.session, lastDrop: $0.lastDrop) }

@@ -1,26 +1,27 @@
-/// When a session sends Control packets, and what it negotiates for that (RFC 5880 §6.5, §6.8.2, §6.8.3). Intervals are in
-/// microseconds, as in packets.
+/// The transmit timer and interval negotiation for Control packets (RFC 5880 §6.5, §6.8.2, §6.8.3).
+///
+/// Intervals are in microseconds, as on the wire.
 struct SessionTiming: Hashable, Sendable {
   typealias Instant = ContinuousClock.Instant
 
-  /// The value in sent packets.
+  /// The intervals advertised in sent packets.
   private(set) var desiredMinTxInterval: UInt32
   private(set) var requiredMinRxInterval: UInt32
-  /// The value in force: the same, or the older value until the peer has confirmed the change.
+  /// The intervals in effect, which may lag behind the advertised ones until the peer confirms a change.
   private(set) var transmitInterval: UInt32
   private(set) var receiveInterval: UInt32
   var nextTransmission: Instant?
 
   private var lastTransmission: Instant?
-  /// The interval behind `nextTransmission`; nil for none.
+  /// The interval from which `nextTransmission` was computed, or nil if transmission is stopped.
   private var scheduledInterval: UInt32?
   private var poll = Poll.idle
 
   private enum Poll {
     case idle
-    /// Packets carry P until one with F comes.
+    /// Packets have the Poll bit set until a packet with the Final bit arrives.
     case active
-    /// Values have changed since the poll began, so that another one follows.
+    /// The intervals changed during the poll, so another poll must follow.
     case outdated
   }
 
@@ -37,7 +38,7 @@ struct SessionTiming: Hashable, Sendable {
 
   var isPolling: Bool { poll != .idle }
 
-  /// Announces what the settings and the state ask for.
+  /// Advertises the intervals that the settings and the session state require.
   mutating func negotiate(_ settings: SessionSettings, isUp: Bool, hasPeer: Bool) {
     let wanted = settings.transmitInterval.wholeMicroseconds
     let desired = isUp ? wanted : max(wanted, Self.slowInterval)
@@ -51,7 +52,7 @@ struct SessionTiming: Hashable, Sendable {
     if hasPeer { poll = poll == .idle ? .active : .outdated }
   }
 
-  /// Handles a packet with F. Without a running poll, it is a late answer.
+  /// Handles a packet with the Final bit. If no poll is in progress, it is a late response and is ignored.
   mutating func endPoll() {
     switch poll {
     case .idle:
@@ -65,16 +66,19 @@ struct SessionTiming: Hashable, Sendable {
     }
   }
 
-  /// The peer is gone, so no answer will come.
+  /// Abandons the poll because the peer is gone.
   mutating func forgetPoll() {
     poll = .idle
     transmitInterval = desiredMinTxInterval
     receiveInterval = requiredMinRxInterval
   }
 
-  /// Adapts the running timer to the present interval, measured from the last packet: a shorter one takes effect at once
-  /// (§6.8.3). Otherwise, a peer with a shorter detection time would give up before the old timer expires.
-  /// - Parameter remoteInterval: the shortest interval that the peer accepts. Nil stops sending.
+  /// Adapts the running timer to the current interval, measured from the last packet.
+  ///
+  /// A shorter interval takes effect immediately (§6.8.3). Otherwise, the peer's shorter detection time could expire
+  /// before the old timer does.
+  ///
+  /// - Parameter remoteInterval: The shortest interval that the peer accepts. Nil stops transmission.
   mutating func reschedule(
     remoteInterval: UInt32?, now: Instant, multiplier: UInt8,
     using generator: inout some RandomNumberGenerator
@@ -99,7 +103,7 @@ struct SessionTiming: Hashable, Sendable {
     }
   }
 
-  /// §6.8.7: up to a quarter less, and at least a tenth less where one missing packet ends the session.
+  /// Reduces an interval by up to 25%, and by at least 10% if the detect multiplier is 1 (§6.8.7).
   static func jittered(
     _ interval: UInt32, multiplier: UInt8, using generator: inout some RandomNumberGenerator
   ) -> Duration {
@@ -109,7 +113,7 @@ struct SessionTiming: Hashable, Sendable {
 }
 
 extension Duration {
-  /// The value for a packet: at least a millisecond, so that the sender always pauses.
+  /// The duration in microseconds for a packet. It is at least 1 ms, so that the sender always pauses between packets.
   var wholeMicroseconds: UInt32 {
     let (seconds, attoseconds) = components
     guard seconds < 4_000 else { return 4_000_000_000 }

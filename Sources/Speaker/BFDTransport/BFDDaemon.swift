@@ -5,39 +5,38 @@ package import Metrics
 import ServiceLifecycle
 import Synchronization
 
-/// Watches the paths to peers with BFD, and says when one breaks.
+/// Monitors the paths to peers with BFD and reports when they fail.
 ///
-/// ``SessionTable`` decides what to send and what a packet means. A thread of its own, in ``BFDLoop``, owns the table and
-/// every socket, so that no other work of the process delays a packet. Callers put their orders behind a lock and wake the
-/// thread.
+/// ``SessionTable`` implements the protocol. A dedicated thread, ``BFDLoop``, owns the table and all sockets, so that
+/// no other work in the process delays a packet. Callers store their requests under a lock and wake the thread.
 package final class BFDDaemon: Service {
   package struct Configuration: Sendable {
-    /// The network namespace of the sessions. Nil is that of the process.
+    /// The network namespace of the sessions. Defaults to the namespace of the process.
     package var namespace: NetworkNamespace?
-    /// Asks the kernel to run the thread before all ordinary ones, which needs SYS_NICE. Without that right, BFD runs at normal
+    /// Whether to request real-time scheduling for the thread. Without the SYS_NICE capability, it runs at normal
     /// priority.
     package var isRealTime = false
-    /// The time for which a port of another program must have been free before the sessions take it.
+    /// How long a port that another process was using must stay free before BFD binds it.
     package var portDelay = Duration.seconds(10)
 
     package init() {}
   }
 
-  /// The ways in which the sessions end.
+  /// How the sessions are shut down.
   package enum Ending: Hashable, Sendable {
-    /// Each peer is told AdminDown three times within 100 ms.
+    /// Each peer is sent AdminDown three times within 100 ms.
     case adminDown
     /// No further packets are sent.
     case silent
   }
 
   struct State {
-    /// Nil once the thread has taken them.
+    /// The pending settings, or nil once the thread has applied them.
     var settings: [SessionSettings]?
     var ending: Ending?
     var statuses: [SessionStatus] = []
     var isRunning = false
-    /// Callers that wait for the end of the thread.
+    /// The callers that are waiting for the thread to exit.
     var waiters: [CheckedContinuation<Void, Never>] = []
   }
 
@@ -51,14 +50,18 @@ package final class BFDDaemon: Service {
   private let observations: AsyncStream<Observation>
   let problemContinuation: AsyncStream<Void>.Continuation
 
-  /// An element when sockets of this end fail or work again: ``states`` has the details. For one consumer. Ends with ``run()``.
+  /// Yields when a local socket fails or recovers. ``states`` has the details.
+  ///
+  /// The stream supports one consumer and finishes when ``run()`` returns.
   package let problemChanges: AsyncStream<Void>
 
-  /// Sessions that came up or went down. For one consumer. It loses the oldest reports when it falls thousands behind;
-  /// ``states`` always has the present state. Ends with ``run()``.
+  /// Reports of sessions that came up or went down.
+  ///
+  /// The stream supports one consumer and finishes when ``run()`` returns. It drops the oldest reports if the consumer
+  /// falls thousands behind. ``states`` always has the current state.
   package let reports: AsyncStream<SessionReport>
 
-  /// Throws when the process has no descriptors left.
+  /// Creates the daemon. Throws if the process is out of file descriptors.
   package init(
     configuration: Configuration = Configuration(), logger: Logger,
     metricsFactory: any MetricsFactory
@@ -75,20 +78,22 @@ package final class BFDDaemon: Service {
       bufferingPolicy: .bufferingNewest(1024))
   }
 
-  /// Replaces the settings of all sessions. A session with the same key and kind keeps its state, also with other intervals.
-  /// Peers of removed sessions are told AdminDown, after which most routers end BGP, too.
+  /// Replaces the settings of all sessions.
+  ///
+  /// A session with the same key and kind keeps its state, even if its intervals change. Peers of removed sessions are
+  /// sent AdminDown, after which most routers also close the BGP session.
   package func setSessions(_ sessions: [SessionSettings]) {
     state.withLock { $0.settings = sessions }
     signal.wake()
   }
 
-  /// All sessions, by peer: at most a second old.
+  /// The status of all sessions, sorted by peer. It is at most one second old.
   package var states: [SessionStatus] { state.withLock { $0.statuses } }
 
-  /// Ends all sessions and ``run()``, and returns when that is done. A later ``run()`` returns at once.
+  /// Shuts down all sessions and waits for ``run()`` to return. A later call to ``run()`` returns immediately.
   ///
-  /// Where BGP leaves its routes to graceful restart, its connection ends first: routers that hear AdminDown before the FIN
-  /// drop the routes.
+  /// With BGP graceful restart, close the BGP connection first. Routers that receive AdminDown before the FIN drop the
+  /// routes.
   package func end(_ ending: Ending) async {
     await withCheckedContinuation { continuation in
       let isRunning = state.withLock { state in
@@ -100,9 +105,9 @@ package final class BFDDaemon: Service {
     }
   }
 
-  /// Runs until ``end(_:)`` is called, which a graceful shutdown does with AdminDown, or the task is cancelled. Runs once.
+  /// Runs until ``end(_:)`` is called, the task is canceled, or a graceful shutdown sends AdminDown. Call it only once.
   ///
-  /// Throws only when the thread cannot start. Errors of sockets are counted and do not end it.
+  /// Throws only if the thread cannot start. Socket errors are counted and do not stop the daemon.
   package func run() async throws {
     state.withLock { $0.isRunning = true }
     defer { finish() }

@@ -3,8 +3,9 @@ import LinuxNetwork
 import NetworkAddresses
 import Synchronization
 
-/// The thread of a ``BFDDaemon``: owns the sessions and their sockets. It waits only for packets, orders and the next
-/// deadline; ``BFDObserver`` writes logs and metrics.
+/// The thread of a ``BFDDaemon``, which owns the sessions and their sockets.
+///
+/// It blocks only to wait for packets, requests and the next deadline. ``BFDObserver`` writes the logs and metrics.
 final class BFDLoop {
   private let daemon: BFDDaemon
   private let poller: Poller
@@ -34,7 +35,8 @@ final class BFDLoop {
     while takeOrders() {
       let deadline = min(table.deadline ?? nextUpkeep, nextUpkeep)
       try poller.wait(timeout: deadline - ContinuousClock.now, into: &tokens)
-      // Packets that have arrived are read before timers run: a busy host must not take its own delay for a peer's silence.
+      // Read pending packets before running timers, so that a delay on a busy host is not mistaken for a failure of the
+      // peer.
       let now = ContinuousClock.now
       try poller.wait(timeout: .zero, into: &tokens)
       for token in tokens { read(token, &buffers) }
@@ -52,9 +54,9 @@ final class BFDLoop {
     }
   }
 
-  // MARK: Orders
+  // MARK: Requests
 
-  /// Returns whether the thread goes on.
+  /// Applies pending requests. Returns whether the thread should keep running.
   private func takeOrders() -> Bool {
     let (new, ending) = daemon.state.withLock { state in
       defer { state.settings = nil }
@@ -76,7 +78,7 @@ final class BFDLoop {
     return true
   }
 
-  /// Invites the peer to send echoes only where this host's kernel forwards, and so returns them.
+  /// Allows the peer to send echo packets only if IP forwarding is enabled, because the kernel loops them back.
   private func adapted(_ settings: SessionSettings) -> SessionSettings {
     guard settings.isEchoing else { return settings }
     var settings = settings

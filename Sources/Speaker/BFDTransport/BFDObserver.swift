@@ -3,11 +3,11 @@ import Logging
 import Metrics
 import NetworkAddresses
 
-/// An event of the thread, for logs and status.
+/// An event from the BFD thread, for logs and metrics.
 enum Observation: Sendable {
   case report(SessionReport)
   case statuses([SessionStatus], dropped: [DroppedPacket: Int])
-  /// The process lacks the right to run in real time.
+  /// The process lacks the capability for real-time scheduling.
   case missingRight(String)
 }
 
@@ -75,7 +75,7 @@ struct BFDObserver {
   }
 }
 
-/// The series of one session, under the names of upstream's FRR mode.
+/// The metric series of one session, named as in upstream's FRR mode.
 private struct SessionSeries {
   private let isUp: Gauge
   private let counters: [(Counter, (SessionCounters) -> Int)]
@@ -94,7 +94,7 @@ private struct SessionSeries {
       (counter("echo_packet_output"), { $0.echoPacketsSent }),
       (counter("session_up_events"), { $0.upEvents }),
       (counter("session_down_events"), { $0.downEvents }),
-      // bfdd notifies zebra; here the speaker's BGP gets these events.
+      // In FRR, bfdd notifies zebra. Here, the speaker's BGP implementation receives these events.
       (counter("zebra_notifications"), { $0.events }),
     ]
   }

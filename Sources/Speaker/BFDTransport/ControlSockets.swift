@@ -2,8 +2,10 @@ import BFD
 import LinuxNetwork
 import NetworkAddresses
 
-/// The UDP sockets for Control packets: listeners for all sessions of a kind, and a socket for each session to send from, as
-/// each session needs its own source port (RFC 5881 §4).
+/// The UDP sockets for Control packets.
+///
+/// Listeners are shared by all sessions of a kind. Each session sends from its own socket, because it needs its own
+/// source port (RFC 5881 §4).
 struct ControlSockets {
   struct ListenerKey: Hashable {
     var family: AddressFamily
@@ -15,7 +17,9 @@ struct ControlSockets {
     let key: ListenerKey
     let socket: DatagramSocket
 
-    /// - Parameter others: the listeners in other VRFs.
+    /// Opens a listener.
+    ///
+    /// - Parameter others: The listeners on the same port in other VRFs.
     init(_ key: ListenerKey, beside others: [Listener]) throws(LinuxError) {
       self.key = key
       let address: IPAddress = key.family == .ipv4 ? .v4(.unspecified) : .v6(.unspecified)
@@ -25,7 +29,7 @@ struct ControlSockets {
     }
   }
 
-  /// The kernel's errors for a session's packets.
+  /// The socket errors of a session.
   struct Faults {
     var count = 0
     /// The reason why the session cannot send or listen now.
@@ -49,10 +53,11 @@ struct ControlSockets {
 
   // MARK: Listening
 
-  /// Opens the listeners that sessions need, for both kinds, as the peer may choose, and closes all others.
+  /// Opens the listeners that the sessions need and closes all others. Both kinds are opened, since a peer may use
+  /// either.
   ///
-  /// - Parameter portDelay: the time for which a port of another program must have been free. A routing daemon that restarts
-  ///   needs its port again.
+  /// - Parameter portDelay: How long a port that another process was using must stay free before it is bound. A routing
+  ///   daemon that restarts needs its port back.
   mutating func listen(
     for sessions: [SessionKey], portDelay: Duration, now: ContinuousClock.Instant,
     _ poller: borrowing Poller
@@ -78,7 +83,7 @@ struct ControlSockets {
         if let obstacle = obstacles[key], obstacle.error.isAddressInUse {
           let start = obstacle.freeSince ?? now
           obstacles[key]?.freeSince = start
-          // Without a reference the socket closes.
+          // Dropping the listener closes its socket.
           guard now - start >= portDelay else { continue }
         }
         try poller.add(listener.socket.descriptor, token: nextToken)
@@ -92,12 +97,14 @@ struct ControlSockets {
     }
   }
 
-  /// The listener with a token; nil when it was closed in the same turn.
+  /// Returns the listener for a token, or nil if it was closed in the same loop iteration.
   func listener(_ token: UInt64) -> Listener? { listenersByToken[token] }
 
   // MARK: Sending
 
-  /// - Parameter key: of a session that has not sent yet.
+  /// Sends a packet from the session's socket.
+  ///
+  /// - Parameter key: The key of the session, which is needed for its first packet.
   mutating func send(
     _ packet: ControlPacket, session: UInt32, key: SessionKey?, kind: SessionKind
   ) {
@@ -130,8 +137,9 @@ struct ControlSockets {
   }
 }
 
-/// Sends the packets of one session, from one port. Its socket is opened when there is something to send, and again after an
-/// error: interfaces and addresses come and go.
+/// Sends the packets of one session from a fixed port.
+///
+/// The socket is opened on first use and reopened after an error, because interfaces and addresses can change.
 private final class Sender {
   let key: SessionKey
   private(set) var faults = ControlSockets.Faults()

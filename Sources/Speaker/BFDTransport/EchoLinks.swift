@@ -2,14 +2,14 @@ import BFD
 import LinuxNetwork
 import NetworkAddresses
 
-/// Sends and receives echo packets as whole frames, on the interfaces of the peers. Their Control packets supply the
-/// hardware addresses.
+/// Sends and receives echo packets as complete frames on the interfaces that lead to the peers. The MAC addresses are
+/// taken from the peers' Control packets.
 struct EchoLinks {
   private struct Key: Hashable {
     var interface: Int32
     var family: AddressFamily
 
-    /// Never equal to the small tokens of ``ControlSockets``.
+    /// The poller token, which never collides with the small tokens of ``ControlSockets``.
     var token: UInt64 {
       1 << 40 | UInt64(UInt32(bitPattern: interface)) << 1 | (family == .ipv6 ? 1 : 0)
     }
@@ -17,7 +17,7 @@ struct EchoLinks {
 
   private final class Link {
     let socket: PacketSocket
-    /// The last Control packet of each peer that is to get echoes.
+    /// The last Control packet from each peer to which echo packets are sent.
     var peers: [IPAddress: EchoFrame?] = [:]
     var isUsed = true
 
@@ -30,7 +30,7 @@ struct EchoLinks {
 
   private var links: [Key: Link] = [:]
 
-  /// Returns whether a packet was sent. That needs a Control packet of the peer first, for its hardware address.
+  /// Sends an echo packet and returns whether it was sent. This fails until a Control packet supplies the peer's MAC.
   mutating func send(
     session: UInt32, to peer: IPAddress, interface: Int32, _ poller: borrowing Poller
   ) -> Bool {
@@ -74,7 +74,7 @@ struct EchoLinks {
         return
       }
       for index in 0..<received.count {
-        // The peer's kernel has decremented the TTL at most once; a lower one means a forged frame.
+        // The peer's kernel decrements the TTL at most once, so a lower value indicates a forged frame.
         guard let frame = EchoFrame(decoding: received.frame(index)), frame.timeToLive >= 254
         else { continue }
         switch frame.content {

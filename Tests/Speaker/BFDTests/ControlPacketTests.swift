@@ -14,7 +14,7 @@ struct ControlPacketTests {
     }
   }
 
-  @Test func `Every field is where the RFC puts it`() throws {
+  @Test func `Every field is encoded at the position that the RFC specifies`() throws {
     var packet = ControlPacket(
       diagnostic: .neighborSignaledDown, state: .up, isPoll: true, detectMult: 5,
       myDiscr: 0x0102_0304, yourDiscr: 0x0506_0708, desiredMinTxInterval: 300_000,
@@ -42,7 +42,7 @@ struct ControlPacketTests {
       ([3: 25], .length), ([2: 0], .detectMult), ([1: 0xc1], .multipoint),
       ([1: 0xc4], .authentication), ([7: 0], .discriminator), ([11: 0], .discriminator),
     ] as [([Int: UInt8], DroppedPacket)])
-  func `A packet that breaks a rule is dropped for it`(
+  func `An invalid packet is dropped with the matching reason`(
     change: [Int: UInt8], reason: DroppedPacket
   ) {
     var bytes: [UInt8] = [0x20, 0xc0, 3, 24, 0, 0, 0, 1, 0, 0, 0, 2]
@@ -52,7 +52,7 @@ struct ControlPacketTests {
     #expect(throws: reason) { try ControlPacket(decoding: bytes.span.bytes) }
   }
 
-  @Test func `Only a session that is down may leave out the other discriminator`() throws {
+  @Test func `Your Discriminator may be zero only in the Down and AdminDown states`() throws {
     for state in BFDSessionState.allCases {
       var bytes: [UInt8] = []
       ControlPacket(state: state, myDiscr: 1, yourDiscr: 0).encode(into: &bytes)
@@ -61,7 +61,7 @@ struct ControlPacketTests {
     }
   }
 
-  @Test func `Truncated and arbitrary bytes are no trap`() throws {
+  @Test func `Truncated and random bytes do not crash the decoder`() throws {
     var bytes: [UInt8] = []
     ControlPacket(state: .up, myDiscr: 1, yourDiscr: 2).encode(into: &bytes)
     for length in 0..<bytes.count {
@@ -72,7 +72,7 @@ struct ControlPacketTests {
     for _ in 0..<100_000 {
       let count = Int.random(in: 0...40, using: &generator)
       var bytes = (0..<count).map { _ in UInt8.random(in: 0...255, using: &generator) }
-      // Far more get past the first checks.
+      // Fix the version and length so that more packets pass the first checks.
       if count > 3 { (bytes[0], bytes[3]) = (bytes[0] & 0x1f | 0x20, 24) }
       guard let packet = try? ControlPacket(decoding: bytes.span.bytes) else { continue }
       var again: [UInt8] = []

@@ -32,12 +32,12 @@ struct EchoFrameTests {
     }
   }
 
-  @Test func `An echo packet that came back is understood`() throws {
+  @Test func `A returned echo packet is decoded`() throws {
     let frame = try #require(Self.decode(Self.bytes(Self.returned)))
     #expect(frame.source == IPAddress("10.96.12.1"))
     #expect(frame.destination == frame.source)
     #expect(frame.timeToLive == 254)
-    // FRR has its discriminator at the same place.
+    // FRR puts its discriminator at the same offset.
     #expect(frame.content == .echo(session: 0x585a_7852))
   }
 
@@ -54,7 +54,7 @@ struct EchoFrameTests {
         + "fd9800000000000000000000000000010ec90ec900107d540108000012345678"
     ),
   ])
-  func `An echo packet goes to the peer's hardware and to the own address`(
+  func `An echo packet is sent to the peer's MAC address and the local IP address`(
     peer: String, own: String, expected: String
   ) throws {
     let heard = try Self.heard(peer, own)
@@ -65,7 +65,7 @@ struct EchoFrameTests {
     #expect(Self.decode(bytes) == frame)
   }
 
-  @Test func `Truncated and arbitrary frames are no trap`() {
+  @Test func `Truncated and random frames do not crash the decoder`() {
     let whole = Self.bytes(Self.returned)
     for length in 0..<whole.count {
       _ = Self.decode(Array(whole.prefix(length)))

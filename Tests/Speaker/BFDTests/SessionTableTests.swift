@@ -4,7 +4,7 @@ import Testing
 
 @testable import BFD
 
-/// A table on a clock that moves by hand.
+/// A session table with a manual clock.
 private struct Bench {
   var now = ContinuousClock.now
   var table = SessionTable()
@@ -19,7 +19,7 @@ private struct Bench {
     return actions
   }
 
-  /// Does all that is due up to a time from now.
+  /// Advances the clock and runs all timers that become due.
   mutating func advance(by duration: Duration = .zero) -> [Action] {
     var actions: [Action] = []
     let end = now + duration
@@ -62,7 +62,7 @@ extension [Action] {
 struct SessionTableTests {
   private static let settings = SessionSettings(SessionKey(peer: Bench.peer))
 
-  // MARK: Which session
+  // MARK: Session lookup
 
   @Test func `A first packet finds its session by address, later ones by discriminator`() throws {
     var bench = Bench()
@@ -76,7 +76,7 @@ struct SessionTableTests {
     #expect(bench.table.dropped == [.noSession: 3])
   }
 
-  @Test func `Local address, interface and VRF tell sessions to one peer apart`() {
+  @Test func `Sessions to one peer are distinguished by local address, interface and VRF`() {
     let other = IPAddress.v4(IPv4Address(rawValue: 0xc000_0203))
     var bench = Bench()
     bench.table.setInterfaces(["eth1": 3])
@@ -99,7 +99,7 @@ struct SessionTableTests {
 
   // MARK: TTL
 
-  @Test func `Over one hop only packets that nobody forwarded count`() throws {
+  @Test func `A single-hop session accepts only packets with TTL 255`() throws {
     var bench = Bench()
     _ = bench.set(Self.settings)
     #expect(bench.receive(.down, timeToLive: 254) == [])
@@ -110,7 +110,7 @@ struct SessionTableTests {
     #expect(bench.receive(.down) != [])
   }
 
-  @Test func `Over several hops any TTL counts, unless a minimum is set`() {
+  @Test func `A multihop session accepts any TTL unless a minimum is set`() {
     var settings = Self.settings
     settings.kind = .multihop
     var bench = Bench()
@@ -125,7 +125,7 @@ struct SessionTableTests {
 
   // MARK: Kind
 
-  @Test func `A session that is down speaks the kind that its peer speaks`() throws {
+  @Test func `A session that is down adopts the kind of its peer`() throws {
     var bench = Bench()
     _ = bench.set(Self.settings)
     #expect(bench.advance().kinds == [.singleHop])
@@ -134,15 +134,15 @@ struct SessionTableTests {
     _ = bench.receive(.up, kind: .multihop, timeToLive: 64, yourDiscr: own)
     #expect(bench.table.statuses.map(\.state) == [.up])
     #expect(bench.table.statuses.map(\.kind) == [.multihop])
-    // One that is up does not change its mind, whoever sends the other kind.
+    // A session that is up ignores packets of the other kind.
     #expect(bench.receive(.down, kind: .singleHop) == [])
     #expect(bench.table.dropped == [.otherKind: 1])
-    // The same settings again do not bring the old kind back.
+    // Applying the same settings again does not restore the configured kind.
     #expect(bench.set(Self.settings) == [])
     #expect(bench.table.statuses.map(\.kind) == [.multihop])
   }
 
-  @Test func `Another kind in the settings makes another session`() {
+  @Test func `Changing the configured kind replaces the session`() {
     var bench = Bench()
     _ = bench.set(Self.settings)
     _ = bench.advance()
@@ -155,9 +155,9 @@ struct SessionTableTests {
     #expect(bench.table.statuses.map(\.kind) == [.multihop])
   }
 
-  // MARK: Sessions that come and go
+  // MARK: Adding and removing sessions
 
-  @Test func `Other intervals leave a session up`() throws {
+  @Test func `Changing the intervals keeps a session up`() throws {
     var bench = Bench()
     _ = bench.set(Self.settings)
     _ = bench.advance()
@@ -170,7 +170,7 @@ struct SessionTableTests {
     #expect(bench.table.statuses.map(\.state) == [.up])
   }
 
-  @Test func `The peer of a removed session is told, and then forgotten`() {
+  @Test func `A removed session sends AdminDown and is then deleted`() {
     var bench = Bench()
     _ = bench.set(Self.settings)
     _ = bench.advance()
@@ -189,20 +189,20 @@ struct SessionTableTests {
     #expect(bench.table.deadline == nil)
   }
 
-  @Test func `A session that comes back is not hit by the end of the old one`() {
+  @Test func `Adding a session cancels the remaining AdminDown packets to its peer`() {
     var bench = Bench()
     _ = bench.set(Self.settings)
     _ = bench.advance()
     _ = bench.receive(.down)
     #expect(bench.set().sent.map(\.state) == [.adminDown])
-    // Under another key, but to the same peer.
+    // The new session has a different key but the same peer.
     let again = SessionSettings(SessionKey(peer: Bench.peer, local: Bench.own))
     #expect(bench.set(again).sent == [])
     #expect(bench.advance(by: .milliseconds(500)).sent.map(\.state) == [.down])
     #expect(bench.table.statuses.map(\.key) == [again.key])
   }
 
-  @Test func `Of two sessions with one key the first counts`() {
+  @Test func `The first of two sessions with the same key is used`() {
     var bench = Bench()
     var second = Self.settings
     second.detectMultiplier = 9
@@ -210,7 +210,7 @@ struct SessionTableTests {
     #expect(bench.advance().sent.map(\.detectMult) == [3])
   }
 
-  @Test func `Arbitrary packets are no trap and raise no session`() {
+  @Test func `Random packets cause no crash and at most two packets in response`() {
     var bench = Bench()
     _ = bench.set(Self.settings)
     let own = bench.advance().sent.first?.myDiscr ?? 0
@@ -232,7 +232,7 @@ struct SessionTableTests {
           source: Bench.peer, destination: Bench.own, kind: .singleHop, interface: 2,
           timeToLive: Bool.random(using: &generator) ? 255 : 1),
         now: bench.now, using: &bench.generator, into: &actions)
-      // Whatever the peer asks for, no packet causes more than an answer and a change of state.
+      // No packet triggers more than one response and one state change.
       #expect(actions.sent.count <= 2)
       _ = bench.advance(by: .microseconds(100))
     }
@@ -241,7 +241,7 @@ struct SessionTableTests {
 }
 
 struct DeadlineHeapTests {
-  @Test func `The earliest deadline comes first, whatever changes`() {
+  @Test func `The earliest deadline comes first after any sequence of updates`() {
     let start = ContinuousClock.now
     var generator = SeededGenerator(seed: 1)
     var heap = DeadlineHeap()

@@ -4,7 +4,7 @@ import Testing
 
 @testable import BFD
 
-/// One session on a clock that moves by hand.
+/// One session with a manual clock.
 private struct Bench {
   let start = ContinuousClock.now
   var now: ContinuousClock.Instant
@@ -21,7 +21,7 @@ private struct Bench {
     session = Session(settings, localDiscr: 1, now: now)
   }
 
-  /// Moves time on to the next deadline, or to a time before it, and does what is due.
+  /// Advances the clock to the next deadline, by at most `limit`, and runs the timers that are due.
   @discardableResult
   mutating func advance(atMost limit: Duration = .seconds(3600)) -> [Action] {
     now = min(session.deadline ?? now + limit, now + limit)
@@ -61,7 +61,7 @@ private struct Bench {
     return actions
   }
 
-  /// A session that has come up with the given peer and has ended its first poll.
+  /// Returns a session that is up and has completed its first poll.
   static func up(_ change: (inout SessionSettings) -> Void = { _ in }) -> Bench {
     var bench = Bench(change)
     bench.advance()
@@ -93,7 +93,7 @@ struct SessionTests {
 
     var testDescription: String { "\(from) receives \(received)" }
 
-    /// RFC 5880 §6.8.6, all of it.
+    /// Every transition of RFC 5880 §6.8.6.
     static let all: [Transition] = [
       .init(from: .down, received: .adminDown, to: .down),
       .init(from: .down, received: .down, to: .initialize),
@@ -121,12 +121,12 @@ struct SessionTests {
     ]
   }
 
-  @Test func `The table of states is complete`() {
+  @Test func `The transition table is complete`() {
     #expect(Transition.all.count == BFDSessionState.allCases.count * BFDSessionState.allCases.count)
   }
 
   @Test(arguments: Transition.all)
-  func `Each state answers each state`(transition: Transition) {
+  func `Each state handles each received state`(transition: Transition) {
     var bench = Bench()
     bench.advance()
     switch transition.from {
@@ -142,7 +142,7 @@ struct SessionTests {
     #expect(bench.session.sessionState == transition.to)
     #expect(actions.events == [transition.event].compactMap { $0 })
     #expect(bench.session.localDiag == transition.diagnostic)
-    // The peer hears of a change at once, and of nothing else.
+    // A packet is sent immediately if and only if the state changed.
     #expect(
       actions.packets.map(\.state) == (transition.from == transition.to ? [] : [transition.to]))
   }
@@ -152,7 +152,7 @@ struct SessionTests {
     (.pathDown, .neighborSignaledDown), (.none, .neighborRestarted),
     (.neighborSignaledDown, .neighborRestarted),
   ])
-  func `A peer that is down says whether the path is broken`(
+  func `The peer's diagnostic determines the down reason`(
     diagnostic: Diagnostic, reason: DownReason
   ) {
     var bench = Bench()
@@ -162,7 +162,7 @@ struct SessionTests {
   }
 
   @Test(arguments: [BFDSessionState.initialize, .up])
-  func `Silence ends a session that has begun`(state: BFDSessionState) {
+  func `A session in Init or Up goes down when the detection time expires`(state: BFDSessionState) {
     var bench = Bench()
     bench.advance()
     bench.receive(state == .up ? .initialize : .down)
@@ -172,13 +172,13 @@ struct SessionTests {
     #expect(bench.now == heard + .milliseconds(900))
     #expect(actions.events == (state == .up ? [.down(.detectionTimeExpired)] : []))
     #expect(actions.packets.first?.diagnostic == .detectionTimeExpired)
-    // §6.8.1: a peer that is not heard is forgotten.
+    // §6.8.1: the remote discriminator is cleared when the detection time expires.
     #expect(actions.packets.first?.yourDiscr == 0)
   }
 
-  // MARK: Pace
+  // MARK: Transmit intervals
 
-  @Test func `A session that is not up sends once a second, less up to a quarter`() {
+  @Test func `A session that is not up sends every second with up to 25 percent jitter`() {
     var bench = Bench()
     bench.advance()
     #expect(bench.now == bench.start)
@@ -190,7 +190,7 @@ struct SessionTests {
     }
   }
 
-  @Test func `Where one missing packet ends the session, packets come a tenth earlier`() {
+  @Test func `A detect multiplier of 1 shortens the interval by at least 10 percent`() {
     var bench = Bench { $0.detectMultiplier = 1 }
     bench.advance()
     for _ in 0..<200 {
@@ -200,7 +200,7 @@ struct SessionTests {
     }
   }
 
-  /// The peer counts on the new interval from the moment at which it hears of it.
+  /// The peer expects the new interval as soon as it is advertised.
   @Test func `The first packet after coming up does not wait for the slow timer`() {
     var bench = Bench()
     bench.advance()
@@ -213,22 +213,23 @@ struct SessionTests {
     #expect(bench.now - last <= .milliseconds(300))
   }
 
-  @Test func `When the peer takes packets faster, a running timer is shortened`() throws {
+  @Test func `A running timer is shortened when the peer accepts a shorter interval`() throws {
     var bench = Bench.up { $0.transmitInterval = .milliseconds(50) }
     bench.receive(.up, receive: 2_000_000)
     bench.advance(atMost: .milliseconds(100))
     bench.receive(.up, receive: 300_000)
     let next = try #require(bench.session.timing.nextTransmission)
     #expect((.milliseconds(225)...(.milliseconds(300))).contains(next - bench.start))
-    // If the new interval has already passed, it is sent as soon as can be.
+    // If the new interval has already elapsed, the packet is sent immediately.
     bench.receive(.up, receive: 2_000_000)
     bench.advance(atMost: .milliseconds(500))
     bench.receive(.up, receive: 300_000)
     #expect(bench.session.timing.nextTransmission == bench.now)
   }
 
-  /// FRR's detection time shrinks with the first packet that says so; some peers send the next one at their old pace.
-  @Test func `A peer that promises to send faster gets time for its first packet`() {
+  /// FRR shortens its detection time with the first packet that advertises a shorter interval, but some peers send the
+  /// next packet at the old interval.
+  @Test func `A peer that advertises a shorter interval gets extra time for its next packet`() {
     var bench = Bench()
     bench.advance()
     bench.receive(.initialize, transmit: 1_000_000)
@@ -246,12 +247,12 @@ struct SessionTests {
 
   // MARK: Negotiation
 
-  @Test func `A poll goes on until it is answered, and a poll is answered at once`() {
+  @Test func `A poll continues until Final arrives and a received poll gets Final immediately`() {
     var bench = Bench()
     bench.advance()
     #expect(bench.receive(.initialize).packets.map(\.isPoll) == [true])
     #expect(bench.advance().packets.map(\.isPoll) == [true])
-    // Both poll at once: the answer carries no poll.
+    // When both ends poll at the same time, the response does not have the Poll bit.
     let answer = bench.receive(.up, isPoll: true).packets
     #expect(answer.map(\.isFinal) == [true])
     #expect(answer.map(\.isPoll) == [false])
@@ -260,7 +261,7 @@ struct SessionTests {
     #expect(bench.advance().packets.map(\.isPoll) == [false])
   }
 
-  @Test func `Sending more slowly waits until the peer knows`() throws {
+  @Test func `A longer transmit interval takes effect after the poll`() throws {
     var bench = Bench.up()
     let news = bench.update { $0.transmitInterval = .seconds(2) }.packets
     #expect(news.map(\.desiredMinTxInterval) == [2_000_000])
@@ -273,14 +274,14 @@ struct SessionTests {
     #expect(next - bench.now >= .milliseconds(1500))
   }
 
-  @Test func `Hearing more often counts once the peer knows`() {
+  @Test func `A shorter receive interval takes effect after the poll`() {
     var bench = Bench.up { $0.receiveInterval = .seconds(1) }
     #expect(bench.session.detectionTime == .seconds(3))
     _ = bench.update { $0.receiveInterval = .milliseconds(100) }
     #expect(bench.session.detectionTime == .seconds(3))
     bench.receive(.up, transmit: 100_000, isFinal: true)
     #expect(bench.session.detectionTime == .milliseconds(300))
-    // Hearing less often counts at once.
+    // A longer receive interval takes effect immediately.
     _ = bench.update { $0.receiveInterval = .seconds(2) }
     #expect(bench.session.detectionTime == .seconds(6))
   }
@@ -296,12 +297,12 @@ struct SessionTests {
     #expect(!bench.session.timing.isPolling)
   }
 
-  @Test func `The same settings again say nothing`() {
+  @Test func `Applying unchanged settings sends nothing`() {
     var bench = Bench.up()
     #expect(bench.update { _ in } == [])
   }
 
-  @Test func `The longer of both wishes counts, for sending and for waiting`() {
+  @Test func `The longer of both ends' intervals is used for sending and for detection`() {
     var bench = Bench.up {
       $0.transmitInterval = .milliseconds(100)
       $0.receiveInterval = .milliseconds(200)
@@ -316,7 +317,7 @@ struct SessionTests {
 
   // MARK: Roles
 
-  @Test func `A passive end waits for the peer, again after each silence`() {
+  @Test func `A passive end waits for the peer initially and after each timeout`() {
     var bench = Bench { $0.isPassive = true }
     #expect(bench.session.deadline == nil)
     #expect(bench.receive(.down, yourDiscr: 0).packets.map(\.state) == [.initialize])
@@ -325,7 +326,7 @@ struct SessionTests {
     #expect(bench.session.deadline == nil)
   }
 
-  @Test func `A peer that wants silence gets answers only`() {
+  @Test func `A peer that requests no periodic packets gets only poll responses`() {
     var bench = Bench.up()
     bench.receive(.up, receive: 0)
     #expect(bench.advance().events == [.down(.detectionTimeExpired)])
@@ -337,7 +338,7 @@ struct SessionTests {
 
   // MARK: Leaving
 
-  @Test func `AdminDown is said three times within 100 ms`() {
+  @Test func `AdminDown is sent three times within 100 ms`() {
     var bench = Bench.up()
     bench.session.leave(now: bench.now)
     let begin = bench.now
@@ -352,7 +353,7 @@ struct SessionTests {
     #expect(bench.session.deadline == nil)
   }
 
-  @Test func `Nothing is said to a peer that was never heard`() {
+  @Test func `AdminDown is not sent to an unknown peer`() {
     var bench = Bench()
     bench.advance()
     bench.session.leave(now: bench.now)
@@ -369,12 +370,12 @@ struct SessionTests {
 
   private func hasEcho(_ actions: [Action]) -> Bool { actions.contains(.sendEcho(session: 1)) }
 
-  @Test func `Echoes are sent where both ends want them`() {
+  @Test func `Echo packets are sent only if both ends enable them`() {
     var bench = echoing()
     #expect(hasEcho(bench.advance()))
     var last = bench.now
     repeat {} while !hasEcho(bench.advance())
-    // 50 ms are wished here, 20 ms are possible there.
+    // The local interval is 50 ms, and the peer's minimum is 20 ms.
     #expect((.milliseconds(37)...(.milliseconds(50))).contains(bench.now - last))
     bench.receive(.up, echo: 0)
     last = bench.now
@@ -384,7 +385,7 @@ struct SessionTests {
     #expect(!hasEcho(bench.advance()))
   }
 
-  @Test func `Echoes that stop coming back end the session`() {
+  @Test func `The session goes down when echo packets stop returning`() {
     var bench = echoing()
     bench.advance()
     bench.session.receivedEcho(now: bench.now)
@@ -399,7 +400,7 @@ struct SessionTests {
     #expect(bench.session.localDiag == .echoFailed)
   }
 
-  @Test func `Echoes that never came back, or never left, prove nothing`() {
+  @Test func `Echo packets that never returned or were not sent do not take the session down`() {
     var bench = echoing()
     for round in 0..<100 {
       bench.receive(.up, echo: 20_000)

@@ -3,20 +3,20 @@ import SeededRandomness
 
 @testable import BFD
 
-/// Two ends with a path between them, on a virtual clock. Everything follows from the seed.
+/// Two ends connected by a path, on a virtual clock. The seed determines the whole run.
 struct Simulation {
   typealias Instant = ContinuousClock.Instant
 
-  /// A table with one session, and the table's life.
+  /// One end: a table with one session, and the state of its process.
   struct End {
     var address: IPAddress
     var settings: SessionSettings
     var table = SessionTable()
     var isAlive = true
-    /// When the last packet came that counts.
+    /// When the last packet arrived.
     var lastHeard: Instant?
     var state = BFDSessionState.down
-    /// No packet arrives before.
+    /// The earliest time at which the next packet can arrive.
     fileprivate var nextArrival: Instant?
   }
 
@@ -24,7 +24,7 @@ struct Simulation {
     var time: Instant
     var end: Int
     var event: SessionReport.Event
-    /// Since the last packet from the other end.
+    /// The time since the last packet from the other end.
     var silence: Duration
   }
 
@@ -39,15 +39,17 @@ struct Simulation {
   private(set) var now: Instant
   private(set) var ends: [End]
   private(set) var events: [Event] = []
-  /// Of a thousand packets.
+  /// The number of packets lost per thousand.
   var lossPerMille = 0
   var isCut = false
-  /// One way.
+  /// The one-way delay in microseconds.
   var delay: ClosedRange<Int> = 10...1_000
   var generator: SeededGenerator
   private var flights: [Flight] = []
 
-  /// - Parameter change: gives both ends their settings.
+  /// Creates both ends.
+  ///
+  /// - Parameter change: Called once per end to adjust its settings.
   init(seed: UInt64, _ change: (inout SessionSettings, inout SeededGenerator) -> Void) {
     generator = SeededGenerator(seed: seed)
     now = start
@@ -61,7 +63,7 @@ struct Simulation {
     for index in 0...1 { apply(index) }
   }
 
-  /// Gives an end its settings, whatever it had before.
+  /// Applies the current settings of an end to its table.
   private mutating func apply(_ index: Int) {
     var actions: [Action] = []
     ends[index].table.setSessions(
@@ -74,7 +76,7 @@ struct Simulation {
     apply(index)
   }
 
-  /// The process dies without a word.
+  /// Kills the process without sending AdminDown.
   mutating func kill(_ index: Int) {
     ends[index].isAlive = false
     ends[index].table = SessionTable()
@@ -129,7 +131,7 @@ struct Simulation {
         var bytes: [UInt8] = []
         packet.encode(into: &bytes)
         let delay = Duration.microseconds(Int.random(in: delay, using: &generator))
-        // A flow keeps its order.
+        // Packets in one direction are not reordered.
         let arrival = max(now + delay, ends[1 - index].nextArrival ?? now)
         ends[1 - index].nextArrival = arrival + .microseconds(1)
         flights.append(
@@ -152,7 +154,7 @@ struct Simulation {
 
   var downs: [Event] { events.filter { $0.event != .up } }
 
-  /// How long an end takes to notice silence: what the other end promised.
+  /// Returns the detection time of an end, as negotiated with the other end.
   func detectionTime(_ index: Int) -> Duration {
     max(ends[index].settings.receiveInterval, ends[1 - index].settings.transmitInterval)
       * Int(ends[1 - index].settings.detectMultiplier)

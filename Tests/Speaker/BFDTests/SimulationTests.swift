@@ -3,7 +3,7 @@ import Testing
 
 @testable import BFD
 
-/// Two sessions against each other, for many seeds.
+/// Two sessions connected to each other, with many seeds.
 struct SimulationTests {
   private static func randomize(
     _ settings: inout SessionSettings, _ generator: inout SeededGenerator
@@ -13,7 +13,7 @@ struct SimulationTests {
     settings.detectMultiplier = .random(in: 1...5, using: &generator)
   }
 
-  @Test func `Sessions come up within two seconds and stay up, whatever both ends want (long)`() {
+  @Test func `Sessions come up within two seconds and stay up with any settings (long)`() {
     for seed in 0..<1_000 as Range<UInt64> {
       var simulation = Simulation(seed: seed) { Self.randomize(&$0, &$1) }
       simulation.run(for: .seconds(2)) { $0.isUp }
@@ -49,11 +49,11 @@ struct SimulationTests {
         #expect(down.silence >= simulation.detectionTime(down.end), "seed \(seed)")
       }
     }
-    // It does happen, or this shows nothing.
+    // Make sure that sessions did go down, or the test would prove nothing.
     #expect(downs > 100)
   }
 
-  @Test func `A cut path is noticed by both ends in time, and mended`() {
+  @Test func `Both ends detect a broken path in time and recover when it is restored`() {
     for seed in 0..<500 as Range<UInt64> {
       var simulation = Simulation(seed: seed) { Self.randomize(&$0, &$1) }
       simulation.run(for: .seconds(20))
@@ -74,7 +74,7 @@ struct SimulationTests {
     }
   }
 
-  @Test func `An end that restarts is noticed at once and taken back`() {
+  @Test func `A restarted peer is detected immediately and the session recovers`() {
     for seed in 0..<500 as Range<UInt64> {
       var simulation = Simulation(seed: seed) { Self.randomize(&$0, &$1) }
       simulation.run(for: .seconds(20))
@@ -90,7 +90,7 @@ struct SimulationTests {
     }
   }
 
-  @Test func `Ends that speak different kinds meet (long)`() {
+  @Test func `Ends that are configured with different kinds converge (long)`() {
     for seed in 0..<1_000 as Range<UInt64> {
       var kinds: [SessionKind] = [.singleHop, .multihop]
       var simulation = Simulation(seed: seed) { settings, _ in settings.kind = kinds.removeFirst() }
@@ -103,9 +103,9 @@ struct SimulationTests {
   }
 }
 
-/// What the ends of recorded sessions heard, told to a session of ours: it comes to the same conclusions as the router did.
+/// Replays recorded packets to our implementation, which must make the same state changes as the recorded router.
 struct ReplayTests {
-  /// Plays the packets to an address within a span of time, and returns when the session came up or went down.
+  /// Replays the packets sent to an address in a time range, and returns when the session came up or went down.
   private func replay(
     _ name: String, to address: String, from begin: Double, until end: Double,
     _ change: (inout SessionSettings) -> Void = { _ in }
@@ -114,7 +114,7 @@ struct ReplayTests {
       "\($0.destination)" == address && $0.time >= .seconds(begin)
     }
     let first = try #require(packets.first)
-    // The discriminator that the router had, as the packets name it.
+    // Use the recorded router's discriminator, which the packets refer to.
     let named = packets.compactMap { try? ControlPacket(decoding: $0.payload.span.bytes).yourDiscr }
     var settings = SessionSettings(
       SessionKey(peer: first.source), kind: first.port == 3784 ? .singleHop : .multihop)
@@ -149,7 +149,7 @@ struct ReplayTests {
     return events
   }
 
-  @Test func `AdminDown and return`() throws {
+  @Test func `The peer sends AdminDown and comes back`() throws {
     let events = try replay("frr-single-hop", to: "10.96.12.2", from: 2.6, until: 24) {
       $0.receiveInterval = .seconds(1)
     }
@@ -163,11 +163,11 @@ struct ReplayTests {
       $0.receiveInterval = .milliseconds(150)
     }
     #expect(events.map(\.event) == [.up, .down(.detectionTimeExpired), .up])
-    // FRR noticed it at 25.64.
+    // FRR detected the failure at 25.64 s.
     #expect(zip(events.map(\.seconds), [20.23, 25.64, 30.27]).allSatisfy { abs($0 - $1) < 0.1 })
   }
 
-  @Test func `BIRD speaks multihop on one link`() throws {
+  @Test func `BIRD uses multihop on a shared link`() throws {
     let events = try replay("bird-multihop", to: "10.77.0.1", from: 5.5, until: 8.5)
     #expect(events.map(\.event) == [.up])
   }

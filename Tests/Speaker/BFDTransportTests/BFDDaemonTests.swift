@@ -7,7 +7,7 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// Two speakers against each other, on a real link.
+/// Two BFD daemons connected by a real link.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(2)))
 struct BFDSpeakerNamespaceTests {
   private func withBothEnds(
@@ -22,7 +22,7 @@ struct BFDSpeakerNamespaceTests {
   }
 
   @Test(arguments: [("192.0.2.1", "192.0.2.2"), ("fd00::1", "fd00::2")])
-  func `A link that goes down takes the session with it, and brings it back`(
+  func `The session goes down and comes back up with its link`(
     near: String, far: String
   ) async throws {
     try await BFDLink.with { link in
@@ -34,7 +34,7 @@ struct BFDSpeakerNamespaceTests {
         #expect(await node.next() == .down(.detectionTimeExpired))
         #expect(node.speaker.states.map(\.diagnostic) == [.detectionTimeExpired])
         try await link.router.ip("link", "set", "b0", "up")
-        // The kernel took the IPv6 address with the link.
+        // The kernel removed the IPv6 address when the link went down.
         try await link.router.ip("addr", "replace", "fd00::2/64", "dev", "b0", "nodad")
         #expect(await node.next() == .up)
         try await TestProcess.until("metrics") {
@@ -42,7 +42,7 @@ struct BFDSpeakerNamespaceTests {
         }
         #expect(try node.counter("session_down_events", peer: far) == 1)
         #expect(try node.counter("zebra_notifications", peer: far) == 3)
-        // A session can be up after its peer's first packet; more follow while it lasts.
+        // A session can be up after the first packet from its peer, so wait for more.
         try await TestProcess.until("packets") {
           try node.counter("control_packet_input", peer: far) > 3
         }
@@ -50,7 +50,7 @@ struct BFDSpeakerNamespaceTests {
     }
   }
 
-  @Test func `Link-local peers are found behind their interface`() async throws {
+  @Test func `Link-local peers are reached through their interface`() async throws {
     try await BFDLink.with { link in
       try await withBothEnds(
         link, try session("fe80::ff:fe00:2", interface: "a0"),
@@ -61,7 +61,7 @@ struct BFDSpeakerNamespaceTests {
     }
   }
 
-  @Test func `An address that comes late is waited for`() async throws {
+  @Test func `A session comes up once its local address is added`() async throws {
     try await BFDLink.with { link in
       try await withBothEnds(
         link, try session(local: "192.0.2.77"), try session("192.0.2.77")
@@ -76,7 +76,7 @@ struct BFDSpeakerNamespaceTests {
     }
   }
 
-  /// Has the port of BFD on a node while `body` runs.
+  /// Occupies the BFD port on a node while `body` runs.
   private func withPort<Result>(
     of node: TestNamespace, _ body: () async throws -> Result
   ) async throws -> Result {
@@ -104,7 +104,7 @@ struct BFDSpeakerNamespaceTests {
 
   private static let takenPort = "UDP port 3784"
 
-  @Test func `A port that another process has is named, and waited for`() async throws {
+  @Test func `A port in use is reported and bound once it is free`() async throws {
     try await BFDLink.with { link in
       try await RunningSpeaker.with(in: link.router, [try session("192.0.2.1")]) { _ in
         try await withSpeakerWithoutPort(link, portDelay: .zero) { node in
@@ -115,17 +115,17 @@ struct BFDSpeakerNamespaceTests {
     }
   }
 
-  @Test func `A program that restarts finds its port free`() async throws {
+  @Test func `A process that restarts can bind its port again`() async throws {
     try await BFDLink.with { link in
       try await withSpeakerWithoutPort(link, portDelay: .seconds(60)) { _ in
-        // The speaker looks at the port once a second.
+        // The daemon checks the port once per second.
         try await Task.sleep(for: .milliseconds(1500))
         try await withPort(of: link.node) {}
       }
     }
   }
 
-  /// Runs `body` with a speaker that found its port taken, once the port is free.
+  /// Starts a daemon while its port is in use, frees the port, and then runs `body`.
   private func withSpeakerWithoutPort(
     _ link: BFDLink, portDelay: Duration, _ body: (RunningSpeaker) async throws -> Void
   ) async throws {
@@ -139,7 +139,7 @@ struct BFDSpeakerNamespaceTests {
     }
   }
 
-  @Test func `Without sessions no port is taken`() async throws {
+  @Test func `No port is bound without sessions`() async throws {
     try await BFDLink.with { link in
       let sockets = { try await link.node.run("ss", "-Hlun") }
       try await RunningSpeaker.with(in: link.node, []) { node in
@@ -151,7 +151,7 @@ struct BFDSpeakerNamespaceTests {
     }
   }
 
-  @Test func `Other intervals and the end of a session reach the peer`() async throws {
+  @Test func `Interval changes and session removal reach the peer`() async throws {
     try await BFDLink.with { link in
       try await withBothEnds(link, try session(), try session("192.0.2.1")) { node, router in
         #expect(await router.next() == .up)
@@ -166,9 +166,9 @@ struct BFDSpeakerNamespaceTests {
     }
   }
 
-  @Test func `Packets without effect are counted, and named in the status`() async throws {
+  @Test func `Dropped packets are counted and shown in the status`() async throws {
     try await BFDLink.with { link in
-      // Over several hops, one end asks for the same link, and the other sends by a router.
+      // One multihop end requires TTL 255, and the other end's packets are rewritten as if they had been routed.
       let strict = try session(kind: .multihop) { $0.minimumTimeToLive = 255 }
       try await link.node.run(
         "nft",
@@ -187,7 +187,7 @@ struct BFDSpeakerNamespaceTests {
 }
 
 struct BFDDaemonTests {
-  @Test func `A speaker that ends before it runs does not run`() async throws {
+  @Test func `A daemon that is stopped before it starts does not run`() async throws {
     let speaker = try BFDDaemon(
       logger: Logger(label: "bfd") { _ in SwiftLogNoOpLogHandler() },
       metricsFactory: NOOPMetricsHandler.instance)

@@ -34,7 +34,7 @@ struct BFDLink {
   }
 }
 
-/// A speaker that runs while a test looks at it.
+/// A running BFD daemon under test.
 struct RunningSpeaker {
   let speaker: BFDDaemon
   let metrics: TestMetrics
@@ -65,7 +65,7 @@ struct RunningSpeaker {
     return nil
   }
 
-  /// Asks for the states again and again.
+  /// Polls the session states until a condition holds.
   func until(_ what: String, _ holds: ([SessionStatus]) -> Bool) async throws {
     try await TestProcess.until(what) { holds(speaker.states) }
   }
@@ -101,9 +101,9 @@ func session(
   return settings
 }
 
-/// BFD of a real router.
+/// The BFD implementation of a real router.
 struct Router {
-  /// How to ask it.
+  /// Runs a command in the router's CLI and returns the output.
   let ask: @Sendable (String) async throws -> String
 
   /// FRR's `bfdd`, with the lines that follow `bfd` in its configuration.
@@ -117,7 +117,7 @@ struct Router {
     try FileManager.default.createDirectory(
       atPath: folder, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(atPath: folder) }
-    // The daemons become this user.
+    // The daemons drop privileges to this user.
     try await TestProcess.run("chown", "frr:frr", folder)
     let file = "\(folder)/frr.conf"
     try "bfd\n\(configuration)\n".write(toFile: file, atomically: true, encoding: .utf8)

@@ -3,10 +3,10 @@ import BFDTransport
 import NamespaceTesting
 import Testing
 
-/// Peers in a VRF (a routing table of its own) of the node.
+/// Peers in a VRF of the node, which has a separate routing table.
 @Suite(.tags(.namespaces), .needsNamespaces, .needsVRFs, .timeLimit(.minutes(2)))
 struct BFDVRFTests {
-  @Test func `Peers may be in a VRF, beside those that are in none`() async throws {
+  @Test func `Peers in a VRF work alongside peers outside it`() async throws {
     try await BFDLink.with { link in
       try await link.node.addVRF("red")
       try await TestNamespace.connect(

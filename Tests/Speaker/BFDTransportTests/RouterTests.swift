@@ -9,7 +9,7 @@ import Testing
 struct RouterNamespaceTests {
   private static let fast = "receive-interval 50\n transmit-interval 50\n detect-multiplier 3"
 
-  @Test func `FRR: up, other intervals, killed, back`() async throws {
+  @Test func `FRR: the session survives new intervals and recovers after a restart`() async throws {
     try await BFDLink.with { link in
       try await RunningSpeaker.with(in: link.node, [try session()]) { node in
         try await Router.frr(in: link.router, " peer 192.0.2.1\n  \(Self.fast)") { router in
@@ -52,7 +52,7 @@ struct RouterNamespaceTests {
 
   @Test func `FRR: both ends echo`() async throws {
     try await BFDLink.with { link in
-      // Three echoes take 150 ms, for which a busy machine may stop either end.
+      // Three echoes take 150 ms, and a busy machine can stall either end for that long.
       let settings = try session { ($0.isEchoing, $0.detectMultiplier) = (true, 30) }
       let peer = " peer 192.0.2.1\n  echo-mode\n  detect-multiplier 30"
       try await RunningSpeaker.with(in: link.node, [settings]) { node in
@@ -67,7 +67,7 @@ struct RouterNamespaceTests {
             return (Int(rest.prefix { $0.isNumber }) ?? 0) > 20
           }
           #expect(node.speaker.states.first?.counters.downEvents == 0)
-          // The router's kernel returns nothing any more, while Control packets still come.
+          // The router's kernel stops looping back echo packets, while Control packets still arrive.
           try await link.router.run("sh", "-c", "echo 0 > /proc/sys/net/ipv4/ip_forward")
           #expect(await node.next() == .down(.echoFailed))
         }
@@ -75,7 +75,7 @@ struct RouterNamespaceTests {
     }
   }
 
-  @Test func `FRR: over a router`() async throws {
+  @Test func `FRR: multihop through a router`() async throws {
     try await BFDLink.with { link in
       try await TestNamespace.with { far in
         try await TestNamespace.connect(
@@ -98,7 +98,7 @@ struct RouterNamespaceTests {
     }
   }
 
-  @Test func `FRR: the end is told`() async throws {
+  @Test func `FRR: AdminDown is sent on shutdown`() async throws {
     try await BFDLink.with { link in
       try await Router.frr(in: link.router, " peer 192.0.2.1") { router in
         try await RunningSpeaker.with(in: link.node, [try session()]) { node in
@@ -114,8 +114,8 @@ struct RouterNamespaceTests {
     }
   }
 
-  /// FRR shortens its detection time with the first fast packet, and counts on the next one.
-  @Test func `FRR: of 200 starts not one goes down again`() async throws {
+  /// FRR shortens its detection time on the first fast packet and expects the next one on time.
+  @Test func `FRR: no session flaps in 200 starts`() async throws {
     try await BFDLink.with { link in
       let hosts = 11...60
       for host in hosts { try await link.node.ip("addr", "add", "192.0.2.\(host)/24", "dev", "a0") }
@@ -129,7 +129,7 @@ struct RouterNamespaceTests {
             }
           }
           try await RunningSpeaker.with(in: link.node, sessions) { node in
-            // In the faulty case it took 0.9 s after coming up, which are three packets.
+            // The bug took a session down 0.9 s, or three packets, after it came up.
             try await node.until("all sessions are up for a while") { states in
               states.allSatisfy {
                 $0.counters.upEvents > 0 && $0.counters.controlPacketsReceived > 12
@@ -144,7 +144,7 @@ struct RouterNamespaceTests {
   }
 
   @Test(arguments: ["192.0.2.1", "fd00::1"])
-  func `BIRD: up, killed`(address: String) async throws {
+  func `BIRD: the session comes up and detects a crash`(address: String) async throws {
     try await BFDLink.with { link in
       let peer = address.contains(":") ? "fd00::2" : "192.0.2.2"
       try await RunningSpeaker.with(in: link.node, [try session(peer)]) { node in
@@ -161,8 +161,8 @@ struct RouterNamespaceTests {
     }
   }
 
-  /// What BIRD does for iBGP on one link.
-  @Test func `BIRD: speaks multihop with TTL 64 to a session of single hop`() async throws {
+  /// BIRD behaves like this for iBGP on a shared link.
+  @Test func `BIRD: a single-hop session adopts multihop with TTL 64`() async throws {
     try await BFDLink.with { link in
       try await RunningSpeaker.with(in: link.node, [try session()]) { node in
         try await Router.bird(
