@@ -1,6 +1,6 @@
 package import NetworkAddresses
 
-/// An ARP packet for IPv4 over Ethernet (RFC 826), 28 bytes behind the Ethernet header:
+/// An ARP packet for IPv4 over Ethernet (RFC 826). It occupies 28 bytes after the Ethernet header:
 ///
 /// | Bytes | Field |
 /// |---|---|
@@ -32,7 +32,7 @@ package struct ARPPacket: Hashable, Sendable {
 
   package enum DecodingError: Error, Hashable, Sendable {
     case truncated(actual: Int)
-    /// The hardware is not Ethernet, the protocol is not IPv4, or the lengths of addresses are wrong.
+    /// The hardware type is not Ethernet, the protocol is not IPv4, or an address length is wrong.
     case notEthernetIPv4
   }
 
@@ -47,7 +47,7 @@ package struct ARPPacket: Hashable, Sendable {
     self.targetProtocolAddress = targetProtocolAddress
   }
 
-  /// Reads what follows the Ethernet header. Padding behind the packet is ignored.
+  /// Decodes the payload that follows the Ethernet header. Trailing padding is ignored.
   package init(decoding payload: RawSpan) throws(DecodingError) {
     guard payload.byteCount >= Self.length, let types = payload.networkUInt32(at: 0),
       let lengths = payload.networkUInt16(at: 4), let operation = payload.networkUInt16(at: 6),
@@ -73,9 +73,9 @@ package struct ARPPacket: Hashable, Sendable {
     bytes.append(targetProtocolAddress)
   }
 
-  /// Appends a whole frame, padded to the shortest that Ethernet allows.
+  /// Appends a complete frame, padded to the minimum Ethernet frame length.
   ///
-  /// - Parameter source: the source of the frame; nil for the sender of the packet.
+  /// - Parameter source: The source MAC address of the frame. Defaults to the sender of the packet.
   package func encodeFrame(
     from source: MACAddress? = nil, to destination: MACAddress, into bytes: inout [UInt8]
   ) {
@@ -91,7 +91,7 @@ package struct ARPPacket: Hashable, Sendable {
 }
 
 extension ARPPacket {
-  /// The answer to a request: the owner of the wanted address tells the requester (RFC 826, packet reception).
+  /// Returns the reply that the owner of the requested address sends (RFC 826, "Packet Reception").
   package func reply(from owner: MACAddress) -> ARPPacket {
     ARPPacket(
       operation: .reply, senderHardwareAddress: owner,
@@ -99,8 +99,9 @@ extension ARPPacket {
       targetProtocolAddress: senderProtocolAddress)
   }
 
-  /// Gratuitous ARP (RFC 5227 §1.2, §3): sender and target are the announced address. Hosts differ in which of the two
-  /// operations they learn from, so both are sent.
+  /// Returns a gratuitous ARP packet, whose sender and target are both the announced address (RFC 5227 §1.2, §3).
+  ///
+  /// Hosts differ in whether they learn from requests or from replies, so both operations are sent.
   package static func gratuitous(
     _ operation: Operation, for address: IPv4Address, from owner: MACAddress
   ) -> ARPPacket {

@@ -1,13 +1,15 @@
 package import NetworkAddresses
 
-/// Another host on the link claims an address: an ARP packet with it as the sender (RFC 5227 §2.4), a neighbour
-/// advertisement for it, or a solicitation from it (RFC 4862 §5.4).
+/// A claim to an address by another host on the link.
+///
+/// A claim is an ARP packet with the address as its sender (RFC 5227 §2.4), a neighbor advertisement for the address,
+/// or a solicitation from it (RFC 4862 §5.4).
 package struct AddressClaim: Hashable, Sendable {
   package var address: IPAddress
   package var hardwareAddress: MACAddress
-  /// The name of the interface on which it was heard.
+  /// The name of the interface on which the claim was received.
   package var interface: String
-  /// The name of the peer that the hardware address belongs to; nil for a host that is no peer.
+  /// The name of the peer that has the MAC address, or nil if the host is not a peer.
   package var peer: String?
   /// The stage of the address on this node.
   package var stage: Stage
@@ -30,13 +32,13 @@ package struct AddressClaim: Hashable, Sendable {
   }
 }
 
-/// An event of an address that comes from the link or from a timer.
+/// An event concerning an address, caused by a received frame or a timer.
 package enum AddressReport: Hashable, Sendable {
-  /// No other host has the address, or probing was switched off: it is announced from now on.
+  /// The address is now announced, because probing found no other host or was disabled.
   case announcedAfterProbing(IPAddress)
   case claimed(AddressClaim)
-  /// This node has stopped answering for an address that it handed over: another host has announced it, or, without a
-  /// hardware address, the time is up.
+  /// The handover is complete, and this node no longer replies for the address. The MAC address is that of the host
+  /// that announced the address, or nil if the handover timed out.
   case handedOver(IPAddress, to: MACAddress?)
 }
 
@@ -44,7 +46,7 @@ package enum AddressReport: Hashable, Sendable {
 package struct AnnouncementOptions: Hashable, Sendable {
   /// Whether to probe the address before it is announced.
   package var probesFirst: Bool
-  /// The interval of gratuitous frames after the burst; nil for none.
+  /// The interval between gratuitous frames after the initial burst, or nil to send none.
   package var refreshInterval: Duration?
 
   package init(probesFirst: Bool = false, refreshInterval: Duration? = nil) {

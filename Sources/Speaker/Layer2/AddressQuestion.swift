@@ -1,15 +1,18 @@
 import NetworkAddresses
 
-/// A request for the owner of an address that changes no neighbour cache: an ARP probe (RFC 5227 §1.1), or a solicitation.
+/// A request for the owner of an address: an ARP request, by default a probe that updates no neighbor cache (RFC 5227
+/// §1.1), or a neighbor solicitation.
 struct AddressQuestion {
   /// The whole frame.
   let frame: [UInt8]
 
+  /// Builds the frame.
+  ///
   /// - Parameters:
-  ///   - source: the sender of a solicitation. Nil sends duplicate address detection (RFC 4862 §5.4.2), which
-  /// upstream's speakers leave unanswered.
-  ///   - sender: the sender's address in an ARP request. Nil sends a probe.
-  ///   - host: the receiver; nil for all hosts on the link.
+  ///   - source: The source address of a solicitation. Nil sends duplicate address detection (RFC 4862 §5.4.2), to
+  ///     which upstream speakers do not reply.
+  ///   - sender: The sender address of an ARP request. Nil sends a probe.
+  ///   - host: The destination MAC address, or nil to broadcast or multicast the request.
   init(
     _ address: IPAddress, from interface: ResponderInterface, reveals source: IPv6Address?,
     sender: IPv4Address? = nil, to host: MACAddress? = nil
@@ -36,7 +39,7 @@ struct AddressQuestion {
     self.frame = frame
   }
 
-  /// The sender of an ARP packet or neighbour advertisement, which claims an address.
+  /// Returns the IP address that an ARP packet or neighbor advertisement claims, and the claimant's MAC address.
   static func answer(in frame: RawSpan) -> (address: IPAddress, host: MACAddress)? {
     guard let header = EthernetHeader(decoding: frame) else { return nil }
     let payload = frame.extracting(EthernetHeader.length..<frame.byteCount)

@@ -1,8 +1,8 @@
 import Algorithms
 
-/// A queue of elements by time, the earliest first; at equal times, in order of insertion.
+/// A queue ordered by due time, and by insertion order for equal times.
 ///
-/// Most insertions are at the end, because each kind of wait has one length. Others need a binary search.
+/// Most insertions append, because each kind of timer has a fixed duration. The others use a binary search.
 struct DueQueue<Element: Sendable>: Sendable {
   private var entries: [(due: ContinuousClock.Instant, element: Element)] = []
   private var head = 0

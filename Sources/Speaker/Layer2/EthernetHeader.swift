@@ -7,7 +7,7 @@ package struct EthernetHeader: Hashable, Sendable {
   package var etherType: UInt16
 
   package static let length = 14
-  /// Without the frame check sequence (IEEE 802.3 §3.2.8); shorter frames are padded with zeros.
+  /// The minimum length in bytes, without the frame check sequence (IEEE 802.3 §3.2.8). Shorter frames are zero-padded.
   package static let minimumFrameLength = 60
 
   package static let arp: UInt16 = 0x0806

@@ -1,6 +1,6 @@
 package import NetworkAddresses
 
-/// Records the frames around the moment in which an address moved to this node, for a later diagnosis.
+/// Records the frames from just before and after an address moves to this node, for troubleshooting.
 ///
 /// ```
 ///  frames about addresses that are not announced here ─────▶ ring ─┐ the last 2 s
@@ -8,8 +8,8 @@ package import NetworkAddresses
 ///  an address starts to be announced ────────────────────────▶ recording ◀─ frames about it within 2 s
 /// ```
 ///
-/// Memory is limited: a flood of frames shortens the time before the move, and when very many addresses move at once, only
-/// the first ones are recorded.
+/// Memory use is bounded. A flood of frames shortens the period recorded before the move, and if very many addresses
+/// move at the same time, only the first ones are recorded.
 package struct FlightRecorder: Sendable {
   package struct Frame: Sendable, Hashable {
     package var time: ContinuousClock.Instant
@@ -18,9 +18,9 @@ package struct FlightRecorder: Sendable {
     package var bytes: [UInt8]
   }
 
-  /// The recorded time before the move, and after it.
+  /// The length of the recorded period on each side of the move.
   package static let margin = Duration.seconds(2)
-  /// The number of frames for each address.
+  /// The maximum number of frames per address.
   package static let frameLimit = 64
   package static let recordingLimit = 128
   package static let ringSize = 1024
@@ -65,7 +65,8 @@ package struct FlightRecorder: Sendable {
     order.append(address)
   }
 
-  /// Whether to record a received frame. Answered requests are frequent, so they count only during a recording.
+  /// Returns whether to record a received frame. Answered requests are frequent, so they are kept only during a
+  /// recording.
   package func wants(_ outcome: Layer2Responder.Outcome, now: ContinuousClock.Instant) -> Bool {
     switch outcome {
     case .answered: isRecording(now: now)
@@ -103,8 +104,8 @@ package struct FlightRecorder: Sendable {
   }
 }
 
-/// The addresses that a frame is about, read without decoding the rest: ARP's sender and target (RFC 826), the target of
-/// solicitations and advertisements (RFC 4861 §4.3, §4.4).
+/// The addresses that a frame refers to, extracted without full decoding: the sender and target of ARP (RFC 826), or
+/// the target of a solicitation or advertisement (RFC 4861 §4.3, §4.4).
 private struct Subjects {
   private(set) var first: IPAddress?
   private(set) var second: IPAddress?

@@ -1,18 +1,20 @@
 /// Schedules gratuitous frames, which announce the owner of an address.
 ///
-/// Each target gets a burst: a round at once and further rounds one period apart. A rate limit for all targets of a link
-/// keeps a takeover of thousands of addresses from flooding switches. First rounds go before repetitions, as clients wait for
-/// them.
+/// Each target gets a burst: one round immediately and further rounds one period apart. A rate limit shared by all
+/// targets on a link keeps a failover of thousands of addresses from flooding switches. First rounds take priority over
+/// repetitions, because clients are waiting for them.
 package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
   package struct Timing: Hashable, Sendable {
-    /// Between two rounds of one target.
+    /// The interval between two rounds for one target.
     package var period: Duration = .milliseconds(1100)
-    /// With the period, upstream's burst: 0, 1.1, 2.2, 3.3 and 4.4 s.
+    /// The number of rounds in a burst. The defaults match upstream: rounds at 0, 1.1, 2.2, 3.3 and 4.4 s.
     package var rounds = 5
-    /// The number of rounds, of all targets, that may follow each other without a pause.
+    /// The number of rounds, across all targets, that may be sent back to back.
     package var paceBurst = 64
-    /// Between rounds once the burst is used up. A round has two frames of 84 bytes with preamble and gap. That is less than
-    /// 1 % of a link with 1 Gbit/s, above which switches may detect a broadcast storm.
+    /// The interval between rounds once ``paceBurst`` is used up.
+    ///
+    /// A round has two frames of 84 bytes each, including preamble and gap. The default keeps this below 1% of a 1
+    /// Gbit/s link, above which switches may detect a broadcast storm.
     package var paceInterval: Duration = .microseconds(150)
 
     package init() {}
@@ -20,9 +22,9 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
 
   private struct Burst {
     var roundsLeft: Int
-    /// Between rounds after the burst; nil for no such rounds.
+    /// The interval between rounds after the burst, or nil to send none.
     var refreshInterval: Duration?
-    /// The ticket of its valid entry in the queues.
+    /// Identifies the current queue entry. Entries with another ticket are stale.
     var ticket: UInt64
   }
 
@@ -44,10 +46,10 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
     pace = Pace(burst: timing.paceBurst, interval: timing.paceInterval)
   }
 
-  /// Starts a burst, or restarts it.
+  /// Starts or restarts a burst.
   ///
-  /// - Parameter refreshInterval: the interval of rounds after the burst, for networks whose hosts forget or miss the
-  ///   burst; nil for none.
+  /// - Parameter refreshInterval: The interval between rounds after the burst, for networks whose hosts miss the burst
+  ///   or expire their cache entries. Nil sends no further rounds.
   package mutating func start(
     _ target: Target, refreshInterval: Duration? = nil, now: ContinuousClock.Instant
   ) {
@@ -58,9 +60,9 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
     firsts.insert(Entry(target: target, ticket: lastTicket), due: now)
   }
 
-  /// Changes the interval of rounds after the burst, without starting a burst. The next round comes an interval from now.
+  /// Changes the refresh interval without starting a burst. Outside a burst, the next round is one interval from now.
   ///
-  /// - Parameter interval: nil for no rounds after the burst.
+  /// - Parameter interval: The new interval, or nil to send no rounds after the burst.
   package mutating func setRefreshInterval(
     _ interval: Duration?, of target: Target, now: ContinuousClock.Instant
   ) {
@@ -81,13 +83,14 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
     bursts[target] = nil
   }
 
-  /// Whether the burst is still going on.
+  /// Returns whether a burst is in progress for the target.
   package func isBursting(_ target: Target) -> Bool {
     bursts[target].map { $0.roundsLeft > 0 } ?? false
   }
 
-  /// The targets that have a round now, in order, at most as many as the pace allows. Call it until it returns none,
-  /// and again at ``nextRound(now:)``.
+  /// Returns the targets whose round is due, in order, as far as the rate limit allows.
+  ///
+  /// Call this method until it returns no targets, and again at ``nextRound(now:)``.
   package mutating func takeRounds(now: ContinuousClock.Instant) -> [Target] {
     var rounds: [Target] = []
     while pace.allows(at: now), let entry = nextEntry(now: now) {
@@ -111,7 +114,7 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
     }
   }
 
-  /// When there is something to do; nil when no burst is going on.
+  /// Returns the time of the next round, or nil if none is scheduled.
   package mutating func nextRound(now: ContinuousClock.Instant) -> ContinuousClock.Instant? {
     dropStaleEntries()
     let times = [firsts.first?.due, repetitions.first?.due, refreshments.first?.due]

@@ -10,7 +10,7 @@ struct ICMPv6Header: Hashable, Sendable {
   static let length = 40
   static let nextHeader: UInt8 = 58
 
-  /// Reads the header and checks that the whole message is there. `message` is where the message lies in `packet`.
+  /// Decodes the header and checks that the message is complete. `message` is the range of the message in `packet`.
   static func decode(
     _ packet: RawSpan
   ) throws(NeighborDiscoveryError) -> (header: ICMPv6Header, message: Range<Int>) {
@@ -47,7 +47,7 @@ struct ICMPv6Header: Hashable, Sendable {
     bytes[message + 3] = UInt8(truncatingIfNeeded: checksum)
   }
 
-  /// Over pseudo-header and message (RFC 8200 §8.1).
+  /// Computes the checksum over the pseudo-header and the message (RFC 8200 §8.1).
   static func checksum(
     source: IPv6Address, destination: IPv6Address, message: RawSpan
   ) -> UInt16 {
@@ -56,7 +56,7 @@ struct ICMPv6Header: Hashable, Sendable {
   }
 }
 
-/// Why a packet is no valid neighbour discovery message (RFC 4861 §7.1).
+/// The reason why a packet is not a valid neighbor discovery message (RFC 4861 §7.1).
 package enum NeighborDiscoveryError: Error, Hashable, Sendable {
   case truncated(actual: Int)
   /// Not IPv6, not ICMPv6, or an ICMPv6 message of another type.
@@ -67,9 +67,9 @@ package enum NeighborDiscoveryError: Error, Hashable, Sendable {
   case code(UInt8)
   /// The target is a multicast address.
   case multicastTarget
-  /// An option of length 0, or one that reaches past the end.
+  /// An option has length 0 or extends past the end of the message.
   case option
-  /// From the unspecified address, but not as duplicate address detection has to be (RFC 4861 §7.1.1).
+  /// The source is unspecified, but the message is not valid duplicate address detection (RFC 4861 §7.1.1).
   case unspecifiedSource
   /// A multicast advertisement with the solicited flag (RFC 4861 §7.1.2).
   case solicitedMulticast
@@ -79,12 +79,12 @@ extension IPv6Address {
   /// ff02::1, all nodes on the link (RFC 4291 §2.7.1).
   package static let allNodes = IPv6Address(rawValue: 0xff02 << 112 | 1)
 
-  /// ff02::1:ffXX:XXXX with the address's lower 24 bits (RFC 4291 §2.7.1): where its solicitations are sent.
+  /// The multicast group for solicitations of this address: ff02::1:ffXX:XXXX with its low 24 bits (RFC 4291 §2.7.1).
   package var solicitedNodeGroup: IPv6Address {
     IPv6Address(rawValue: 0xff02 << 112 | 0x1_ff00_0000 | rawValue & 0xff_ffff)
   }
 
-  /// 33:33 and the lower 32 bits of a multicast address (RFC 2464 §7).
+  /// The MAC address of a multicast group: 33:33 followed by the low 32 bits of the address (RFC 2464 §7).
   package var multicastHardwareAddress: MACAddress {
     MACAddress(number: 0x3333 << 32 | UInt64(truncatingIfNeeded: rawValue & 0xffff_ffff))
       ?? .broadcast

@@ -1,37 +1,37 @@
-/// Why a frame gets no answer.
+/// The reason why a frame gets no reply.
 package enum IgnoredFrame: String, Error, Hashable, Sendable, CaseIterable {
   /// It arrived on an interface that is not used, or not used for this family.
   case unusedInterface
-  /// Too short for what it claims to be.
+  /// The frame is too short for its type.
   case truncated
   /// Neither ARP nor IPv6.
   case otherEtherType
-  /// ARP for another hardware or protocol.
+  /// The ARP packet is for another hardware type or protocol.
   case notEthernetIPv4
-  /// An ARP reply, or one of the rarer operations. Its sender may still be of interest.
+  /// An ARP packet other than a request. Its sender is still checked for address conflicts.
   case notRequest
-  /// IPv6, but no neighbour solicitation; an advertisement may still be of interest.
+  /// An IPv6 packet other than a neighbor solicitation. An advertisement is still checked for address conflicts.
   case notSolicitation
   /// The Ethernet destination is another host.
   case otherDestination
-  /// It comes from the interface's own address: an echo of our frames.
+  /// The frame comes from one of this node's own MAC addresses.
   case ownFrame
-  /// The requester's hardware address is zero or the broadcast address, to which no answer is sent.
+  /// The sender's MAC address is zero, broadcast or multicast.
   case invalidSender
   /// A solicitation that was forwarded by a router (RFC 4861 §7.1.1).
   case hopLimit
   case checksum
   /// A solicitation that breaks another rule of RFC 4861 §7.1.1.
   case malformedSolicitation
-  /// A multicast solicitation without the option that says where the answer goes.
+  /// A multicast solicitation lacks the source link-layer address option, which the reply needs.
   case noSourceLinkLayerAddress
-  /// The wanted address is not announced by this node.
+  /// The requested address is not announced by this node.
   case notAnnounced
-  /// It is announced, but not on this interface.
+  /// The address is announced, but not on this interface.
   case otherInterface
-  /// It is not announced yet: this node still probes it, or another host has it.
+  /// The address is not announced yet, because this node is still probing it or another host has it.
   case probedAddress
-  /// The requester asks too often.
+  /// The requester exceeded its rate limit.
   case rateLimited
 }
 

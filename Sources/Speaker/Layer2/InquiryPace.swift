@@ -1,18 +1,18 @@
-/// Decides when to ask for the peers on an interface, because of an unknown host.
+/// Rate-limits the peer queries that claims by unknown hosts trigger on an interface.
 ///
-/// Each question is a frame for every peer, and an attacker can invent hosts. So the interval grows up to 30 s after several
-/// questions in a row, and is reset after a minute without an unknown host.
+/// Each query sends frames for every peer, and an attacker can forge any number of hosts. The interval therefore grows
+/// to at most 30 s after several consecutive queries, and is reset after a minute without an unknown host.
 struct InquiryPace: Sendable {
   static let interval = Duration.milliseconds(500)
   private static let longest = Duration.seconds(30)
   private static let rest = Duration.seconds(60)
-  /// The number of questions at the shortest interval, as several interfaces and nodes may appear at the same time.
+  /// The number of queries at the shortest interval, since several interfaces and nodes may appear at the same time.
   private static let burst = 8
 
   private var last: ContinuousClock.Instant?
   private var count = 0
 
-  /// The time of the next question, and whether that question is a new one.
+  /// Returns the time of the next query, and whether this call scheduled it.
   mutating func next(now: ContinuousClock.Instant) -> (due: ContinuousClock.Instant, isNew: Bool) {
     guard let last else {
       self.last = now

@@ -1,6 +1,6 @@
-/// Interfaces that are ignored because of their name: one of the regular expressions matches a part of it.
+/// Excludes interfaces by name. An interface is excluded if any regular expression matches part of its name.
 ///
-/// Not sendable, as regular expressions are not: each thread creates its own.
+/// The type is not `Sendable` because `Regex` is not. Each thread creates its own instance.
 package struct InterfaceExclusion {
   /// A regular expression that does not compile.
   package struct InvalidPattern: Error, Hashable, Sendable, CustomStringConvertible {

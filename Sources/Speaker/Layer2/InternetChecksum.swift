@@ -1,7 +1,8 @@
 import NetworkAddresses
 
-/// The checksum of IP, ICMPv6 and TCP: the complement of the sum of all 16-bit words (RFC 1071). With a correct checksum in
-/// the bytes the result is 0; with zeros in its place it is the checksum.
+/// The checksum of IP, ICMPv6 and TCP: the one's complement of the sum of all 16-bit words (RFC 1071).
+///
+/// The result is 0 if the bytes contain a correct checksum. If the checksum field is zero, the result is its value.
 enum InternetChecksum {
   static func of(_ bytes: RawSpan) -> UInt16 { finish(sum(bytes)) }
 

@@ -2,8 +2,7 @@ import NetworkAddresses
 
 /// The handling of received frames.
 extension Layer2Responder {
-  /// Handles one received frame and appends the answer, if there is one. It learns the hardware addresses of peers from every
-  /// frame.
+  /// Handles a received frame and appends the reply, if any. Peers' MAC addresses are learned from every frame.
   package mutating func answer(
     _ frame: RawSpan, arrivedOn index: Int32, now: ContinuousClock.Instant,
     into bytes: inout [UInt8]
@@ -28,7 +27,7 @@ extension Layer2Responder {
 
   // MARK: ARP
 
-  /// Answers every request, including probes from 0.0.0.0 (RFC 5227 §2.1) and those of hosts that claim our address.
+  /// Handles an ARP packet. Probes from 0.0.0.0 (RFC 5227 §2.1) and requests from conflicting hosts also get a reply.
   private mutating func answerARP(
     _ payload: RawSpan, _ header: EthernetHeader, on interface: ResponderInterface,
     now: ContinuousClock.Instant, into bytes: inout [UInt8]
@@ -49,7 +48,8 @@ extension Layer2Responder {
       requester, has: .v4(packet.senderProtocolAddress), on: interface, now: now)
     guard packet.operation == .request else { return .ignored(.notRequest) }
     let address = IPAddress.v4(packet.targetProtocolAddress)
-    // The owner is back, and announces the address by a request for it. An answer would tell it of a former hardware address.
+    // The owner is back and is announcing the address with a gratuitous request. A reply could contain the owner's
+    // previous MAC address.
     if packet.senderProtocolAddress == packet.targetProtocolAddress, assists(address) {
       return .ignored(.notAnnounced)
     }
@@ -64,7 +64,7 @@ extension Layer2Responder {
     return .answered(address)
   }
 
-  // MARK: Neighbour discovery
+  // MARK: Neighbor discovery
 
   private mutating func answerNeighborDiscovery(
     _ payload: RawSpan, _ header: EthernetHeader, on interface: ResponderInterface,
@@ -76,7 +76,7 @@ extension Layer2Responder {
     guard header.destination.isGroup || header.destination == interface.hardwareAddress else {
       return .ignored(.otherDestination)
     }
-    // Behind the 40 bytes of the IPv6 header.
+    // The ICMPv6 type follows the 40-byte IPv6 header.
     guard payload.byte(at: 40) != NeighborDiscovery.advertisement else {
       return noteAdvertisement(payload, header, on: interface, now: now)
     }
@@ -91,8 +91,8 @@ extension Layer2Responder {
       noteSender(sender, has: .v6(solicitation.source), on: interface, now: now)
     }
     let address = IPAddress.v6(solicitation.target)
-    // A unicast solicitation may leave the option out (RFC 4861 §4.3): then the sender of the frame counts. Duplicate
-    // address detection has no such option either, and is answered by multicast (RFC 4862 §5.4.3).
+    // A unicast solicitation may omit the option (RFC 4861 §4.3), in which case the frame's source is used. Duplicate
+    // address detection also omits it, and gets a multicast reply (RFC 4862 §5.4.3).
     let isDetection = solicitation.source == .unspecified
     let isUnicast = !solicitation.destination.isMulticast
     guard
@@ -106,7 +106,7 @@ extension Layer2Responder {
     } catch {
       return .ignored(error)
     }
-    // RFC 4861 §7.2.4: override is set, as this node answers for its own address and not as a proxy.
+    // RFC 4861 §7.2.4: Override is set, because this node replies for its own address and not as a proxy.
     NeighborAdvertisement(
       source: linkLocalAddress, destination: isDetection ? .allNodes : solicitation.source,
       isSolicited: !isDetection, isOverride: true, target: solicitation.target,
@@ -117,7 +117,7 @@ extension Layer2Responder {
     return .answered(address)
   }
 
-  /// Notes the claim of an advertisement, which is never answered.
+  /// Records the claim in an advertisement. Advertisements never get a reply.
   private mutating func noteAdvertisement(
     _ payload: RawSpan, _ header: EthernetHeader, on interface: ResponderInterface,
     now: ContinuousClock.Instant
@@ -135,7 +135,7 @@ extension Layer2Responder {
     return .ignored(.notSolicitation)
   }
 
-  /// The hardware address that an answer names: that of the interface, or while this node assists that of the owner.
+  /// Returns the MAC address for a reply: the interface's own, or the owner's while this node assists.
   private mutating func owner(
     of address: IPAddress, for requester: MACAddress, on interface: ResponderInterface,
     now: ContinuousClock.Instant

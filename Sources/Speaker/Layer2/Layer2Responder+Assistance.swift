@@ -1,11 +1,11 @@
 package import NetworkAddresses
 
-/// Answering in the place of a node whose speaker is away for a moment.
+/// Replying on behalf of a node whose speaker is temporarily down.
 ///
-/// That node still forwards the traffic, so the answers name its hardware address. The Ethernet source is this node's own:
-/// otherwise switches would send the traffic of that node here. There are no gratuitous frames.
+/// That node still forwards traffic, so the replies contain its MAC address. The Ethernet source is the local node's
+/// address, because switches would otherwise send the other node's traffic here. No gratuitous frames are sent.
 extension Layer2Responder {
-  /// Answers requests for an address with the hardware address of its owner.
+  /// Replies to requests for an address with the MAC address of its owner.
   package mutating func assist(
     _ address: IPAddress, on selection: NameSelection, as owner: LinkAddresses
   ) {
@@ -19,8 +19,9 @@ extension Layer2Responder {
     replace(address, with: new, now: nil)
   }
 
-  /// Ends ``assist(_:on:as:)`` once the owner has announced the address itself, or at the deadline. Until then both answer the
-  /// same, unless the owner has got another hardware address meanwhile.
+  /// Stops ``assist(_:on:as:)`` once the owner has announced the address itself, or at the deadline.
+  ///
+  /// Until then, both nodes send the same reply, unless the owner's MAC address has changed.
   package mutating func endAssistance(_ address: IPAddress, until deadline: ContinuousClock.Instant)
   {
     guard let entry = entries[address], entry.stage == .assisting else { return }
@@ -29,6 +30,6 @@ extension Layer2Responder {
     setTimer(address, due: deadline)
   }
 
-  /// Whether this node answers for an address in the place of its owner.
+  /// Returns whether this node replies for an address on behalf of its owner.
   package func assists(_ address: IPAddress) -> Bool { entries[address]?.stage == .assisting }
 }

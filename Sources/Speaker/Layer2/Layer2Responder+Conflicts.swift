@@ -2,15 +2,15 @@ package import NetworkAddresses
 
 /// Handling of other hosts that claim the same address.
 ///
-/// | Wait | Length | Source |
+/// | Delay | Length | Source |
 /// |---|---|---|
-/// | between probes, and after the last one | 100 ms | our choice; RFC 5227 §1.1 takes seconds |
-/// | before a host that is no known peer is asked again | 1 s | ``Strangers`` |
-/// | before such a host counts while a peer is cut off | 30 s | the same |
-/// | between questions for the peers on an interface | 500 ms, and ever longer while new hosts make claims | ``InquiryPace`` |
-/// | before an address that was taken is probed again | 30 s | |
-/// | between questions about a watched address | 1 s | |
-/// | between two defences of an address | 10 s | DEFEND_INTERVAL of RFC 5227 §1.1 |
+/// | between probes, and after the last one | 100 ms | our choice; RFC 5227 §1.1 uses seconds |
+/// | before an unknown host's claim is rechecked | 1 s | ``Strangers`` |
+/// | before that claim is accepted while a peer is partitioned | 30 s | ``Strangers`` |
+/// | between peer queries on an interface | 500 ms, growing while new hosts make claims | ``InquiryPace`` |
+/// | before an address in use by another host is probed again | 30 s | |
+/// | between requests for a watched address | 1 s | |
+/// | between two defenses of an address | 10 s | DEFEND_INTERVAL of RFC 5227 §1.1 |
 /// | between two reports of claims to one address | 1 s | |
 extension Layer2Responder {
   package static let probeCount = 3
@@ -20,28 +20,30 @@ extension Layer2Responder {
   package static let defenceInterval = Duration.seconds(10)
   package static let reportInterval = Duration.seconds(1)
 
-  /// Sets the hosts that may legitimately answer for the same addresses. More of their hardware addresses are learned
-  /// from their frames.
+  /// Sets the hosts that may legitimately reply for the same addresses. Further MAC addresses are learned from their
+  /// frames.
   package mutating func setPeers(_ new: Peers) {
     peers.peers = new
   }
 
-  /// Whether there are peers whose hardware addresses can be learned.
+  /// Whether there are peers whose MAC addresses can be learned.
   package var learnsPeers: Bool { !peers.peers.addresses.isEmpty }
 
-  /// The name of the peer to which a hardware address belongs, if known.
+  /// Returns the name of the peer that has a MAC address, if known.
   package func peer(_ hardwareAddress: MACAddress) -> String? { peers[hardwareAddress] }
 
-  /// Notes the hardware address of a host, if the host is a peer.
+  /// Records the MAC address of a host if the IP address belongs to a peer.
   package mutating func learn(_ hardwareAddress: MACAddress, has address: IPAddress) {
     peers.learn(hardwareAddress, has: address)
   }
 
-  // MARK: Leaving an address to others
+  // MARK: Handover
 
-  /// Still answers for an announced address, without gratuitous frames, until another host announces it or the time is
-  /// up. It ends at once if a peer has claimed the address within the last second. While this node's own burst goes on,
-  /// the next claim of the peer counts instead. Without effect for an address that is not announced.
+  /// Keeps replying for an address, without gratuitous frames, until another host announces it or the deadline passes.
+  ///
+  /// The handover completes immediately if a peer claimed the address within the last second. If this node's own burst
+  /// is still in progress, it waits for the peer's next claim instead. The call has no effect on an address that is not
+  /// announced.
   package mutating func handOver(
     _ address: IPAddress, until deadline: ContinuousClock.Instant, now: ContinuousClock.Instant
   ) {
@@ -58,7 +60,7 @@ extension Layer2Responder {
     setTimer(address, due: deadline)
   }
 
-  /// Stops answering for an address, and asks for its owner every second. Each answer is reported as a claim.
+  /// Stops replying for an address and requests its owner every second. Replies are reported as claims.
   package mutating func watch(
     _ address: IPAddress, on selection: NameSelection, now: ContinuousClock.Instant
   ) {
@@ -67,8 +69,10 @@ extension Layer2Responder {
     setTimer(address, due: now + Self.watchInterval)
   }
 
-  /// Repeats the burst for an announced address after another host has claimed it. It does so at most every ten
-  /// seconds, so that two hosts that both defend an address do not flood the link (RFC 5227 §2.4 (c)).
+  /// Repeats the burst for an announced address after another host has claimed it.
+  ///
+  /// This happens at most every ten seconds, so that two hosts defending one address do not flood the link (RFC 5227
+  /// §2.4 (c)).
   package mutating func defend(_ address: IPAddress, now: ContinuousClock.Instant) {
     guard var entry = entries[address], entry.stage == .announced else { return }
     if let last = entry.lastDefence, now - last < Self.defenceInterval { return }
@@ -87,7 +91,7 @@ extension Layer2Responder {
     peers.learn(sender, has: address)
     guard let entry = entries[address], entry.selection.contains(interface.name) else { return }
     let peer = peers[sender]
-    // Speakers that answer in the place of this node name its former card until they hear of the new one.
+    // Speakers that reply on behalf of this node use its previous MAC address until they learn the new one.
     guard peer != nil || !formerHardwareAddresses.contains(sender) else { return }
     switch entry.stage {
     case .announced:
@@ -101,17 +105,18 @@ extension Layer2Responder {
         replace(address, with: nil, now: nil)
         return reports.append(.handedOver(address, to: sender))
       }
-      // An unknown host may be the next owner. If it is not, the next owner follows soon.
+      // An unknown host may be the next owner. If it is not, the real next owner announces the address soon.
       guard let handover = entry.handover, handover.claimant == nil else { return }
       let end = min(handover.end, now + Self.reportInterval)
       entries[address]?.handover = (end, sender)
       setTimer(address, due: end)
     case .assisting:
-      // Only after gossip has reported its return: anybody may forge the owner's frames. Its hardware address may be new.
+      // Stop only after gossip has reported the owner's return, because its frames can be forged. Any sender counts,
+      // because the owner's MAC address may have changed.
       guard entry.handover == nil else { return replace(address, with: nil, now: nil) }
       entries[address]?.lastClaim = (now, sender)
     case .probing, .doubted, .taken:
-      // A peer that still answers is about to stop.
+      // A peer that is still replying is about to stop.
       guard peer == nil, counts(sender, address, on: interface, now: now),
         proxyHosts.believes(sender, has: address, now: now)
       else { return }
@@ -121,8 +126,8 @@ extension Layer2Responder {
     }
   }
 
-  /// Whether a claim by an unknown host counts. If not yet, this asks for the peers on the link, and a second later for
-  /// the owner of the address.
+  /// Returns whether a claim by an unknown host is confirmed. If not, queries the peers on the link and schedules a
+  /// request for the address one second later.
   private mutating func counts(
     _ sender: MACAddress, _ address: IPAddress, on interface: ResponderInterface,
     now: ContinuousClock.Instant
@@ -150,19 +155,20 @@ extension Layer2Responder {
     return due == nil
   }
 
-  /// Asks for all peers: upstream's speakers do not announce their hardware addresses, and the gossip about a new interface may
-  /// still be on its way. The kernel of a peer answers for the addresses of its node on all links, unless `arp_ignore` forbids
-  /// it. Returns the time of the question.
+  /// Schedules a request for the address of every peer, and returns the time at which it is sent.
+  ///
+  /// Upstream speakers do not publish their MAC addresses, and gossip about a new interface may not have arrived yet. A
+  /// peer's kernel replies for its node's addresses on all links, unless `arp_ignore` prevents it.
   private mutating func inquire(
     on interface: Int32, now: ContinuousClock.Instant
   ) -> ContinuousClock.Instant {
     let (due, isNew) = inquiries[interface, default: InquiryPace()].next(now: now)
-    // A scheduled question serves this claim, too.
+    // A query that is already scheduled also covers this claim.
     guard isNew else { return due }
     // Sorted, so that replays have the same order.
     for address in peers.peers.addresses.keys.sorted() {
       let question = Timer.inquiry(Target(address: address, interface: interface))
-      // Frames may get lost, so there are three.
+      // Send the request twice, because frames can be lost.
       timers.insert(question, due: due)
       timers.insert(question, due: due + InquiryPace.interval)
     }
@@ -203,13 +209,13 @@ extension Layer2Responder {
     timers.insert(.step(address, ticket: lastTicket), due: due)
   }
 
-  /// When ``takeProbes(now:)`` has something to do.
+  /// The time at which ``takeProbes(now:)`` must be called next.
   var nextTimer: ContinuousClock.Instant? {
     timers.first.map { max($0.due, probePace.opens ?? $0.due) }
   }
 
-  /// Runs the timers that are due. Returns the targets of probes, at most as many as the pace allows. Call it until it
-  /// returns none.
+  /// Runs the timers that are due and returns the targets to probe, as far as the rate limit allows. Call this method
+  /// until it returns no targets.
   package mutating func takeProbes(now: ContinuousClock.Instant) -> [Target] {
     var targets: [Target] = []
     while probePace.allows(at: now), let (due, timer) = timers.first, due <= now {
@@ -238,7 +244,7 @@ extension Layer2Responder {
     case .announced:
       guard entry.isQuestioned else { return [] }
       entries[address]?.isQuestioned = false
-      // By now, a peer would have been recognised. So the claim comes from a foreign host.
+      // A peer would have been identified by now, so the claim comes from a conflicting host.
       if entry.strangers.hosts.contains(where: { peers[$0] == nil }) { defend(address, now: now) }
       return targets(of: address, entry)
     case .handingOver:
@@ -266,7 +272,7 @@ extension Layer2Responder {
     _ address: IPAddress, _ entry: Entry, sent: Int, now: ContinuousClock.Instant
   ) -> [Target] {
     let targets = targets(of: address, entry)
-    // Without a link to ask on, there is no answer to wait for.
+    // Without an interface to probe on, there is no reply to wait for.
     entries[address]?.stage = .probing(sent: targets.isEmpty ? Self.probeCount : sent + 1)
     setTimer(address, due: targets.isEmpty ? now : now + Self.probeInterval)
     return targets
@@ -277,9 +283,11 @@ extension Layer2Responder {
       .map { Target(address: address, interface: $0.index) }.sorted { $0.interface < $1.interface }
   }
 
-  /// A request for the owner of an address that changes no neighbour cache: an ARP probe (RFC 5227 §1.1), or a solicitation.
-  /// Only while this node probes the address, the solicitation is one of duplicate address detection (RFC 4862 §5.4.2):
-  /// upstream's speakers leave that unanswered, and a host that is about to take an address gives it up because of it.
+  /// Returns a request for the owner of an address: an ARP probe (RFC 5227 §1.1) or a neighbor solicitation.
+  ///
+  /// A request for a peer's node address is sent from the interface's IPv4 address, if it has one. A solicitation uses
+  /// duplicate address detection (RFC 4862 §5.4.2) only while this node is probing the address, because upstream
+  /// speakers do not reply to it, and because it makes a host that is about to configure the address give it up.
   package func probeFrame(for target: Target) -> [UInt8]? {
     guard let interface = interfaces[target.interface] else { return nil }
     let stage = entries[target.address]?.stage

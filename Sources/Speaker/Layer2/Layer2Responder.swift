@@ -1,30 +1,31 @@
 package import NetworkAddresses
 
-/// Announces addresses on a link, in answers and in gratuitous frames: ARP for IPv4 (RFC 826), neighbour discovery for
-/// IPv6 (RFC 4861).
+/// Announces addresses on a link with replies and gratuitous frames, using ARP for IPv4 (RFC 826) and neighbor
+/// discovery for IPv6 (RFC 4861).
 ///
-/// The state has the announced addresses, the interfaces, and the running bursts of gratuitous frames. Frames,
-/// interface changes and the time go in; frames, reports and group memberships come out. Looking up an address takes
-/// constant time.
+/// The state consists of the announced addresses, the interfaces and the bursts of gratuitous frames in progress. The
+/// inputs are frames, interface changes and the current time. The outputs are frames, reports and multicast group
+/// changes. Looking up an address takes constant time.
 ///
 /// ```
 ///             announce(probesFirst)             no host answers
 ///  (nothing) ───────────────────────▶ probing ─────────────────▶ announced ──handOver──▶ handing over
 ///      │                               ▲    │ a host does           ▲  │                     │
-///      │            after half a minute└──◀ taken                   │  │watch                │ another host tells the
-///      ├────────────────────── announce ────────────────────────────┘  ▼                     ▼ network, or time is up
+///      │               after 30 seconds└──◀ taken                   │  │watch                │ another host announces
+///      ├────────────────────── announce ────────────────────────────┘  ▼                     ▼ it, or timeout
 ///      └──────────────────────── watch ───────────────────────────▶ watched               (nothing)
 /// ```
 ///
-/// `withdraw` leads from every state to nothing. This node answers for addresses that are announced or being handed over, and
-/// for those of nodes whose speaker is away: see ``assist(_:on:as:)``.
+/// `withdraw` removes an address in any state. This node replies for addresses that are announced or being handed over,
+/// and for those of nodes whose speaker is temporarily down (see ``assist(_:on:as:)``).
 ///
-/// A burst starts when an address becomes announced on an interface: because this node got the address, or because the
-/// interface appeared, got its carrier back, or has a new hardware address. A repeated `announce` sends nothing.
+/// A burst starts when an address becomes announced on an interface: when this node acquires the address, or when the
+/// interface appears, regains its carrier or changes its MAC address. Repeating `announce` sends nothing.
 ///
-/// A host that is no known peer is asked twice, a second apart, before its claim counts: see ``Strangers``.
+/// A host that is not a known peer must claim an address twice, a second apart, before the claim is accepted (see
+/// ``Strangers``).
 ///
-/// A withdrawal sends no frame on purpose: the burst of the next owner corrects the caches.
+/// A withdrawal deliberately sends no frame, because the next owner's burst updates the neighbor caches.
 package struct Layer2Responder: Sendable {
   /// One address on one interface.
   package struct Target: Hashable, Sendable {
@@ -39,7 +40,7 @@ package struct Layer2Responder: Sendable {
 
   /// The result of a received frame.
   package enum Outcome: Hashable, Sendable {
-    /// One frame was appended: the answer for this address.
+    /// A reply for this address was appended.
     case answered(IPAddress)
     case ignored(IgnoredFrame)
   }
@@ -48,19 +49,19 @@ package struct Layer2Responder: Sendable {
     var selection: NameSelection
     var options: AnnouncementOptions
     var stage: Stage
-    /// The ticket of its valid timer.
+    /// Identifies the current timer. Timers with another ticket are stale.
     var ticket: UInt64 = 0
-    /// When a claim was last reported: those of peers, and those of others.
+    /// When a claim was last reported, separately for peers and for other hosts.
     var lastReport: (peer: ContinuousClock.Instant?, other: ContinuousClock.Instant?)
     var lastDefence: ContinuousClock.Instant?
-    /// The last claim by a peer while it was announced, or by anybody while this node answered in the owner's place.
+    /// The last claim by a peer while the address was announced, or by any host while this node was assisting.
     var lastClaim: (time: ContinuousClock.Instant, by: MACAddress)?
     var strangers = Strangers()
-    /// While it is announced: whether to ask again for the hosts that claim it.
+    /// Whether a request is scheduled to recheck the claims to an announced address.
     var isQuestioned = false
-    /// While it is handed over: the end of that time, and the first unknown host that claimed it.
+    /// The deadline of a handover, and the first unknown host that claimed the address during it.
     var handover: (end: ContinuousClock.Instant, claimant: MACAddress?)?
-    /// The node for which this one assists.
+    /// The MAC addresses of the node on whose behalf this node replies.
     var owner = LinkAddresses()
 
     var isOwned: Bool { stage == .announced || stage == .handingOver }
@@ -76,7 +77,7 @@ package struct Layer2Responder: Sendable {
     case taken
     case handingOver
     case watched
-    /// This node answers in the place of the owner.
+    /// This node replies on behalf of the owner.
     case assisting
   }
 
@@ -84,13 +85,13 @@ package struct Layer2Responder: Sendable {
   var interfaces: [Int32: ResponderInterface] = [:]
   var peers = PeerTable()
   var ownHardwareAddresses: Set<MACAddress> = []
-  /// The last hardware addresses that interfaces of this node had before, the latest last.
+  /// The MAC addresses that this node's interfaces recently had, oldest first.
   var formerHardwareAddresses: [MACAddress] = []
   var reports: [AddressReport] = []
   var limiter: RequesterLimiter?
-  /// The next step of probing, watching and handing over.
+  /// The timers for probing, watching and handovers.
   var timers = DueQueue<Timer>()
-  /// The questions for peers on each interface.
+  /// The rate limit for peer queries on each interface.
   var inquiries: [Int32: InquiryPace] = [:]
   var proxyHosts = ProxyHosts()
   var lastTicket: UInt64 = 0
@@ -103,9 +104,9 @@ package struct Layer2Responder: Sendable {
   enum Timer {
     /// The next step of an address.
     case step(IPAddress, ticket: UInt64)
-    /// A peer is to be asked for.
+    /// Send a request for a peer's address.
     case inquiry(Target)
-    /// The peers are being asked for, because of a host that claims an address.
+    /// The peer query triggered by this host's claim to this address is being sent.
     case inquired(IPAddress, MACAddress)
   }
 
@@ -116,7 +117,7 @@ package struct Layer2Responder: Sendable {
     limiter = requesterLimit.map(RequesterLimiter.init)
   }
 
-  /// The addresses that this node answers for as their owner, in no order.
+  /// The addresses that this node replies for as their owner, in no particular order.
   package var addresses: some Collection<IPAddress> {
     entries.lazy.filter(\.value.isOwned).map(\.key)
   }
@@ -131,8 +132,10 @@ package struct Layer2Responder: Sendable {
 
   // MARK: Addresses
 
-  /// Announces an address, or changes where and how it is announced. It gets a burst on interfaces that are new to it.
-  /// Without `probesFirst`, an address that is being probed is announced at once.
+  /// Announces an address, or changes its interfaces or options.
+  ///
+  /// A burst starts on each interface on which the address was not announced before. Without `probesFirst`, an address
+  /// that is being probed is announced immediately.
   package mutating func announce(
     _ address: IPAddress, on selection: NameSelection, options: AnnouncementOptions = .init(),
     now: ContinuousClock.Instant
@@ -164,7 +167,7 @@ package struct Layer2Responder: Sendable {
     replace(address, with: new, now: now)
   }
 
-  /// Stops answering for an address and ends its bursts.
+  /// Stops replying for an address and cancels its bursts.
   package mutating func withdraw(_ address: IPAddress) {
     replace(address, with: nil, now: nil)
   }
@@ -175,7 +178,8 @@ package struct Layer2Responder: Sendable {
     Entry(selection: selection, options: options, stage: stage, lastReport: (nil, nil))
   }
 
-  /// Replaces the entry of an address, and updates bursts and groups on each interface. Without a time, no burst starts.
+  /// Replaces the entry of an address and updates the bursts and groups on each interface. No burst starts if `now` is
+  /// nil.
   mutating func replace(
     _ address: IPAddress, with entry: Entry?, now: ContinuousClock.Instant?
   ) {
@@ -240,8 +244,8 @@ package struct Layer2Responder: Sendable {
     formerHardwareAddresses = formerHardwareAddresses.suffix(7) + [interface.hardwareAddress]
   }
 
-  /// The hardware addresses of all interfaces of this node, usable or not: two of them may be on one link, and receive
-  /// each other's frames.
+  /// Sets the MAC addresses of all local interfaces, usable or not. Two interfaces may share a link and receive each
+  /// other's frames.
   package mutating func setOwnHardwareAddresses(_ addresses: Set<MACAddress>) {
     ownHardwareAddresses = addresses
   }
@@ -262,7 +266,7 @@ package struct Layer2Responder: Sendable {
 
   // MARK: Gratuitous frames
 
-  /// The targets that have a round now; see ``GratuitousSchedule/takeRounds(now:)``.
+  /// Returns the targets whose round is due. See ``GratuitousSchedule/takeRounds(now:)``.
   package mutating func takeRounds(now: ContinuousClock.Instant) -> [Target] {
     // Sorted, so that replays have the same order.
     var targets: [Target] = []
@@ -273,14 +277,14 @@ package struct Layer2Responder: Sendable {
     return targets
   }
 
-  /// When ``takeRounds(now:)`` or ``takeProbes(now:)`` has something to return; nil while there is nothing to wait for.
+  /// Returns when ``takeRounds(now:)`` or ``takeProbes(now:)`` must be called next, or nil if nothing is scheduled.
   package mutating func nextRound(now: ContinuousClock.Instant) -> ContinuousClock.Instant? {
     var times = [nextTimer]
     for interface in schedules.keys { times.append(schedules[interface]?.nextRound(now: now)) }
     return times.compactMap(\.self).min()
   }
 
-  /// Whether a burst for an address is going on.
+  /// Returns whether a burst is in progress for an address.
   func isBursting(_ address: IPAddress) -> Bool {
     schedules.values.contains { $0.isBursting(address) }
   }
@@ -302,8 +306,10 @@ package struct Layer2Responder: Sendable {
     }
   }
 
-  /// The frames of one round: for IPv4 a gratuitous request and a gratuitous reply, for IPv6 one unsolicited
-  /// advertisement to all nodes (RFC 4861 §7.2.6). None when the target is no longer announced.
+  /// Returns the frames of one round, or none if the target is no longer announced.
+  ///
+  /// An IPv4 round is a gratuitous request and a gratuitous reply. An IPv6 round is one unsolicited advertisement to
+  /// all nodes (RFC 4861 §7.2.6).
   package func gratuitousFrames(for target: Target) -> [[UInt8]] {
     guard let interface = interfaces[target.interface],
       let entry = entries[target.address], entry.stage == .announced,
@@ -336,8 +342,8 @@ extension ResponderInterface {
     answers(address.family) && selection.contains(name)
   }
 
-  /// Whether earlier gratuitous frames are still valid after the change to `newer`: the hardware address is the same,
-  /// and the carrier did not come back, after which switches may have lost our address.
+  /// Returns whether earlier gratuitous frames remain valid after the change to `newer`. They do not if the MAC address
+  /// changed or the carrier returned, because switches may have flushed the address.
   fileprivate func tellsTheSame(as newer: ResponderInterface) -> Bool {
     hardwareAddress == newer.hardwareAddress && (hasCarrier || !newer.hasCarrier)
   }

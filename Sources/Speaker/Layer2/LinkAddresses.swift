@@ -1,13 +1,15 @@
 package import NetworkAddresses
 
-/// The hardware addresses of a node, by the name of its interface.
+/// The MAC addresses of a node, by interface name.
 package struct LinkAddresses: Hashable, Sendable {
   package var interfaces: [String: MACAddress]
 
   package init(_ interfaces: [String: MACAddress] = [:]) { self.interfaces = interfaces }
 
-  /// The node's address on the link to which another node has an interface of this name. Nodes have one name for the
-  /// interfaces on one link, or only one address. Nil when neither holds.
+  /// Returns the node's MAC address on the link to which another node's interface with this name is attached.
+  ///
+  /// This assumes that nodes use the same interface name on a link, or that the node has only one MAC address. Returns
+  /// nil if neither applies.
   package func address(onLinkOf interface: String) -> MACAddress? {
     if let address = interfaces[interface] { return address }
     let all = Set(interfaces.values)

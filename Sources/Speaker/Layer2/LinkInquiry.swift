@@ -1,18 +1,18 @@
 package import NetworkAddresses
 
-/// Finds the hosts that answer for addresses on a link, and checks whether TCP ports open there, as another host would see it.
+/// Finds the hosts that reply for addresses on a link, and checks their TCP ports as an external client would.
 ///
-/// Every address is asked for three times on every interface, 100 ms apart, and all answers within half a second count. The
-/// first host that answers gets a SYN for each port, and another one if it stays silent; a port that opens is closed at
-/// once. ARP probes (RFC 5227 §1.1) and solicitations change no neighbour cache. A plain connection would prove nothing: on
-/// a node, kube-proxy redirects it before a frame leaves.
+/// Each address is requested three times on every interface, 100 ms apart, and all replies within half a second are
+/// recorded. The first host to reply is sent a SYN for each port, with one retransmission. A connection that is
+/// accepted is reset immediately. ARP probes (RFC 5227 §1.1) and solicitations update no neighbor cache. An ordinary
+/// connection would prove nothing, because kube-proxy redirects it before any frame leaves the node.
 ///
-/// A value: frames and the time go in, frames come out.
+/// This value type does no I/O. The caller passes in frames and the current time, and sends the returned frames.
 package struct LinkInquiry: Sendable {
-  /// An interface to ask on.
+  /// An interface on which to send requests.
   package struct Link: Hashable, Sendable {
     package var interface: ResponderInterface
-    /// The addresses of this host on the link, to which answers to a SYN go. Ports are not tried for a family without one.
+    /// The local addresses on the link, used as the source of SYNs. Ports are not checked for a family without one.
     package var ipv4Address: IPv4Address?
     package var ipv6Address: IPv6Address?
 
@@ -33,13 +33,13 @@ package struct LinkInquiry: Sendable {
     }
   }
 
-  /// A host that answered for an address.
+  /// A host that replied for an address.
   package struct Reply: Hashable, Sendable {
     package var address: IPAddress
     /// The index of the interface.
     package var interface: Int32
     package var hardwareAddress: MACAddress
-    /// The time since the last question.
+    /// The time between the most recent request and the reply.
     package var delay: Duration
   }
 
@@ -75,22 +75,22 @@ package struct LinkInquiry: Sendable {
 
   package let addresses: [IPAddress]
   package let links: [Link]
-  /// The source port of the SYNs, which identifies their answers.
+  /// The source port of the SYNs, which identifies the responses.
   package let sourcePort: UInt16
   private let ports: [UInt16]
-  /// The hosts that are asked first. Without one for an address, all hosts are asked.
+  /// The host to try first for each address. Requests for other addresses go to all hosts.
   private let hosts: [IPAddress: MACAddress]
-  /// Whether the first answer for an address is enough.
+  /// Whether to stop requesting an address after the first reply.
   private let isSparing: Bool
   private let sequence: UInt32
   private let start: ContinuousClock.Instant
   private var questions = 0
   private var lastQuestion: ContinuousClock.Instant
-  /// In order of arrival; each host once for an address and an interface.
+  /// The replies in order of arrival, with one entry per host, address and interface.
   package private(set) var replies: [Reply] = []
   private var trials: [Trial] = []
 
-  /// One port of one address at the first host that answered for it.
+  /// The check of one port of one address, at the first host that replied for the address.
   private struct Trial {
     var address: IPAddress
     var port: UInt16
@@ -101,11 +101,13 @@ package struct LinkInquiry: Sendable {
     var outcome: Connection.Outcome?
   }
 
+  /// Creates an inquiry.
+  ///
   /// - Parameters:
-  ///   - links: the links to ask on; at least one.
-  ///   - hosts: the known hosts of addresses. Only the last question for such an address goes to all hosts.
-  ///   - isSparing: whether the first answer for each address is enough, which ends it early.
-  ///   - generator: chooses source port and sequence number.
+  ///   - links: The links on which to send requests. There must be at least one.
+  ///   - hosts: The known host of each address. For such an address, only the last request goes to all hosts.
+  ///   - isSparing: Whether to finish early, once each address has one reply.
+  ///   - generator: Chooses the source port and the sequence number.
   package init(
     _ addresses: [IPAddress], ports: [UInt16], on links: [Link],
     hosts: [IPAddress: MACAddress] = [:], isSparing: Bool = false, now: ContinuousClock.Instant,
@@ -116,7 +118,7 @@ package struct LinkInquiry: Sendable {
     self.hosts = hosts
     self.isSparing = isSparing
     self.links = links
-    // The upper dynamic ports (RFC 6335 §6), as the kernel's own range ends at 60999.
+    // Use the upper dynamic ports (RFC 6335 §6), because the kernel's ephemeral range ends at 60999.
     sourcePort = UInt16.random(in: 61_000...65_535, using: &generator)
     sequence = UInt32.random(in: .min ... .max, using: &generator)
     start = now
@@ -125,7 +127,7 @@ package struct LinkInquiry: Sendable {
 
   // MARK: Time
 
-  /// When to call ``takeFrames(now:)``; nil at the end.
+  /// The time at which ``takeFrames(now:)`` must be called next, or nil when the inquiry is finished.
   package var next: ContinuousClock.Instant? {
     var times: [ContinuousClock.Instant] = []
     if questions < Self.questionCount {
@@ -139,7 +141,7 @@ package struct LinkInquiry: Sendable {
     return isOver ? nil : times.min()
   }
 
-  /// Whether all answers have arrived or timed out.
+  /// Whether all replies have arrived or timed out.
   package private(set) var isOver = false
   private var isAnswerTimeOver = false
 
@@ -200,9 +202,9 @@ package struct LinkInquiry: Sendable {
     ]
   }
 
-  // MARK: Answers
+  // MARK: Replies
 
-  /// Handles any received frame. Returns the frames to send at once.
+  /// Handles any received frame. Returns the frames to send immediately.
   package mutating func receive(
     _ frame: RawSpan, arrivedOn interface: Int32, now: ContinuousClock.Instant
   ) -> [Frame] {
@@ -235,7 +237,8 @@ package struct LinkInquiry: Sendable {
     }
   }
 
-  /// An answer to a SYN counts from any host, as with direct server return it comes from another one.
+  /// Handles the response to a SYN. Any MAC address is accepted, because with direct server return another host
+  /// responds.
   private mutating func note(_ answer: TCPSegment, now: ContinuousClock.Instant) -> [Frame] {
     guard answer.destinationPort == sourcePort, answer.acknowledgement == sequence &+ 1,
       let index = trials.firstIndex(where: {
@@ -249,11 +252,11 @@ package struct LinkInquiry: Sendable {
     }
     guard answer.flags.isSuperset(of: [.syn, .ack]) else { return [] }
     trials[index].outcome = .open(after: delay)
-    // A RST leaves no half-open connection, and the application sees none.
+    // The RST avoids a half-open connection, and the application never sees the connection.
     return segment(for: trials[index], flags: .rst, sequence: sequence &+ 1)
   }
 
-  /// The result for the ports of each address that a host answered for.
+  /// The result for each port of each address that got a reply.
   package var connections: [Connection] {
     trials.map {
       Connection(address: $0.address, port: $0.port, outcome: $0.outcome ?? .silent)

@@ -1,17 +1,17 @@
 package import NetworkAddresses
 
-/// Which host announces an IPv4 address, and for how long clients asked for it in vain, as frames on a link tell. Sends nothing.
+/// Passively tracks which host announces each IPv4 address, and how long clients' requests went unanswered.
 ///
-/// A switch brings answers to the client alone. Other hosts hear requests, which a client repeats every second without an answer,
-/// and gratuitous ARP.
+/// A switch delivers replies only to the client. Other hosts see only gratuitous ARP and requests, which a client
+/// repeats every second until it gets a reply.
 package struct LinkOwners: Sendable {
-  /// An announcement by another host than before, or one that clients waited for.
+  /// An announcement by a different host than before, or one that clients were waiting for.
   package struct Move: Hashable, Sendable {
     package var address: IPv4Address
-    /// Nil if no announcement was heard before.
+    /// The previous owner, or nil if no announcement was seen before.
     package var from: MACAddress?
     package var to: MACAddress
-    /// From the first request without an answer to the announcement. Nil if no client waited.
+    /// The time from the first unanswered request to the announcement, or nil if no client was waiting.
     package var silence: Duration?
 
     package init(
@@ -29,7 +29,7 @@ package struct LinkOwners: Sendable {
     var last: ContinuousClock.Instant
   }
 
-  /// A client that asks again within this time had no answer: Linux repeats after 1 s.
+  /// A request that is repeated within this time is considered unanswered. Linux retries after 1 s.
   package static let repetition = Duration.seconds(2)
   private static let limit = 4096
 
@@ -41,7 +41,7 @@ package struct LinkOwners: Sendable {
   package mutating func receive(_ packet: ARPPacket, now: ContinuousClock.Instant) -> Move? {
     let (client, address) = (packet.senderHardwareAddress, packet.targetProtocolAddress)
     guard packet.senderProtocolAddress == address else {
-      // Probes have the sender 0.0.0.0 (RFC 5227 §2.1.1), and repeat when the address is free.
+      // Skip probes, which have the sender 0.0.0.0 (RFC 5227 §2.1.1) and are repeated when the address is free.
       if packet.operation == .request, packet.senderProtocolAddress != .unspecified {
         note(client, asksFor: address, now: now)
       }

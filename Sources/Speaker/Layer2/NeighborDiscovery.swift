@@ -1,7 +1,7 @@
 package import NetworkAddresses
 
-/// The common part of the two messages: 24 bytes of ICMPv6 (type 1, code 1, checksum 2, flags 4, target 16), then options
-/// (type 1, length in units of 8 bytes 1, value).
+/// The format shared by solicitations and advertisements, with sizes in bytes: 24 bytes of ICMPv6 (type 1, code 1,
+/// checksum 2, flags 4, target 16), followed by options (type 1, length 1 in units of 8 bytes, value).
 enum NeighborDiscovery {
   static let solicitation: UInt8 = 135
   static let advertisement: UInt8 = 136
@@ -12,11 +12,11 @@ enum NeighborDiscovery {
     var header: ICMPv6Header
     var flags: UInt32
     var target: IPv6Address
-    /// The first of the wanted link-layer address options.
+    /// The first link-layer address option of the requested type.
     var linkLayerAddress: MACAddress?
   }
 
-  /// Reads an IPv6 packet and checks what both kinds must satisfy (RFC 4861 §7.1.1, §7.1.2).
+  /// Decodes an IPv6 packet and applies the checks common to both message types (RFC 4861 §7.1.1, §7.1.2).
   static func decode(
     _ packet: RawSpan, type: UInt8, linkLayerOption: UInt8
   ) throws(NeighborDiscoveryError) -> Message {
@@ -37,7 +37,7 @@ enum NeighborDiscovery {
       linkLayerAddress: try linkLayerAddress(message, option: linkLayerOption))
   }
 
-  /// Every option must have a length that fits; the first of the wanted type counts (RFC 4861 §4.6).
+  /// Validates the length of every option and returns the first one of the requested type (RFC 4861 §4.6).
   private static func linkLayerAddress(
     _ message: RawSpan, option: UInt8
   ) throws(NeighborDiscoveryError) -> MACAddress? {
@@ -70,7 +70,7 @@ enum NeighborDiscovery {
   }
 }
 
-/// A neighbour solicitation (RFC 4861 §4.3): asks for the link-layer address of `target`.
+/// A neighbor solicitation (RFC 4861 §4.3), which requests the link-layer address of `target`.
 package struct NeighborSolicitation: Hashable, Sendable {
   /// The unspecified address during duplicate address detection (RFC 4862 §5.4.2).
   package var source: IPv6Address
@@ -97,7 +97,7 @@ package struct NeighborSolicitation: Hashable, Sendable {
       source: message.header.source, destination: message.header.destination,
       target: message.target, sourceLinkLayerAddress: message.linkLayerAddress)
     if source == .unspecified {
-      // RFC 4861 §7.1.1: to a solicited-node group, and without a source link-layer address.
+      // RFC 4861 §7.1.1: it must go to a solicited-node group and have no source link-layer address.
       guard destination == destination.solicitedNodeGroup, sourceLinkLayerAddress == nil else {
         throw .unspecifiedSource
       }
@@ -115,14 +115,14 @@ package struct NeighborSolicitation: Hashable, Sendable {
   }
 }
 
-/// A neighbour advertisement (RFC 4861 §4.4): tells the link-layer address of `target`.
+/// A neighbor advertisement (RFC 4861 §4.4), which provides the link-layer address of `target`.
 package struct NeighborAdvertisement: Hashable, Sendable {
   package var source: IPv6Address
   package var destination: IPv6Address
   package var isRouter: Bool
-  /// It answers a solicitation, and so confirms that the sender can be reached.
+  /// Whether it is a reply to a solicitation, which confirms that the sender is reachable.
   package var isSolicited: Bool
-  /// It replaces what the receiver has cached.
+  /// Whether it replaces the receiver's cache entry.
   package var isOverride: Bool
   package var target: IPv6Address
   package var targetLinkLayerAddress: MACAddress?

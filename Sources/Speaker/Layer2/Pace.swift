@@ -1,8 +1,9 @@
-/// The rate limit of frames: a burst without a pause, then one frame an interval. Chosen so that switches drop none.
+/// A rate limiter for frames that allows a burst and then one frame per interval, so that switches drop none.
 struct Pace: Sendable {
   private let burst: Int
   private let interval: Duration
-  /// The time at which the frames so far would match the rate; in the future during a burst.
+  /// The time by which the frames sent so far would have been sent at the steady rate. It is in the future during a
+  /// burst.
   private var time: ContinuousClock.Instant?
 
   init(burst: Int, interval: Duration) {

@@ -1,12 +1,12 @@
 package import NetworkAddresses
 
-/// Hosts that may legitimately answer for the same addresses as this one, by the addresses in their frames.
+/// The hosts that may legitimately reply for the same addresses as this node, identified by IP and MAC address.
 package struct Peers: Hashable, Sendable {
-  /// The name of the peer with each protocol address.
+  /// The peer name for each IP address.
   package var addresses: [IPAddress: String]
-  /// The name of the peer with each hardware address, as far as peers announce theirs.
+  /// The peer name for each MAC address that a peer has published.
   package var hardwareAddresses: [MACAddress: String]
-  /// False while a running peer is cut off from gossip: an unknown host may be that peer.
+  /// False while a running peer is unreachable by gossip, in which case an unknown host may be that peer.
   package var isComplete: Bool
 
   package init(
@@ -19,8 +19,7 @@ package struct Peers: Hashable, Sendable {
   }
 }
 
-/// The hardware addresses of peers: those that they announce, and those that are learned from their ARP packets and
-/// solicitations.
+/// The MAC addresses of peers, both published and learned from their ARP packets and solicitations.
 struct PeerTable: Sendable {
   var peers = Peers() {
     didSet {
@@ -35,19 +34,19 @@ struct PeerTable: Sendable {
   }
   private var learned: [MACAddress: Set<IPAddress>] = [:]
 
-  /// The name of the peer with a hardware address. A host that answers for addresses of several peers is a router with proxy
-  /// ARP, and no peer.
+  /// The name of the peer that has a MAC address. A host that replies for several peers is a proxy ARP router, not a
+  /// peer.
   subscript(hardwareAddress: MACAddress) -> String? {
     if let told = peers.hardwareAddresses[hardwareAddress] { return told }
     let names = Set((learned[hardwareAddress] ?? []).compactMap { peers.addresses[$0] })
     return names.count == 1 ? names.first : nil
   }
 
-  /// Notes the sender of a frame, if the address belongs to a peer.
+  /// Records the sender of a frame if the IP address belongs to a peer.
   mutating func learn(_ hardwareAddress: MACAddress, has address: IPAddress) {
     guard peers.addresses[address] != nil, learned[hardwareAddress]?.contains(address) != true
     else { return }
-    // Peers have a few hardware addresses each: more of them are forged.
+    // Each peer has only a few MAC addresses, so this many must be forged.
     if learned.count > 8 * peers.addresses.count + 64 { learned = [:] }
     learned[hardwareAddress, default: []].insert(address)
   }

@@ -1,9 +1,10 @@
 import NetworkAddresses
 
-/// Hosts that claim every newly assigned address: routers with proxy ARP, or attackers that want to keep addresses from being
-/// announced. Their claims do not count.
+/// Detects hosts that claim every newly assigned address, so that their claims can be ignored.
+///
+/// Such hosts are routers with proxy ARP, or attackers that try to prevent addresses from being announced.
 struct ProxyHosts: Sendable {
-  /// The number of claimed addresses from which a host counts as one.
+  /// The number of claimed addresses at which a host is treated as a proxy.
   static let threshold = 4
   private static let memory = Duration.seconds(600)
   private static let limit = 64
@@ -15,7 +16,7 @@ struct ProxyHosts: Sendable {
 
   private var finds: [MACAddress: Finds] = [:]
 
-  /// Notes the claim of a host to an address that is probed. Returns whether it counts.
+  /// Records a host's claim to an address that is being probed. Returns whether the claim is accepted.
   mutating func believes(
     _ host: MACAddress, has address: IPAddress, now: ContinuousClock.Instant
   ) -> Bool {

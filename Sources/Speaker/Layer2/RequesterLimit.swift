@@ -1,20 +1,22 @@
 import NetworkAddresses
 
-/// The limit of answers to one requester, so that a flooding host does not keep this node busy alone. Well-behaved hosts
-/// stay far below it: they ask once a second for an address, and a router that lost its table asks once for each. The
-/// default is above the rate at which one processor can answer a busy client, so it slows only floods.
+/// The rate limit for replies to one requester, so that a single flooding host cannot monopolize this node.
+///
+/// Well-behaved hosts stay far below the limit: they request an address once per second, and a router that has lost its
+/// table requests each address once. The default exceeds the rate at which one CPU can reply to a busy client, so it
+/// throttles only floods.
 package struct RequesterLimit: Hashable, Sendable {
   package var answersPerSecond = 200_000
-  /// Answers that may follow each other without a pause.
+  /// The number of replies that may be sent back to back.
   package var burst = 50_000
 
   package init() {}
 }
 
-/// Counts answers by requester in a table of fixed size, so that a flood of forged hardware addresses takes no memory.
+/// Tracks replies per requester in a fixed-size table, so that a flood of forged MAC addresses uses no extra memory.
 ///
-/// Each slot keeps the time at which its requester would be back at the limit (the generic cell rate algorithm). Two
-/// requesters with one slot overwrite each other: an extra answer is better than none for a well-behaved host.
+/// Each slot stores the theoretical arrival time of the generic cell rate algorithm. Two requesters that share a slot
+/// overwrite each other, because an extra reply is better than denying one to a well-behaved host.
 struct RequesterLimiter: Sendable {
   private static let slotCount = 1024
 
@@ -33,7 +35,7 @@ struct RequesterLimiter: Sendable {
     interval = .seconds(1) / max(1, limit.answersPerSecond)
   }
 
-  /// Whether the requester may have an answer now, which then counts.
+  /// Returns whether the requester may get a reply now, and if so counts the reply.
   mutating func allows(_ requester: MACAddress, now: ContinuousClock.Instant) -> Bool {
     if slots.isEmpty { slots = Array(repeating: Slot(time: now), count: Self.slotCount) }
     var hasher = Hasher()

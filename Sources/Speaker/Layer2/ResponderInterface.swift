@@ -9,9 +9,9 @@ package struct ResponderInterface: Hashable, Sendable {
   package var hasCarrier: Bool
   /// Whether IPv4 addresses can be announced.
   package var answersARP: Bool
-  /// The source of neighbour advertisements. Without one, IPv6 addresses cannot be announced.
+  /// The source address of neighbor advertisements. Without one, IPv6 addresses cannot be announced.
   package var linkLocalAddress: IPv6Address?
-  /// An address of this node on the link, from which it asks for peers. Announcing needs none.
+  /// A local address on the link, used as the sender of peer queries. Announcing does not require one.
   package var ipv4Address: IPv4Address?
 
   package init(
@@ -42,16 +42,16 @@ package struct ResponderInterface: Hashable, Sendable {
 package enum UnusableInterface: String, Error, Hashable, Sendable {
   /// Administratively down.
   case isDown
-  /// A member of a bridge, bond or VRF, which gets its frames.
+  /// The interface is a member of a bridge, bond or VRF, which receives its frames.
   case hasMaster
   /// The kernel flag NOARP: this link has no address resolution.
   case hasNoAddressResolution
   case hasNoHardwareAddress
-  /// No broadcast for ARP and no link-local address for neighbour discovery.
+  /// The interface has neither broadcast for ARP nor a link-local address for neighbor discovery.
   case answersNoFamily
 }
 
-/// The kernel's facts about a link that announcing needs.
+/// The kernel's properties of a link that are relevant to announcing.
 package struct LinkFacts: Hashable, Sendable {
   package var index: Int32
   package var name: String
@@ -81,7 +81,7 @@ package struct LinkFacts: Hashable, Sendable {
     self.ipv4Address = ipv4Address
   }
 
-  /// The interface to announce on. Throws why it cannot be used. An IPv4 address of its own is not needed.
+  /// Returns the interface to announce on, or throws the reason why it is unusable. It does not need an IPv4 address.
   package func responderInterface() throws(UnusableInterface) -> ResponderInterface {
     guard isUp else { throw .isDown }
     guard !hasMaster else { throw .hasMaster }

@@ -1,7 +1,7 @@
 package import NetworkAddresses
 
-/// The solicited-node groups to join on each interface. Several addresses may share a group (RFC 4291 §2.7.1), so their
-/// number is counted.
+/// The solicited-node groups to join on each interface. They are reference-counted, because several addresses can share
+/// a group (RFC 4291 §2.7.1).
 package struct SolicitedNodeGroups: Sendable {
   package enum Change: Hashable, Sendable {
     case join(MulticastMembership)

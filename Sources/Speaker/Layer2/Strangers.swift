@@ -1,24 +1,25 @@
 import NetworkAddresses
 
-/// Unknown hosts that claimed an address.
+/// The unknown hosts that have claimed an address.
 ///
-/// The first claim of a host causes a question for all peers. The claim counts when the host repeats it a second after that
-/// question. By then, a peer that took over the address is known: its hardware address has arrived through gossip, or its
-/// kernel has answered. The second starts when the question is really sent, which may be late after a pause of this process.
-/// While a running peer is cut off from gossip, the host may be that peer, so the claim counts only after 30 s.
+/// A host's first claim triggers a query for all peers. The claim is accepted if the host repeats it a second after
+/// that query. By then, a peer that took over the address has been identified, either through gossip or through a reply
+/// from its kernel. The second is measured from when the query is actually sent, which may be late if this process
+/// stalled. While a running peer is unreachable by gossip, the host may be that peer, so the claim is accepted only
+/// after 30 s.
 struct Strangers: Sendable {
   static let confirmationTime = Duration.seconds(1)
   static let longConfirmationTime = Duration.seconds(30)
-  /// Longer than the pause between probes of a taken address.
+  /// How long a claim is remembered. This exceeds the interval between probes of an address that is in use.
   private static let memory = Duration.seconds(60)
-  /// Questions that are sent later than this after their time count as late.
+  /// The delay above which a query is treated as late.
   private static let punctuality = Duration.milliseconds(100)
   private static let limit = 8
 
   private struct Claim {
-    /// When the peers are to be asked for.
+    /// When the peer query is scheduled.
     var due: ContinuousClock.Instant
-    /// When they were asked for: at ``due``, or later after a pause of this process.
+    /// When the peer query was sent: at ``due``, or later if this process stalled.
     var asked: ContinuousClock.Instant?
     var last: ContinuousClock.Instant
   }
@@ -27,11 +28,11 @@ struct Strangers: Sendable {
 
   var hosts: some Collection<MACAddress> { claims.keys }
 
-  /// Handles a claim. Returns nil when it counts, else the time at which to ask for the owner again.
+  /// Handles a claim. Returns nil if it is accepted, or else the time at which to request the address again.
   ///
   /// - Parameters:
-  ///   - mayBePeer: whether the host may be a peer that is cut off.
-  ///   - ask: schedules a question for the peers, for a new host, and returns its time.
+  ///   - mayBePeer: Whether the host may be a peer that is unreachable by gossip.
+  ///   - ask: Called for a new host. It schedules a peer query and returns its time.
   mutating func note(
     _ host: MACAddress, mayBePeer: Bool, now: ContinuousClock.Instant,
     asking ask: () -> ContinuousClock.Instant
@@ -50,7 +51,7 @@ struct Strangers: Sendable {
     return max(claim.due, now) + Self.confirmationTime
   }
 
-  /// Notes that the peers have been asked for because of a host.
+  /// Records that the peer query triggered by a host has been sent.
   mutating func noteInquiry(about host: MACAddress, now: ContinuousClock.Instant) {
     guard let claim = claims[host], claim.asked == nil else { return }
     claims[host]?.asked = now - claim.due < Self.punctuality ? claim.due : now

@@ -30,8 +30,9 @@ struct TCPSegment: Hashable, Sendable {
   private static let ipv4HeaderLength = 20
   private static let ipv6HeaderLength = 40
 
-  /// Reads a whole frame; nil for anything but TCP over IP. Checksums are ignored: frames from the same machine often
-  /// have none yet.
+  /// Decodes a complete frame, or returns nil unless it is TCP over IP.
+  ///
+  /// Checksums are ignored, because frames from the same machine often have none yet.
   init?(decodingFrame frame: RawSpan) {
     guard let header = EthernetHeader(decoding: frame) else { return nil }
     let packet = frame.extracting(EthernetHeader.length..<frame.byteCount)

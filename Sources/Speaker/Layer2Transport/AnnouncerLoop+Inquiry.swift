@@ -3,12 +3,12 @@ import LinuxNetwork
 import NetworkAddresses
 import Synchronization
 
-/// Runs inquiries on the links, beside announcing.
+/// Runs link inquiries alongside announcing.
 extension AnnouncerLoop {
-  /// Above all tokens of interfaces and families.
+  /// The base of the poller tokens for inquiries, above all tokens of interface sockets.
   static let inquiryTokens: UInt64 = 1 << 40
 
-  /// Starts, continues or ends an inquiry. Returns the time of the next call.
+  /// Starts, continues or finishes an inquiry. Returns when this method must be called next.
   func advanceInquiry(_ buffers: inout FrameBuffers) -> ContinuousClock.Instant? {
     let now = ContinuousClock.now
     if inquiry == nil { beginInquiry(now: now) }
@@ -18,7 +18,7 @@ extension AnnouncerLoop {
     for socket in running.sockets.values { poller.remove(socket.socket.descriptor) }
     running.finish(testimony(running.core))
     inquiry = nil
-    // Another inquiry may wait.
+    // Another inquiry may be queued.
     return now
   }
 
@@ -73,7 +73,7 @@ extension AnnouncerLoop {
     }
   }
 
-  /// Passes received frames to the present inquiry.
+  /// Passes received frames to the current inquiry.
   func hearInquiry(
     _ received: borrowing ReceivedFrames, on interface: Int32, _ buffers: inout OutgoingFrames
   ) {
@@ -92,13 +92,13 @@ extension AnnouncerLoop {
     }
   }
 
-  /// Reads answers to SYNs.
+  /// Reads the responses to SYNs.
   func readInquiry(_ token: UInt64, _ buffers: inout FrameBuffers) {
     guard let socket = inquiry?.sockets[token] else { return }
     do throws(LinuxError) {
       try socket.socket.receive(into: &buffers.received)
     } catch {
-      // The interface went down: the port stays silent.
+      // The interface went down, so the port check times out.
       return
     }
     hearInquiry(buffers.received, on: socket.interface, &buffers.outgoing)

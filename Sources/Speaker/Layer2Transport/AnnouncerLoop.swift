@@ -4,11 +4,12 @@ import Logging
 import NetworkAddresses
 import Synchronization
 
-/// The thread of a ``Layer2Announcer``: owns its sockets and waits for frames, netlink notifications, wake-ups and the
-/// next gratuitous round. Lives and ends on that thread.
+/// The event loop of a ``Layer2Announcer``, confined to its thread.
 ///
-/// The start fails where interfaces cannot be read or packet sockets are forbidden. Later errors end nothing: each is logged
-/// once, counted, and the operation is repeated with the next resynchronization.
+/// It owns the sockets and waits for frames, netlink notifications, wakeups and the next gratuitous round.
+///
+/// Startup fails if interfaces cannot be read or packet sockets are not permitted. Later errors do not stop the loop.
+/// Each is logged once and counted, and the operation is retried at the next resynchronization.
 final class AnnouncerLoop {
   let announcer: Layer2Announcer
   private let logger: Logger
@@ -17,7 +18,7 @@ final class AnnouncerLoop {
   private(set) var monitor: InterfaceMonitor
   private var memberships = GroupMemberships()
   private(set) var sockets: [SocketKey: SocketBox] = [:]
-  /// The present inquiry. One runs at a time.
+  /// The inquiry in progress. Only one runs at a time.
   var inquiry: RunningInquiry?
   private var metrics: Layer2Metrics
   private var nextResynchronization: ContinuousClock.Instant
@@ -33,7 +34,7 @@ final class AnnouncerLoop {
   private static let signalToken = UInt64.max
   private static let monitorToken = UInt64.max - 1
 
-  /// The number of batches from one socket before the others have their turn.
+  /// The maximum number of batches read from one socket before the other sockets are served.
   private static let batchesPerTurn = 8
 
   init(_ announcer: Layer2Announcer) throws {
@@ -73,7 +74,9 @@ final class AnnouncerLoop {
     }
   }
 
-  /// - Parameter next: the time of another deadline.
+  /// Returns the time until the earliest deadline.
+  ///
+  /// - Parameter next: An additional deadline to consider.
   private func timeout(_ next: ContinuousClock.Instant?) -> Duration {
     let now = ContinuousClock.now
     let nextRound = announcer.state.withLock { $0.responder.nextRound(now: now) }
@@ -159,7 +162,7 @@ final class AnnouncerLoop {
 
   /// Returns whether the interface changed in a relevant way.
   private func update(_ status: InterfaceStatus) throws(LinuxError) -> Bool {
-    // Sockets come first: hosts send requests after gratuitous frames.
+    // Open the sockets first, because hosts send requests in response to gratuitous frames.
     try openSockets(for: status)
     announcer.state.withLock { state in
       if let interface = status.responderInterface {
@@ -214,7 +217,7 @@ final class AnnouncerLoop {
 
   // MARK: Sockets
 
-  /// Opens the missing sockets of an interface. Throws when the process starts without the privilege.
+  /// Opens the missing sockets of an interface. Throws if the process lacks the privilege at startup.
   private func openSockets(for status: InterfaceStatus) throws(LinuxError) {
     guard let interface = status.responderInterface else { return }
     for family in AddressFamily.allCases where interface.answers(family) {
@@ -249,8 +252,8 @@ final class AnnouncerLoop {
     poller.remove(box.socket.descriptor)
   }
 
-  /// Joins and leaves groups as the responder wishes. Without a membership the interface still hears what its filter
-  /// and the switch let through.
+  /// Applies the responder's multicast group changes. Without a membership, the interface still receives whatever its
+  /// filter and the switch let through.
   private func changeGroups() {
     for change in announcer.state.withLock({ $0.responder.takeGroupChanges() }) {
       switch change {
@@ -276,7 +279,7 @@ final class AnnouncerLoop {
 
   private func answerFrames(of token: UInt64, _ buffers: inout FrameBuffers) {
     let key = SocketKey(token: token)
-    // The socket may have been closed by a notification in the same turn.
+    // A notification may have closed the socket in the same loop iteration.
     guard let box = sockets[key] else { return }
     for _ in 0..<Self.batchesPerTurn {
       do throws(LinuxError) {
@@ -300,7 +303,7 @@ final class AnnouncerLoop {
   ) {
     outgoing.removeAll()
     outcomes.removeAll(keepingCapacity: true)
-    // The lock also covers sending, so that no answer is sent after a withdrawal.
+    // Hold the lock while sending, so that no reply is sent after a withdrawal.
     let now = ContinuousClock.now
     let sent = announcer.state.withLock { state in
       for index in 0..<received.count {
@@ -396,8 +399,8 @@ final class AnnouncerLoop {
 
   // MARK: Other hosts
 
-  /// Delivers reports about addresses. For a claim by an unknown host, it reads the kernel's neighbour cache first,
-  /// which knows most peers.
+  /// Delivers address reports. For a claim by an unknown host, it first reads the kernel's neighbor table, which
+  /// contains most peers.
   private func deliverReports() {
     let reports = announcer.state.withLock { $0.responder.takeReports() }
     for report in reports {
@@ -429,7 +432,7 @@ final class AnnouncerLoop {
     }
   }
 
-  /// Sends frames and returns how many the kernel took.
+  /// Sends frames and returns how many the kernel accepted.
   func send(_ frames: borrowing OutgoingFrames, on box: SocketBox) -> Int {
     do throws(LinuxError) {
       return try box.socket.send(frames)
@@ -471,7 +474,7 @@ struct SocketKey: Hashable {
   }
 }
 
-/// Allows a noncopyable socket in a dictionary.
+/// Wraps a noncopyable socket so that it can be stored in a dictionary.
 final class SocketBox {
   let socket: PacketSocket
   let interfaceName: String
@@ -483,7 +486,7 @@ final class SocketBox {
 }
 
 extension [UInt8] {
-  /// A copy of a frame that is valid only until the next batch.
+  /// Copies a frame, whose buffer is reused for the next batch.
   fileprivate init(_ frame: RawSpan) {
     self = frame.withUnsafeBytes { [UInt8]($0) }
   }

@@ -1,12 +1,12 @@
 package import LinuxNetwork
 package import NetworkAddresses
 
-/// The IPv4 addresses of this node's kernel, and those for which it answers ARP requests by itself.
+/// The IPv4 addresses configured on this node, and those for which the kernel itself replies to ARP requests.
 ///
-/// Linux answers for all its addresses on all its interfaces, unless `arp_ignore` says otherwise. So where a proxy of the
-/// node gives Services' addresses to an interface of its own (kube-proxy with IPVS to `kube-ipvs0`, kube-router to
-/// `kube-dummy-if`), every node answers for them, not only the announcing one. For IPv6 it only answers for addresses of
-/// the interface that is asked.
+/// Linux replies for all its addresses on all interfaces, unless `arp_ignore` restricts that. If a service proxy
+/// assigns Service addresses to an interface of its own (kube-proxy in IPVS mode to `kube-ipvs0`, kube-router to
+/// `kube-dummy-if`), every node therefore replies for them, not only the announcing node. For IPv6, the kernel replies
+/// only for addresses of the interface that receives the request.
 package struct KernelAddresses: Sendable, Hashable {
   /// The interface that has each address.
   private var holders: [IPv4Address: String] = [:]
@@ -15,7 +15,7 @@ package struct KernelAddresses: Sendable, Hashable {
   /// The networks of each interface, by its name.
   package private(set) var networks: [String: [CIDRBlock]] = [:]
 
-  /// A link on which the kernel answers, and the interface that has the address.
+  /// A link on which the kernel replies, and the interface that has the address.
   package struct Exposure: Sendable, Hashable {
     package var holder: String
     package var link: String
@@ -35,11 +35,12 @@ package struct KernelAddresses: Sendable, Hashable {
     self.arpIgnore = arpIgnore
   }
 
-  /// Reads the settings of the calling thread's network namespace. A link with unreadable settings counts as safe.
+  /// Reads the settings of the calling thread's network namespace. A link whose settings cannot be read is assumed
+  /// safe.
   ///
   /// - Parameters:
-  ///   - interfaces: all interfaces of the node.
-  ///   - links: the names of the interfaces on which addresses are announced.
+  ///   - interfaces: All interfaces of the node.
+  ///   - links: The names of the interfaces on which addresses are announced.
   package init(_ interfaces: [NetworkInterface], links: some Sequence<String>) {
     for interface in interfaces {
       networks[interface.name] = interface.addresses.compactMap {
@@ -59,14 +60,14 @@ package struct KernelAddresses: Sendable, Hashable {
     try? KernelParameter.integer("net/ipv4/conf/\(link)/arp_ignore")
   }
 
-  /// The first link on which the kernel answers for an address by itself; nil without such a link.
+  /// Returns the first link on which the kernel itself replies for an address, or nil if there is none.
   package func exposure(of address: IPAddress) -> Exposure? {
     guard case .v4(let address) = address, let holder = holders[address] else { return nil }
     let exposed = arpIgnore.filter { link, value in
       switch value {
-      // The kernel answers for any address of the host; with 3, unless its scope is host.
+      // The kernel replies for any local address. With 3, it excludes addresses with host scope.
       case 0, 3: true
-      // The kernel answers for the addresses of the link itself.
+      // The kernel replies only for addresses of the link itself.
       case 1, 2: link == holder
       default: false
       }

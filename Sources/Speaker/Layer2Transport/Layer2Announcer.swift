@@ -5,21 +5,22 @@ package import Metrics
 package import NetworkAddresses
 import Synchronization
 
-/// Announces addresses on this node's links: answers ARP requests and neighbour solicitations for them, and sends
-/// gratuitous frames when an address moves here.
+/// Announces addresses on this node's links.
 ///
-/// ``Layer2Responder`` decides what to send, and sits behind a lock. A thread of its own, in ``AnnouncerLoop``, owns
-/// every socket: it reads frames and netlink notifications, asks the responder, and sends. Callers only change the
-/// responder's state and wake the thread, so ``announce(_:interfaces:)`` returns at once and no other work of the
-/// program delays an answer. The lock is held for one batch of frames at most.
+/// It replies to ARP requests and neighbor solicitations, and sends gratuitous frames when an address moves here.
+///
+/// ``Layer2Responder`` decides what to send and is protected by a lock. A dedicated thread, ``AnnouncerLoop``, owns all
+/// sockets. It reads frames and netlink notifications, passes them to the responder and sends the result. Callers only
+/// change the responder's state and wake the thread, so ``announce(_:interfaces:)`` returns immediately and no other
+/// work in the process delays a reply. The lock is held for at most one batch of frames.
 package final class Layer2Announcer: Sendable {
   package struct Configuration: Sendable {
     /// Regular expressions; an interface whose name matches one is ignored.
     package var excludedInterfaces = InterfaceExclusion.defaultPatterns
-    /// The network namespace of the links. Nil is that of the process.
+    /// The network namespace of the links. Defaults to the namespace of the process.
     package var namespace: NetworkNamespace?
     package var timing = GratuitousSchedule<IPAddress>.Timing()
-    /// Nil answers every request.
+    /// The rate limit per requester, or nil to reply to every request.
     package var requesterLimit: RequesterLimit? = RequesterLimit()
     /// The interval at which interfaces are read again, in case a notification was lost.
     package var resynchronizationInterval: Duration = .seconds(60)
@@ -35,7 +36,7 @@ package final class Layer2Announcer: Sendable {
 
   /// The thread holds this lock while it sends.
   let state: Mutex<State>
-  /// Sorted by name. They have a lock of their own, as each decision about a Service reads them.
+  /// The interfaces, sorted by name. They have a separate lock, because every decision about a Service reads them.
   let knownInterfaces = Mutex<[InterfaceStatus]>([])
   let signal: ThreadSignal
   let configuration: Configuration
@@ -43,19 +44,24 @@ package final class Layer2Announcer: Sendable {
   let metricsFactory: any MetricsFactory
   let interfaceContinuation: AsyncStream<[InterfaceStatus]>.Continuation
 
-  /// The interfaces, by name: once when they have been read, which is when answering begins, and after each change. For
-  /// one consumer, which gets the newest state and may miss earlier ones. Ends with ``run()``.
+  /// The interfaces, sorted by name: first when they have been read and replying starts, then after each change.
+  ///
+  /// The stream supports one consumer, keeps only the newest state, and finishes when ``run()`` returns.
   package let interfaceChanges: AsyncStream<[InterfaceStatus]>
 
   let inquiries = LinkInquiries()
   let sent = SentFrames()
   let reportContinuation: AsyncStream<AddressReport>.Continuation
 
-  /// The events of addresses that come from the links or from timers. For one consumer, which loses the oldest when it
-  /// falls thousands behind. Ends with ``run()``.
+  /// The address events caused by received frames or timers.
+  ///
+  /// The stream supports one consumer and finishes when ``run()`` returns. It drops the oldest events if the consumer
+  /// falls thousands behind.
   package let reports: AsyncStream<AddressReport>
 
-  /// Throws ``InterfaceExclusion/InvalidPattern``, or ``LinuxError`` when the process has no descriptors left.
+  /// Creates an announcer.
+  ///
+  /// - Throws: ``InterfaceExclusion/InvalidPattern``, or ``LinuxError`` if the process is out of file descriptors.
   package init(
     configuration: Configuration = Configuration(), logger: Logger,
     metricsFactory: any MetricsFactory
@@ -75,9 +81,10 @@ package final class Layer2Announcer: Sendable {
       bufferingPolicy: .bufferingNewest(4096))
   }
 
-  /// Announces an address on the given interfaces, those that exist now and those that come later. A repeated call
-  /// changes nothing. With another selection, only interfaces that are new to the address get gratuitous frames. Other
-  /// options take effect at once.
+  /// Announces an address on the selected interfaces, including those that appear later.
+  ///
+  /// Repeating the call has no effect. If the selection changes, gratuitous frames are sent only on the added
+  /// interfaces. Changed options take effect immediately.
   package func announce(
     _ address: IPAddress, interfaces: NameSelection, options: AnnouncementOptions = .init()
   ) {
@@ -92,12 +99,13 @@ package final class Layer2Announcer: Sendable {
     signal.wake()
   }
 
-  /// Stops answering for an address. When this returns, no further frame for it is sent.
+  /// Stops replying for an address. No further frame for it is sent after this method returns.
   package func withdraw(_ address: IPAddress) {
     change { $0.withdraw(address) }
   }
 
-  /// Still answers for an address until its next owner announces it, or the time is up. A report tells which.
+  /// Keeps replying for an address until its next owner announces it or the duration elapses. A report gives the
+  /// outcome.
   package func handOver(_ address: IPAddress, within duration: Duration) {
     change {
       let now = ContinuousClock.now
@@ -105,19 +113,19 @@ package final class Layer2Announcer: Sendable {
     }
   }
 
-  /// Stops answering for an address, and regularly reports its owner.
+  /// Stops replying for an address and periodically reports its owner.
   package func watch(_ address: IPAddress, interfaces: NameSelection) {
     change { $0.watch(address, on: interfaces, now: ContinuousClock.now) }
   }
 
-  /// Answers for an address in the place of a node whose speaker is away for a moment, with that node's hardware address.
+  /// Replies for an address on behalf of a node whose speaker is temporarily down, using that node's MAC address.
   package func assist(
     _ address: IPAddress, interfaces: NameSelection, as owner: LinkAddresses
   ) {
     change { $0.assist(address, on: interfaces, as: owner) }
   }
 
-  /// Ends that once the owner announces the address itself, or the time is up.
+  /// Stops assisting once the owner announces the address itself or the duration elapses.
   package func endAssistance(_ address: IPAddress, within duration: Duration) {
     change { $0.endAssistance(address, until: ContinuousClock.now + duration) }
   }
@@ -127,13 +135,14 @@ package final class Layer2Announcer: Sendable {
     change { $0.defend(address, now: ContinuousClock.now) }
   }
 
-  /// Sets the hosts that may legitimately answer for the same addresses as this one.
+  /// Sets the hosts that may legitimately reply for the same addresses as this node.
   package func setPeers(_ peers: Peers) {
     change { $0.setPeers(peers) }
   }
 
-  /// Finds the hosts that answer for addresses on this node's links, and checks whether TCP ports open there. Questions are
-  /// answered one after the other, each within a second or so, and delay no announcement.
+  /// Finds the hosts that reply for addresses on this node's links, and checks whether their TCP ports are open.
+  ///
+  /// Inquiries run one at a time, take up to about a second each, and do not delay announcements.
   package func inquire(_ question: LinkQuestion) async -> LinkTestimony {
     await withCheckedContinuation { continuation in
       guard inquiries.add(question, continuation) else {
@@ -144,12 +153,12 @@ package final class Layer2Announcer: Sendable {
     }
   }
 
-  /// The frames about some addresses that were sent since the start.
+  /// Returns the number of frames sent for the addresses since startup.
   package func sentFrames(about addresses: [IPAddress]) -> SentFrameCount {
     sent.count(addresses)
   }
 
-  /// The frames around the last move of addresses to this node: 64 at most for each, as far as there are any.
+  /// Returns the frames recorded when the addresses last moved to this node, at most 64 per address.
   package func recordedFrames(about addresses: [IPAddress]) -> [LinkFrame] {
     let frames = state.withLock { state in addresses.flatMap { state.recorder.frames(about: $0) } }
     let interfaces = interfaces
@@ -164,17 +173,16 @@ package final class Layer2Announcer: Sendable {
     signal.wake()
   }
 
-  /// The interfaces that are not excluded, by name, with the reason why one cannot be used. Empty before ``run()`` has
-  /// read them.
+  /// The interfaces that are not excluded, sorted by name, with their usability. Empty until ``run()`` has read them.
   package var interfaces: [InterfaceStatus] { knownInterfaces.withLock { $0 } }
 
   /// The addresses of the kernel at the last resynchronization of interfaces.
   package var kernelAddresses: KernelAddresses { state.withLock { $0.kernelAddresses } }
 
-  /// Announces until the calling task is cancelled or ``stop()`` is called, and then returns. Runs once.
+  /// Announces addresses until the task is canceled or ``stop()`` is called. Call it only once.
   ///
-  /// Throws ``LinuxError`` when it cannot begin: the namespace cannot be entered, or netlink or packet sockets are not
-  /// permitted. Later errors do not end it; see ``AnnouncerLoop``.
+  /// - Throws: ``LinuxError`` at startup if the namespace cannot be entered, or if netlink or packet sockets are not
+  ///   permitted. Later errors do not stop the announcer; see ``AnnouncerLoop``.
   package func run() async throws {
     defer {
       inquiries.end()
@@ -187,7 +195,7 @@ package final class Layer2Announcer: Sendable {
     }
   }
 
-  /// Ends ``run()``. No frame is sent: the next owner of an address announces it.
+  /// Makes ``run()`` return. No frames are sent, because the next owner of each address announces it.
   package func stop() {
     signal.stop()
   }

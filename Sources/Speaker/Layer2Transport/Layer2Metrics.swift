@@ -3,7 +3,7 @@ import Metrics
 import NetworkAddresses
 import Synchronization
 
-/// Counts frames by address, under upstream's names. Used by one thread.
+/// Counts frames per address, using upstream's metric names. Only one thread uses this type.
 struct Layer2Metrics {
   /// Each counter is created with its first frame. Most addresses of a large cluster get no requests.
   private struct Counters {
@@ -19,7 +19,9 @@ struct Layer2Metrics {
   private var ignored: [IgnoredFrame: Counter] = [:]
   private let failures: Counter
 
-  /// - Parameter sent: the counts that other threads read.
+  /// Creates the metrics.
+  ///
+  /// - Parameter sent: The counts that other threads read.
   init(factory: any MetricsFactory, sent: SentFrames) {
     self.factory = factory
     self.sent = sent
@@ -27,10 +29,10 @@ struct Layer2Metrics {
     failures.increment(by: 0)
   }
 
-  /// Counts a failed operation on a link, which will be repeated.
+  /// Counts a failed operation on a link, which will be retried.
   func countFailure() { failures.increment() }
 
-  /// Counts a request for an announced address, where it is announced, and its answer if that was sent.
+  /// Counts a request for an announced address, and its reply if one was sent.
   mutating func countRequest(_ address: IPAddress, isAnswered: Bool) {
     let factory = factory
     change(address) { counters in
@@ -49,7 +51,7 @@ struct Layer2Metrics {
     }
   }
 
-  /// Counts a frame that got no answer. The reasons are few.
+  /// Counts a frame that got no reply. The `reason` label has low cardinality.
   mutating func countIgnored(_ reason: IgnoredFrame) {
     if let known = ignored[reason] {
       known.increment()

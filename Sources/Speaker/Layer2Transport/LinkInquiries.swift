@@ -3,7 +3,7 @@ import LinuxNetwork
 import NetworkAddresses
 import Synchronization
 
-/// The questions that wait for the thread of an announcer, which answers one at a time.
+/// The inquiries queued for the announcer's thread, which runs them one at a time.
 final class LinkInquiries: Sendable {
   typealias Answer = CheckedContinuation<LinkTestimony, Never>
 
@@ -14,7 +14,7 @@ final class LinkInquiries: Sendable {
 
   private let state = Mutex(State())
 
-  /// - Returns: whether there is a thread that will answer.
+  /// Queues an inquiry. Returns false if the thread has already exited.
   func add(_ question: LinkQuestion, _ answer: Answer) -> Bool {
     state.withLock { state in
       guard !state.hasEnded else { return false }
@@ -27,7 +27,7 @@ final class LinkInquiries: Sendable {
     state.withLock { $0.waiting.isEmpty ? nil : $0.waiting.removeFirst() }
   }
 
-  /// The thread has ended: waiting callers get an empty answer.
+  /// Completes all queued inquiries with an empty result, after the thread has exited.
   func end() {
     let rest = state.withLock { state in
       state.hasEnded = true
@@ -38,11 +38,11 @@ final class LinkInquiries: Sendable {
   }
 }
 
-/// The present inquiry, with sockets of its own for answers to SYNs. Lives on the thread of the announcer.
+/// The inquiry in progress, with its own sockets for responses to SYNs. It is confined to the announcer's thread.
 final class RunningInquiry {
   private(set) var core: LinkInquiry
   private let answer: LinkInquiries.Answer
-  /// By interface and family. Gone with the inquiry.
+  /// The sockets by poller token, one per interface and family. They are closed with the inquiry.
   private(set) var sockets: [UInt64: InquirySocket] = [:]
   private var isAnswered = false
 
@@ -52,11 +52,11 @@ final class RunningInquiry {
   }
 
   deinit {
-    // The thread ended during the inquiry.
+    // The thread exited during the inquiry.
     if !isAnswered { answer.resume(returning: LinkTestimony()) }
   }
 
-  /// Opens a socket where answers to SYNs may arrive. Without one, ports count as silent.
+  /// Opens a socket for the responses to SYNs. If that fails, the ports are reported as silent.
   func listen(
     _ interface: Int32, _ family: AddressFamily, token: UInt64, _ poller: borrowing Poller
   ) {
@@ -85,7 +85,7 @@ final class RunningInquiry {
   }
 }
 
-/// Allows a noncopyable socket in a dictionary.
+/// Wraps a noncopyable socket so that it can be stored in a dictionary.
 final class InquirySocket {
   let socket: PacketSocket
   let interface: Int32

@@ -2,11 +2,11 @@ internal import Glibc
 package import Layer2
 package import LinuxNetwork
 
-/// Hears the ARP frames on one interface, also those of this host, and sends nothing.
+/// Passively captures the ARP frames on one interface, including those that this host sends.
 package final class LinkListener: Sendable {
   private let socket: PacketSocket
 
-  /// Needs NET_RAW. Throws `ENODEV` for an unknown interface.
+  /// Opens the socket, which requires the NET_RAW capability. Throws `ENODEV` for an unknown interface.
   package init(interface name: String) throws(LinuxError) {
     guard let index = NetworkInterface.index(of: name) else {
       throw LinuxError("listen on interface \(name)", code: ENODEV)

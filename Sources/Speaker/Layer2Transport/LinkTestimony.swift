@@ -1,14 +1,14 @@
 package import Layer2
 package import NetworkAddresses
 
-/// A question to the links of this node: which hosts answer for addresses, and whether TCP ports are open there.
+/// A request to find which hosts reply for addresses on this node's links, and whether their TCP ports are open.
 package struct LinkQuestion: Sendable, Hashable {
   package var addresses: [IPAddress]
   package var ports: [UInt16]
   package var interfaces: NameSelection
-  /// The known host of each address, which is asked first.
+  /// The known host of each address, which is tried first.
   package var hosts: [IPAddress: MACAddress] = [:]
-  /// Whether the first answer for each address is enough.
+  /// Whether to stop requesting an address after the first reply.
   package var isSparing = false
 
   package init(addresses: [IPAddress], ports: [UInt16], interfaces: NameSelection) {
@@ -18,14 +18,14 @@ package struct LinkQuestion: Sendable, Hashable {
   }
 }
 
-/// The answers from the links.
+/// The result of a ``LinkQuestion``.
 package struct LinkTestimony: Sendable, Hashable {
   package struct Reply: Sendable, Hashable {
     package var address: IPAddress
     /// The name of the interface.
     package var interface: String
     package var hardwareAddress: MACAddress
-    /// The name of the peer that has this hardware address.
+    /// The name of the peer that has this MAC address.
     package var peer: String?
     package var delay: Duration
 
@@ -41,7 +41,7 @@ package struct LinkTestimony: Sendable, Hashable {
     }
   }
 
-  /// The names of the interfaces that were asked on.
+  /// The names of the interfaces on which requests were sent.
   package var interfaces: [String] = []
   package var replies: [Reply] = []
   package var connections: [LinkInquiry.Connection] = []

@@ -1,8 +1,8 @@
 import Timekeeping
 
-/// Decides when to repeat failed operations, and which failures are already logged.
+/// Decides when to retry failed operations, and tracks which failures have been logged.
 ///
-/// All failed operations are repeated together, with a growing delay as long as one of them fails.
+/// All failed operations are retried together, with a delay that grows as long as any of them fails.
 struct Recovery {
   private let backoff = Backoff(initial: .milliseconds(100), cap: .seconds(60))
   private var generator = SystemRandomNumberGenerator()
@@ -11,7 +11,7 @@ struct Recovery {
   private var failedAttempts = 0
   private var hasFailed = false
 
-  /// Notes a failure. Returns whether it has not been logged yet, and when to try again.
+  /// Records a failure. Returns whether it still needs to be logged, and when to retry.
   mutating func note(
     _ failure: String, now: ContinuousClock.Instant
   ) -> (isNews: Bool, next: ContinuousClock.Instant) {

@@ -1,7 +1,7 @@
 import NetworkAddresses
 import Synchronization
 
-/// The number of frames about each address that this host has sent since its start. One thread counts, others read.
+/// The number of frames sent for each address since startup. One thread counts, and others read.
 final class SentFrames: Sendable {
   final class Tally: Sendable {
     let answers = Atomic(0)
@@ -30,9 +30,9 @@ final class SentFrames: Sendable {
   }
 }
 
-/// Frames about some addresses, since the start.
+/// The number of frames sent for a set of addresses since startup.
 package struct SentFrameCount: Sendable, Hashable {
-  /// Answers to ARP requests and neighbour solicitations.
+  /// Replies to ARP requests and neighbor solicitations.
   package var answers = 0
   /// Gratuitous ARP packets and unsolicited advertisements.
   package var gratuitous = 0

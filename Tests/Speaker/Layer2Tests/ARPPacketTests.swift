@@ -4,7 +4,7 @@ import SeededRandomness
 import Testing
 
 @Suite struct ARPPacketTests {
-  @Test func `Every recorded ARP packet is encoded as it was`() throws {
+  @Test func `Every recorded ARP packet encodes back to the same bytes`() throws {
     #expect(WireRecording.arp.count > 50)
     for frame in WireRecording.arp {
       let packet = try ARPPacket(
@@ -15,7 +15,7 @@ import Testing
     }
   }
 
-  @Test func `The fields lie where RFC 826 puts them`() throws {
+  @Test func `The fields are at the positions that RFC 826 specifies`() throws {
     let packet = ARPPacket(
       operation: .reply, senderHardwareAddress: mac(1),
       senderProtocolAddress: IPv4Address(rawValue: 0x0a62_0096), targetHardwareAddress: mac(2),
@@ -43,7 +43,7 @@ import Testing
   }
 
   @Test(arguments: 0..<6)
-  func `Another hardware, protocol or address length is refused`(offset: Int) {
+  func `A wrong hardware type, protocol or address length is rejected`(offset: Int) {
     var bytes = Array(WireRecording.arp[0].bytes[14..<42])
     bytes[offset] ^= 0x10
     #expect(throws: ARPPacket.DecodingError.notEthernetIPv4) {

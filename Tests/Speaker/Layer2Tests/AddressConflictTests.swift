@@ -21,7 +21,7 @@ import Testing
     return responder
   }
 
-  /// A frame by which a host tells that it has an address.
+  /// Returns a frame in which a host claims an address.
   private func claim(_ text: String, by owner: MACAddress) throws -> [UInt8] {
     var frame: [UInt8] = []
     switch try address(text) {
@@ -50,7 +50,7 @@ import Testing
     responder.addresses.contains(try address(text))
   }
 
-  /// Moves the time to each wanted moment and returns when our addresses were asked for, in milliseconds.
+  /// Advances through each deadline and returns the times of requests for our addresses, in milliseconds.
   private func run(_ responder: inout Layer2Responder, from: Duration = .zero, until: Duration)
     -> [Double]
   {
@@ -69,7 +69,7 @@ import Testing
   // MARK: Probing
 
   @Test(arguments: ["10.98.0.150", "fd98::1000"])
-  func `An address is announced after three probes that nobody answered`(text: String) throws {
+  func `An address is announced after three unanswered probes`(text: String) throws {
     var responder = try responder()
     responder.announce(
       try address(text), on: .all, options: .init(probesFirst: true), now: start)
@@ -81,7 +81,7 @@ import Testing
     #expect(try isAnswered(text, responder))
   }
 
-  @Test func `Probes ask from nobody, so that they change nobody's cache`() throws {
+  @Test func `Probes have an unspecified source so that they update no cache`() throws {
     var responder = try responder()
     for text in ["10.98.0.150", "fd98::1000"] {
       responder.announce(
@@ -99,13 +99,13 @@ import Testing
   }
 
   @Test(arguments: ["10.98.0.150", "fd98::1000"])
-  func `An address that somebody has is not announced before they are gone`(text: String) throws {
+  func `An address in use is not announced until the other host is gone`(text: String) throws {
     var responder = try responder()
     let wanted = try address(text)
     responder.announce(wanted, on: .all, options: .init(probesFirst: true), now: start)
     _ = run(&responder, until: .milliseconds(150))
     let frame = try claim(text, by: Self.stranger)
-    // It might be a peer that nobody knows yet: it is asked again.
+    // The host may be a peer that is not known yet, so the address is probed again.
     #expect(hear(frame, &responder, at: .milliseconds(150)) == [])
     #expect(run(&responder, from: .milliseconds(151), until: .milliseconds(1151)) == [1150])
     #expect(
@@ -116,7 +116,7 @@ import Testing
       ])
     #expect(run(&responder, from: .milliseconds(1152), until: .seconds(31)) == [])
     #expect(try !isAnswered(text, responder))
-    // Half a minute later it is asked for again.
+    // The address is probed again after 30 s.
     #expect(
       run(&responder, from: .seconds(31), until: .seconds(32)) == [31_151, 31_251, 31_351])
     #expect(responder.takeReports() == [.announcedAfterProbing(wanted)])
@@ -124,13 +124,13 @@ import Testing
   }
 
   @Test(arguments: ["10.98.0.150", "fd98::1000"])
-  func `A peer that becomes known within a second is no stranger`(text: String) throws {
+  func `A host identified as a peer within a second is not a conflict`(text: String) throws {
     var responder = try responder()
     let (wanted, frame) = (try address(text), try claim(text, by: Self.stranger))
     responder.announce(wanted, on: .all, options: .init(probesFirst: true), now: start)
     _ = run(&responder, until: .milliseconds(150))
     #expect(hear(frame, &responder, at: .milliseconds(150)) == [])
-    // Gossip brings where its frames come from.
+    // Gossip delivers the peer's MAC address.
     responder.setPeers(Peers(hardwareAddresses: [Self.stranger: "node3"]))
     _ = run(&responder, from: .milliseconds(150), until: .milliseconds(1200))
     #expect(hear(frame, &responder, at: .milliseconds(1200)) == [])
@@ -138,9 +138,9 @@ import Testing
     #expect(responder.takeReports() == [.announcedAfterProbing(wanted)])
   }
 
-  /// Upstream's speakers do not tell theirs.
+  /// Upstream speakers do not publish their MAC addresses.
   @Test(arguments: [nil, "10.98.0.11"])
-  func `Peers are asked for on the link of a claim`(own: String?) throws {
+  func `A claim triggers a peer query on the same link`(own: String?) throws {
     var responder = try responder()
     let (wanted, node) = (try address("10.98.0.150"), try address("10.98.0.13"))
     let ownAddress = own.flatMap { IPv4Address($0) }
@@ -158,10 +158,10 @@ import Testing
     #expect(question.operation == .request)
     #expect(question.senderProtocolAddress == ownAddress ?? .unspecified)
     #expect(question.targetProtocolAddress == IPv4Address("10.98.0.13"))
-    // Not for each claim.
+    // A repeated claim does not trigger another query.
     _ = hear(frame, &responder, at: .milliseconds(10))
     #expect(responder.takeProbes(now: start + .milliseconds(10)).isEmpty)
-    // Its kernel says that it has the address of the node, and it says that it has ours.
+    // The host's kernel replies for the peer's node address, and then the host claims our address again.
     _ = hear(try claim("10.98.0.13", by: Self.stranger), &responder, at: .milliseconds(20))
     guard case .claimed(let claim)? = hear(frame, &responder, at: .milliseconds(30)).first else {
       Issue.record("no claim")
@@ -170,8 +170,8 @@ import Testing
     #expect(claim.peer == "node3")
   }
 
-  /// An interface that appears on several nodes does so on one after the other.
-  @Test func `Peers are asked for again because of a host that was not there the first time`()
+  /// An interface that is added to several nodes appears on one node after another.
+  @Test func `A claim by a new host triggers another peer query`()
     throws
   {
     var responder = try responder()
@@ -179,26 +179,26 @@ import Testing
     responder.setPeers(Peers(addresses: [node: "node3"]))
     responder.announce(wanted, on: .all, now: start)
     _ = hear(try claim("10.98.0.150", by: mac(0x98)), &responder)
-    // Twice, as frames get lost.
+    // The query is sent twice, because frames can be lost.
     #expect(responder.takeProbes(now: start).map(\.address) == [node])
     #expect(responder.takeProbes(now: start + .milliseconds(500)).map(\.address) == [node])
     let frame = try claim("10.98.0.150", by: Self.stranger)
     #expect(hear(frame, &responder, at: .milliseconds(510)) == [])
     #expect(responder.takeProbes(now: start + .milliseconds(510)).map(\.address) == [node])
-    // A second after the first host came, and less after this one did.
+    // More than a second has passed since the first host's claim, but less since this host's.
     #expect(hear(frame, &responder, at: .milliseconds(1509)) == [])
     #expect(hear(frame, &responder, at: .milliseconds(1510)).count == 1)
   }
 
-  /// Frames that came during a pause are read before anything that was due is sent.
-  @Test func `A host is no stranger before the question for the peers has gone out`() throws {
+  /// After a stall, received frames are read before overdue frames are sent.
+  @Test func `A claim is not accepted before the peer query has been sent`() throws {
     var responder = try responder()
     let (wanted, node) = (try address("10.98.0.150"), try address("10.98.0.13"))
     responder.setPeers(Peers(addresses: [node: "node3"]))
     responder.announce(wanted, on: .all, now: start)
     _ = hear(try claim("10.98.0.150", by: mac(0x98)), &responder)
     #expect(responder.takeProbes(now: start).map(\.address) == [node])
-    // The next question is due after half a second, in which this process comes to a halt.
+    // The next query is due after half a second, but the process stalls before then.
     let frame = try claim("10.98.0.150", by: Self.stranger)
     #expect(hear(frame, &responder, at: .milliseconds(100)) == [])
     #expect(hear(frame, &responder, at: .seconds(5)) == [])
@@ -207,12 +207,12 @@ import Testing
     var peer = responder
     #expect(hear(frame, &responder, at: .seconds(6)).count == 1)
     #expect(responder.peer(Self.stranger) == nil)
-    // Had it been the peer, its kernel would have answered.
+    // If the host had been the peer, its kernel would have replied.
     _ = hear(try claim("10.98.0.13", by: Self.stranger), &peer, at: .milliseconds(5001))
     #expect(peer.peer(Self.stranger) == "node3")
   }
 
-  @Test func `While a peer is cut off, a host that may be that one is given half a minute`() throws
+  @Test func `While a peer is partitioned, an unknown host's claim is accepted after 30 s`() throws
   {
     var responder = try responder()
     let wanted = try address("10.98.0.150")
@@ -230,7 +230,7 @@ import Testing
     #expect(hear(frame, &responder, at: time).count == 1)
   }
 
-  @Test func `A router that answers for several peers is none of them`() throws {
+  @Test func `A router that replies for several peers is not treated as a peer`() throws {
     var responder = try responder()
     responder.setPeers(
       Peers(addresses: [try address("10.98.0.13"): "node3", try address("10.98.0.14"): "node4"]))
@@ -238,13 +238,13 @@ import Testing
     #expect(responder.peer(Self.stranger) == "node3")
     _ = hear(try claim("10.98.0.14", by: Self.stranger), &responder)
     #expect(responder.peer(Self.stranger) == nil)
-    // One of the addresses is another node's now, and what was learned about it counts no longer.
+    // One address now belongs to another node, so what was learned about it is discarded.
     responder.setPeers(
       Peers(addresses: [try address("10.98.0.13"): "node5", try address("10.98.0.14"): "node4"]))
     #expect(responder.peer(Self.stranger) == "node4")
   }
 
-  @Test func `A peer that still answers stops nothing`() throws {
+  @Test func `A peer that still replies does not block the announcement`() throws {
     var responder = try responder()
     responder.announce(
       try address("10.98.0.150"), on: .all, options: .init(probesFirst: true), now: start)
@@ -254,7 +254,7 @@ import Testing
     #expect(try isAnswered("10.98.0.150", responder))
   }
 
-  @Test func `Without an interface there is nobody to ask`() throws {
+  @Test func `Probing completes immediately without an interface`() throws {
     var responder = Layer2Responder()
     responder.announce(
       try address("10.98.0.150"), on: .all, options: .init(probesFirst: true), now: start)
@@ -263,7 +263,7 @@ import Testing
   }
 
   @Test(arguments: [nil, 150] as [Int?])
-  func `An address that is not to be probed any more is announced at once`(claimed: Int?) throws {
+  func `An address is announced immediately when probing is disabled`(claimed: Int?) throws {
     var responder = try responder()
     let wanted = try address("10.98.0.150")
     responder.announce(wanted, on: .all, options: .init(probesFirst: true), now: start)
@@ -271,7 +271,7 @@ import Testing
     if let claimed {
       _ = hear(try claim("10.98.0.150", by: Self.stranger), &responder, at: .milliseconds(claimed))
     }
-    // Other options than that end nothing.
+    // Changing other options does not stop probing.
     responder.announce(
       wanted, on: .all, options: .init(probesFirst: true, refreshInterval: .seconds(60)),
       now: start + .milliseconds(160))
@@ -281,11 +281,11 @@ import Testing
     #expect(responder.takeReports() == [.announcedAfterProbing(wanted)])
     #expect(try isAnswered("10.98.0.150", responder))
     #expect(responder.takeRounds(now: start + .milliseconds(170)).count == 1)
-    // And probed no more.
+    // No further probes are sent.
     #expect(run(&responder, from: .milliseconds(170), until: .seconds(60)) == [])
   }
 
-  @Test func `A withdrawn address is probed no more`() throws {
+  @Test func `A withdrawn address is no longer probed`() throws {
     var responder = try responder()
     responder.announce(
       try address("10.98.0.150"), on: .all, options: .init(probesFirst: true), now: start)
@@ -297,7 +297,7 @@ import Testing
   // MARK: Claims
 
   @Test(arguments: ["10.98.0.150", "fd98::1000"])
-  func `A claim to an announced address that is repeated is reported, once a second`(text: String)
+  func `A repeated claim to an announced address is reported once a second`(text: String)
     throws
   {
     var responder = try responder()
@@ -309,12 +309,12 @@ import Testing
         stage: .announcing))
     #expect(hear(frame, &responder) == [])
     #expect(hear(frame, &responder, at: .milliseconds(999)) == [])
-    // It is asked whether it still has the address.
+    // A request checks whether the host still has the address.
     #expect(run(&responder, until: .seconds(1)) == [1000])
     #expect(hear(frame, &responder, at: .seconds(1)) == [expected])
     #expect(hear(frame, &responder, at: .milliseconds(1999)) == [])
     #expect(hear(frame, &responder, at: .seconds(2)) == [expected])
-    // One from a peer is news of its own, and counts at once.
+    // A peer's claim is rate-limited separately and reported immediately.
     let reports = hear(try claim(text, by: Self.peer), &responder, at: .seconds(2))
     #expect(reports.count == 1)
     guard case .claimed(let claim) = reports.first else { return }
@@ -322,7 +322,7 @@ import Testing
     #expect(try isAnswered(text, responder))
   }
 
-  @Test func `Peers are learned from what they send, and what they leave behind is forgotten`()
+  @Test func `Peers are learned from their frames and removed peers are forgotten`()
     throws
   {
     var responder = try responder()
@@ -335,13 +335,13 @@ import Testing
   }
 
   @Test(arguments: ["10.98.0.150", "fd98::1000"])
-  func `A peer is known by the hardware addresses that it tells, without its protocol addresses`(
+  func `A peer is identified by its published MAC addresses alone`(
     text: String
   ) throws {
     var responder = try responder()
     let (told, wanted) = (mac(0x2c), try address(text))
     responder.setPeers(Peers(hardwareAddresses: [told: "node2"]))
-    // While it is probed, a peer that still answers stops nothing.
+    // A peer that still replies during probing does not block the announcement.
     responder.announce(wanted, on: .all, options: .init(probesFirst: true), now: start)
     _ = run(&responder, until: .milliseconds(150))
     #expect(hear(try claim(text, by: told), &responder, at: .milliseconds(150)).isEmpty)
@@ -358,14 +358,14 @@ import Testing
     #expect(responder.peer(told) == nil)
   }
 
-  @Test func `What this node says on another of its interfaces is no claim`() throws {
+  @Test func `A frame from another local interface is not a claim`() throws {
     var responder = try responder()
     responder.announce(try address("10.98.0.150"), on: .all, now: start)
     responder.setOwnHardwareAddresses([mac(0x0d), mac(0x1d)])
     #expect(hear(try claim("10.98.0.150", by: mac(0x1d)), &responder).isEmpty)
   }
 
-  @Test func `A claim by this node's former card is none, unless a peer has the card now`() throws {
+  @Test func `Claims from a former local MAC are ignored unless a peer now has it`() throws {
     var responder = try responder()
     responder.announce(try address("10.98.0.150"), on: .all, now: start)
     responder.update(
@@ -379,7 +379,7 @@ import Testing
       hear(try claim("10.98.0.150", by: mac(0x0d)), &responder, at: .seconds(5)).count == 1)
   }
 
-  @Test func `An address is defended every ten seconds at most`() throws {
+  @Test func `An address is defended at most every ten seconds`() throws {
     var timing = GratuitousSchedule<IPAddress>.Timing()
     timing.rounds = 1
     var responder = try responder(timing)
@@ -396,12 +396,12 @@ import Testing
 
   // MARK: Handing over
 
-  @Test func `An address that is handed over is answered for until its next owner tells`() throws {
+  @Test func `A handover keeps replying until the next owner announces the address`() throws {
     var responder = try responder()
     let text = "10.98.0.150"
     responder.announce(try address(text), on: .all, now: start)
     responder.handOver(try address(text), until: start + .seconds(1), now: start)
-    // Nothing is told unasked any more.
+    // No more gratuitous frames are sent.
     #expect(responder.takeRounds(now: start).isEmpty)
     #expect(try isAnswered(text, responder))
     let reports = hear(try claim(text, by: Self.peer), &responder, at: .milliseconds(20))
@@ -409,11 +409,11 @@ import Testing
     #expect(try !isAnswered(text, responder))
   }
 
-  @Test func `A host that nobody knows ends a handover a second later, and not before`() throws {
+  @Test func `A claim by an unknown host completes a handover after one second`() throws {
     var responder = try responder()
     let text = "10.98.0.150"
     responder.announce(try address(text), on: .all, now: start)
-    // It has claimed the address all the time.
+    // The host was already claiming the address before the handover.
     _ = hear(try claim(text, by: Self.stranger), &responder)
     _ = run(&responder, until: .seconds(5))
     _ = hear(try claim(text, by: Self.stranger), &responder, at: .seconds(5))
@@ -428,7 +428,7 @@ import Testing
     #expect(try !isAnswered(text, responder))
   }
 
-  @Test func `A host that has one new address after the other has none of them`() throws {
+  @Test func `A host that claims every new address is ignored`() throws {
     var responder = try responder()
     for number in 1...6 {
       let text = "10.98.0.\(number + 150)"
@@ -444,7 +444,7 @@ import Testing
     }
   }
 
-  @Test func `Hosts that are invented have peers asked for ever less often`() throws {
+  @Test func `Peer queries back off when many forged hosts make claims`() throws {
     var responder = try responder()
     responder.announce(try address("10.98.0.150"), on: .all, now: start)
     var questions = 0
@@ -457,7 +457,7 @@ import Testing
     #expect(questions < 100)
   }
 
-  @Test func `A next owner that was faster has the address at once`() throws {
+  @Test func `A handover completes immediately if the next owner has already announced`() throws {
     var responder = try responder()
     let text = "10.98.0.150"
     responder.announce(try address(text), on: .all, now: start)
@@ -470,7 +470,7 @@ import Testing
     #expect(try !isAnswered(text, responder))
   }
 
-  @Test func `A next owner that this node has contradicted since has to tell once more`() throws {
+  @Test func `A handover needs a new claim after this node defended the address`() throws {
     var responder = try responder()
     let text = "10.98.0.150"
     responder.announce(try address(text), on: .all, now: start)
@@ -486,7 +486,7 @@ import Testing
     #expect(reports == [.handedOver(try address(text), to: Self.peer)])
   }
 
-  @Test func `Nobody's turn ends with the time`() throws {
+  @Test func `A handover without a next owner times out`() throws {
     var responder = try responder()
     responder.announce(try address("fd98::1000"), on: .all, now: start)
     responder.handOver(try address("fd98::1000"), until: start + .seconds(1), now: start)
@@ -498,7 +498,7 @@ import Testing
     #expect(responder.takeGroupChanges().count == 2)
   }
 
-  @Test func `An address that comes back during its handover is told again`() throws {
+  @Test func `An address that is announced again during its handover gets a new burst`() throws {
     var responder = try responder()
     let address = try address("10.98.0.150")
     responder.announce(address, on: .all, now: start)
@@ -512,14 +512,14 @@ import Testing
 
   // MARK: Watching
 
-  @Test func `A watched address is asked for every second, and not answered for`() throws {
+  @Test func `A watched address is requested every second and gets no replies`() throws {
     var responder = try responder()
     let address = try address("fd98::1000")
     responder.announce(address, on: .all, now: start)
     responder.watch(address, on: .all, now: start)
     #expect(try !isAnswered("fd98::1000", responder))
     #expect(run(&responder, until: .milliseconds(3500)) == [1000, 2000, 3000])
-    // Upstream's speakers do not answer solicitations without a source.
+    // Upstream speakers do not reply to solicitations from the unspecified address.
     let frame = try #require(responder.probeFrame(for: .init(address: address, interface: 1)))
     let solicitation = try NeighborSolicitation(
       decoding: frame.span.bytes.extracting(14..<frame.count))

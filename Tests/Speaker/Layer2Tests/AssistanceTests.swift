@@ -2,7 +2,7 @@ import Layer2
 import NetworkAddresses
 import Testing
 
-/// Answers in the place of a node whose speaker is away.
+/// Replies on behalf of a node whose speaker is temporarily down.
 @Suite struct AssistanceTests {
   private let start = ContinuousClock.now
   private let four = IPAddress("10.98.0.150") ?? .v4(.unspecified)
@@ -34,7 +34,7 @@ import Testing
     return answer
   }
 
-  @Test func `ARP names the owner, and the frame comes from here`() throws {
+  @Test func `An ARP reply has the owner's MAC address and a local Ethernet source`() throws {
     var responder = try responder()
     let answer = try ask(&responder)
     #expect(Array(answer[0..<12]) == mac(0x64).bytes + mac(0x0d).bytes)
@@ -45,7 +45,7 @@ import Testing
     #expect(responder.assists(four) && !responder.answers(four))
   }
 
-  @Test func `A neighbour advertisement names the owner, too`() throws {
+  @Test func `A neighbor advertisement also has the owner's MAC address`() throws {
     var responder = try responder()
     let target = try ipv6("fd98::1000")
     var frame: [UInt8] = []
@@ -66,7 +66,7 @@ import Testing
     #expect(advertisement.targetLinkLayerAddress == mac(0x0e))
   }
 
-  @Test func `Nothing is said unasked, until the node takes over`() throws {
+  @Test func `No gratuitous frames are sent until this node takes over`() throws {
     var responder = try responder()
     #expect(responder.takeRounds(now: start + .seconds(5)).isEmpty)
     responder.announce(four, on: .all, now: start + .seconds(6))
@@ -74,7 +74,7 @@ import Testing
     #expect(Array(try ask(&responder, at: .seconds(6))[22..<28]) == mac(0x0d).bytes)
   }
 
-  @Test func `The owner's own announcement gets no answer`() throws {
+  @Test func `The owner's gratuitous request gets no reply`() throws {
     var responder = try responder()
     var frame: [UInt8] = []
     ARPPacket.gratuitous(.request, for: IPv4Address(rawValue: 0x0a62_0096), from: mac(0x1e))
@@ -85,7 +85,7 @@ import Testing
     #expect(!(try ask(&responder)).isEmpty)
   }
 
-  @Test func `It ends a while after the owner's return`() throws {
+  @Test func `Assistance stops at the deadline after the owner returns`() throws {
     var responder = try responder()
     responder.endAssistance(four, until: start + .seconds(3))
     #expect(!(try ask(&responder, at: .seconds(2))).isEmpty)
@@ -93,7 +93,7 @@ import Testing
     #expect(try ask(&responder, at: .seconds(3)).isEmpty)
   }
 
-  @Test func `The owner's own frames end it only once gossip has it back`() throws {
+  @Test func `The owner's frames stop assistance only after gossip reports its return`() throws {
     var responder = try responder()
     responder.setPeers(Peers(hardwareAddresses: [mac(0x0e): "node3"]))
     var frame: [UInt8] = []
@@ -102,7 +102,7 @@ import Testing
     var answer: [UInt8] = []
     _ = responder.answer(frame.span.bytes, arrivedOn: 1, now: start, into: &answer)
     #expect(responder.assists(four))
-    // It may have another hardware address now, so its first frame is enough.
+    // The owner's MAC address may have changed, so its first frame is sufficient.
     responder.endAssistance(four, until: start + .seconds(3))
     #expect(!responder.assists(four))
 

@@ -18,8 +18,7 @@ import Testing
     return frame
   }
 
-  @Test func `Keeps what is about an address from two seconds before to two seconds after it came`()
-  {
+  @Test func `Frames are recorded from two seconds before to two seconds after an address moves`() {
     var recorder = FlightRecorder()
     let times = [-3.0, -1, 0.5, 1.5, 2.5].map { start + .seconds($0) }
     for time in times.prefix(2) {
@@ -38,7 +37,7 @@ import Testing
     #expect(recorder.frames(about: .v4(other)).isEmpty)
   }
 
-  @Test func `Neighbour solicitations count for IPv6`() throws {
+  @Test func `Neighbor discovery frames are recorded for IPv6`() throws {
     let six = try #require(IPv6Address("fd98::8"))
     let source = try #require(IPv6Address("fe80::1"))
     var frame: [UInt8] = []
@@ -53,12 +52,12 @@ import Testing
     #expect(recorder.frames(about: .v6(six)).map(\.bytes) == [frame])
   }
 
-  @Test func `Nothing grows without a limit`() {
+  @Test func `The numbers of frames and recordings are limited`() {
     var recorder = FlightRecorder()
     recorder.begin(.v4(address), now: start)
     for _ in 0..<5000 { recorder.note(request(for: address), on: 1, now: start) }
     #expect(recorder.frames(about: .v4(address)).count == FlightRecorder.frameLimit)
-    // So many at once that the later ones are left out.
+    // So many addresses move at the same time that the later ones are not recorded.
     let many = (0..<500).map { IPAddress.v4(IPv4Address(rawValue: 0x0a00_0000 + $0)) }
     for address in many {
       recorder.begin(address, now: start)

@@ -5,7 +5,7 @@ import Testing
 @Suite struct GratuitousScheduleTests {
   private let start = ContinuousClock.now
 
-  /// Moves the clock from one wanted wake-up to the next and notes what was sent when, in milliseconds.
+  /// Advances the clock through each deadline and returns the rounds sent, with their times in milliseconds.
   private func run(
     _ schedule: inout GratuitousSchedule<Int>, from begin: Duration = .zero,
     until end: Duration = .seconds(3600)
@@ -43,7 +43,7 @@ import Testing
     #expect(schedule.takeRounds(now: start + .milliseconds(1100)) == [1])
   }
 
-  @Test func `Two bursts keep their own time`() {
+  @Test func `Two bursts are timed independently`() {
     var schedule = GratuitousSchedule<Int>()
     schedule.start(1, now: start)
     var sent = run(&schedule, until: .milliseconds(500))
@@ -62,7 +62,7 @@ import Testing
     #expect(run(&schedule, from: .milliseconds(2200)).isEmpty)
   }
 
-  @Test func `A burst that begins anew has all its rounds again, and only those`() {
+  @Test func `A restarted burst sends exactly one full set of rounds`() {
     var schedule = GratuitousSchedule<Int>()
     schedule.start(1, now: start)
     _ = run(&schedule, until: .milliseconds(2000))
@@ -71,7 +71,7 @@ import Testing
     #expect(sent.map(\.milliseconds) == [2000, 3100, 4200, 5300, 6400])
   }
 
-  @Test func `A schedule that was not asked for a minute does not catch up`() {
+  @Test func `A schedule that stalled for a minute does not catch up`() {
     var schedule = GratuitousSchedule<Int>()
     schedule.start(1, now: start)
     _ = run(&schedule, until: .zero)
@@ -79,7 +79,7 @@ import Testing
     #expect(sent.map(\.milliseconds) == [60_000, 61_100, 62_200, 63_300])
   }
 
-  @Test func `Many bursts keep a pace, with first rounds before repetitions`() {
+  @Test func `Many bursts are rate-limited and first rounds go before repetitions`() {
     var timing = GratuitousSchedule<Int>.Timing()
     timing.paceBurst = 10
     timing.paceInterval = .milliseconds(10)
@@ -100,7 +100,7 @@ import Testing
     }
   }
 
-  @Test func `Ten thousand addresses are all told once within two seconds`() {
+  @Test func `Ten thousand addresses all get their first round within two seconds`() {
     var schedule = GratuitousSchedule<Int>()
     for target in 0..<10_000 { schedule.start(target, now: start) }
     let sent = run(&schedule)
@@ -109,7 +109,7 @@ import Testing
     #expect(sent[9_999].milliseconds < 2_000)
   }
 
-  @Test func `Random starts and stops leave each target its rounds`() {
+  @Test func `Each target gets the right number of rounds after random starts and stops`() {
     var generator = SeededGenerator(seed: 5)
     for _ in 0..<50 {
       var schedule = GratuitousSchedule<Int>()
@@ -135,7 +135,7 @@ import Testing
     }
   }
 
-  @Test func `A target that is refreshed is told again and again until it is stopped`() {
+  @Test func `A target with a refresh interval gets rounds until it is stopped`() {
     var schedule = GratuitousSchedule<Int>()
     schedule.start(1, refreshInterval: .seconds(60), now: start)
     schedule.start(2, refreshInterval: .seconds(30), now: start)
@@ -152,7 +152,7 @@ import Testing
     #expect(schedule.nextRound(now: start) == nil)
   }
 
-  @Test func `Another interval counts at once and begins no burst`() {
+  @Test func `A new refresh interval applies immediately without starting a burst`() {
     var schedule = GratuitousSchedule<Int>()
     schedule.start(1, refreshInterval: .seconds(60), now: start)
     schedule.start(2, now: start)
@@ -167,7 +167,7 @@ import Testing
       #expect(sent.filter { $0.target == target }.map(\.milliseconds) == [30_000, 50_000, 70_000])
     }
     #expect(sent.allSatisfy { $0.target != 3 })
-    // In the middle of a burst, which goes on.
+    // Changing the interval during a burst does not interrupt the burst.
     schedule.start(3, now: start + .seconds(80))
     #expect(schedule.takeRounds(now: start + .seconds(80)).contains(3))
     schedule.setRefreshInterval(.seconds(20), of: 3, now: start + .seconds(81))

@@ -8,13 +8,13 @@ import Testing
     ("kube-ipvs0", true), ("nodelocaldns", true), ("lxcbr0", true), ("lxc_health", true),
     ("eth0", false), ("bond0.100", false), ("br-lan", false), ("eno1docker", false),
   ])
-  func `The default patterns leave the node's own interfaces`(name: String, isExcluded: Bool)
+  func `The default patterns keep the node's own interfaces`(name: String, isExcluded: Bool)
     throws
   {
     #expect(try InterfaceExclusion().excludes(name) == isExcluded)
   }
 
-  @Test func `A pattern is found anywhere unless anchored, and any of them counts`() throws {
+  @Test func `Any pattern can match, anywhere in the name unless it is anchored`() throws {
     let exclusion = try InterfaceExclusion(["wan", "^eth[0-3]$"])
     #expect(exclusion.excludes("mywan0"))
     #expect(exclusion.excludes("eth2"))
@@ -23,7 +23,7 @@ import Testing
     #expect(try !InterfaceExclusion([]).excludes("lo"))
   }
 
-  @Test func `A pattern that does not compile is named`() {
+  @Test func `The error for an invalid pattern names the pattern`() {
     do throws(InterfaceExclusion.InvalidPattern) {
       _ = try InterfaceExclusion(["^eth.*", "a(b"])
       Issue.record("compiled")
@@ -33,7 +33,7 @@ import Testing
     }
   }
 
-  @Test func `Selections contain names and add up`() {
+  @Test func `Name selections support membership tests and unions`() {
     let some = NameSelection.named(["eth0"])
     #expect(some.contains("eth0"))
     #expect(!some.contains("eth1"))
@@ -64,13 +64,13 @@ import Testing
     Rule(testDescription: "zero MAC", reason: .hasNoHardwareAddress) { $0.hardwareAddress = .zero },
     Rule(testDescription: "no family", reason: .answersNoFamily) { $0.canBroadcast = false },
   ])
-  func `An interface that cannot be used says why`(rule: Rule) {
+  func `An unusable interface reports the reason`(rule: Rule) {
     var facts = Self.usable
     rule.change(&facts)
     #expect(throws: rule.reason) { try facts.responderInterface() }
   }
 
-  @Test func `ARP needs broadcast, neighbour discovery a link-local address`() throws {
+  @Test func `ARP needs broadcast and neighbor discovery needs a link-local address`() throws {
     var facts = Self.usable
     #expect(try facts.responderInterface().answers(.ipv4))
     #expect(try !facts.responderInterface().answers(.ipv6))

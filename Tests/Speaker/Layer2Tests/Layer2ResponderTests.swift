@@ -68,7 +68,7 @@ import Testing
   // MARK: The recording
 
   @Test func `Recorded ARP requests get the recorded replies, byte for byte`() throws {
-    // node3's part until it is killed.
+    // Replay node3's role until it is killed.
     let responder = try responder(["10.98.0.150"])
     let frames = WireRecording.arp.filter { $0.time < .seconds(40) }
     let client = mac(0x64).bytes
@@ -90,7 +90,7 @@ import Testing
   }
 
   @Test func `Recorded solicitations get the recorded advertisements, with override set`() throws {
-    // node2's part until node3 is killed. Upstream leaves the override flag out (RFC 4861 §7.2.4 wants it).
+    // Replay node2's role until node3 is killed. Upstream omits the Override flag, which RFC 4861 §7.2.4 calls for.
     var responder = Layer2Responder()
     responder.update(
       ResponderInterface(
@@ -108,10 +108,10 @@ import Testing
     var given: [[UInt8]] = []
     for frame in frames {
       let (_, bytes) = answer(responder, frame.bytes)
-      // Upstream leaves those who check for duplicates without an answer, which would go to a group.
+      // Skip multicast replies to duplicate address detection, which upstream does not send.
       if let first = bytes.first, first & 1 == 0 { given.append(bytes) }
     }
-    // Upstream's last one answers hop limit 64.
+    // Upstream's last advertisement replies to an invalid solicitation with hop limit 64.
     #expect(recorded.count == 6)
     #expect(given.count == 5)
     for (ours, theirs) in zip(given, recorded) {
@@ -145,7 +145,7 @@ import Testing
     }
   }
 
-  // MARK: Answers
+  // MARK: Replies
 
   @Test func `A broadcast, a unicast and a probing request are answered`() throws {
     let responder = try responder(["10.98.0.150"])
@@ -205,13 +205,13 @@ import Testing
   ]
 
   @Test(arguments: ignoredRequests)
-  func `A request that is not answered has a reason`(row: Ignored) throws {
+  func `An ignored ARP request reports the reason`(row: Ignored) throws {
     let (outcome, bytes) = answer(try responder(["10.98.0.150"]), row.frame)
     #expect(outcome == .ignored(row.reason))
     #expect(bytes.isEmpty)
   }
 
-  @Test func `Only announced addresses are answered, where they are announced`() throws {
+  @Test func `Only announced addresses get replies, and only on their interfaces`() throws {
     #expect(
       answer(try responder(["10.98.0.151"]), Self.request()).outcome == .ignored(.notAnnounced))
     let elsewhere = try responder(["10.98.0.150"], on: .named(["eth7"]))
@@ -238,7 +238,7 @@ import Testing
     #expect(answer(responder, try Self.solicitation()).outcome == .ignored(.unusedInterface))
   }
 
-  @Test func `Solicitations are answered, to a group or to this host`() throws {
+  @Test func `Multicast and unicast solicitations are answered`() throws {
     let responder = try responder(["fd98::1000"])
     let group = try ipv6("fd98::1000").solicitedNodeGroup.multicastHardwareAddress
     for frame in [
@@ -259,7 +259,7 @@ import Testing
     }
   }
 
-  @Test func `A host that checks for duplicates is told, with everybody else`() throws {
+  @Test func `Duplicate address detection gets a reply to all nodes`() throws {
     let frame = try Self.solicitation(
       to: try ipv6("fd98::1000").solicitedNodeGroup.multicastHardwareAddress, source: "::",
       option: nil)
@@ -273,7 +273,7 @@ import Testing
     #expect(!advertisement.isSolicited && advertisement.isOverride)
   }
 
-  @Test func `Solicitations that get no answer have a reason`() throws {
+  @Test func `An ignored solicitation reports the reason`() throws {
     let responder = try responder(["fd98::1000"])
     let outcome = { (frame: [UInt8]) in answer(responder, frame).outcome }
     #expect(outcome(try Self.solicitation(option: nil)) == .ignored(.noSourceLinkLayerAddress))
@@ -297,7 +297,7 @@ import Testing
         == .ignored(.malformedSolicitation))
   }
 
-  @Test func `Damaged and random frames never trap and are never answered for nothing`() throws {
+  @Test func `Corrupt and random frames cause no crash and no malformed reply`() throws {
     var generator = SeededGenerator(seed: 4861)
     let responder = try responder(["10.98.0.150", "fd98::1000"])
     for _ in 0..<50_000 {
@@ -335,7 +335,7 @@ import Testing
     .init(address: try address(text), interface: index)
   }
 
-  @Test func `An address is told on every interface that its selection contains`() throws {
+  @Test func `An address is announced on every selected interface`() throws {
     var responder = Layer2Responder()
     for index in 1...3 as ClosedRange<Int32> {
       responder.update(try interface(index), now: start)
@@ -346,7 +346,7 @@ import Testing
     #expect(responder.nextRound(now: start) == start + .milliseconds(1100))
   }
 
-  @Test func `Links are told side by side`() throws {
+  @Test func `Each link has its own rate limit`() throws {
     var responder = try responder([])
     responder.update(try interface(2), now: start)
     for number in 0..<100 {
@@ -358,7 +358,7 @@ import Testing
     }
   }
 
-  @Test func `Announcing again sends nothing, a wider selection tells the new interfaces`() throws {
+  @Test func `Announcing again sends bursts only on newly selected interfaces`() throws {
     var responder = Layer2Responder()
     for index in 1...2 as ClosedRange<Int32> {
       responder.update(try interface(index), now: start)
@@ -373,7 +373,7 @@ import Testing
     #expect(rounds(&responder, at: .seconds(2)) == [try target("10.0.0.1", 2)])
   }
 
-  @Test func `Another refresh interval counts for what is announced, without a burst`() throws {
+  @Test func `A new refresh interval applies to an announced address without a burst`() throws {
     var responder = Layer2Responder()
     responder.update(try interface(), now: start)
     let wanted = try address("10.98.0.150")
@@ -400,7 +400,7 @@ import Testing
     #expect(rounds(&responder) == [try target("10.0.0.1", 1)])
   }
 
-  @Test func `An interface that appears is told everything that is announced on it`() throws {
+  @Test func `A new interface gets a burst for every address that selects it`() throws {
     var responder = Layer2Responder()
     responder.announce(try address("10.0.0.1"), on: .all, now: start)
     responder.announce(try address("10.0.0.2"), on: .named(["eth9"]), now: start)
@@ -412,7 +412,7 @@ import Testing
     #expect(responder.nextRound(now: start) == nil)
   }
 
-  @Test func `A new hardware address or a carrier that returns is told, other changes are not`()
+  @Test func `Only a new MAC address or a restored carrier triggers a burst`()
     throws
   {
     var responder = try responder(["10.0.0.1", "fd98::1"])
@@ -435,7 +435,7 @@ import Testing
     #expect(answer(responder, Self.request(to: mac(0x0d))).outcome == .ignored(.otherDestination))
   }
 
-  @Test func `A renamed interface is judged by its new name`() throws {
+  @Test func `A renamed interface is matched by its new name`() throws {
     var responder = try responder(["10.0.0.1"], on: .named(["eth1"]))
     #expect(rounds(&responder).count == 1)
     var renamed = try interface()

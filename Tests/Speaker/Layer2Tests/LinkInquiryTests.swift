@@ -40,7 +40,7 @@ import Testing
     EthernetHeader(decoding: frame.span.bytes)?.destination
   }
 
-  /// The answer of the owner to the SYN in a frame.
+  /// Returns the owner's response to the SYN in a frame.
   private func answer(to frame: [UInt8], _ flags: TCPSegment.Flags) throws -> [UInt8] {
     let syn = try #require(segment(in: frame))
     var answer = TCPSegment(
@@ -52,7 +52,7 @@ import Testing
     return bytes
   }
 
-  @Test func `Asks three times, and ends after half a second of silence`() {
+  @Test func `An inquiry sends three requests and times out after half a second`() {
     var inquiry = inquiry()
     var sent: [Duration] = []
     var now = start
@@ -67,7 +67,7 @@ import Testing
     #expect(inquiry.connections == [])
   }
 
-  @Test func `Who wants one answer asks the known host first, and ends with it`() {
+  @Test func `A sparing inquiry tries the known host first and stops at the first reply`() {
     var generator = SeededGenerator(seed: 7)
     let link = LinkInquiry.Link(
       interface: ResponderInterface(index: 2, name: "eth0", hardwareAddress: own))
@@ -77,7 +77,7 @@ import Testing
     let questions = [0, 100, 200].flatMap { delay in
       inquiry.takeFrames(now: start + .milliseconds(delay))
     }
-    // It may have another interface by now.
+    // The last request is broadcast, because the host's MAC address may have changed.
     #expect(questions.map { receiver(of: $0.bytes) } == [owner, owner, .broadcast])
     _ = inquiry.receive(
       reply(from: owner).span.bytes, arrivedOn: 2, now: start + .milliseconds(201))
@@ -86,7 +86,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func `Tries a port at the host that answered first, and hangs up`(isOpen: Bool) throws {
+  func `A port is checked at the first host that replied and then reset`(isOpen: Bool) throws {
     var inquiry = inquiry()
     _ = inquiry.takeFrames(now: start)
     let heard = start + .microseconds(210)
@@ -110,7 +110,7 @@ import Testing
     #expect(reset?.sequence == (isOpen ? segment.sequence &+ 1 : nil))
   }
 
-  @Test func `A port that stays silent is tried twice`() {
+  @Test func `A SYN without a response is retransmitted once`() {
     var inquiry = inquiry()
     _ = inquiry.takeFrames(now: start)
     _ = inquiry.receive(reply(from: owner).span.bytes, arrivedOn: 2, now: start)
@@ -126,19 +126,19 @@ import Testing
     #expect(now == start + .milliseconds(600))
   }
 
-  @Test func `All hosts that answer are named, the node itself is not`() {
+  @Test func `Every host that replies is reported except the local node`() {
     var inquiry = inquiry(ports: [])
     _ = inquiry.takeFrames(now: start)
     let other = MACAddress(number: 0x0200_5e10_0001) ?? .zero
     for host in [owner, own, other, owner] {
       _ = inquiry.receive(reply(from: host).span.bytes, arrivedOn: 2, now: start)
     }
-    // Heard elsewhere.
+    // This frame arrives on another interface.
     _ = inquiry.receive(reply(from: own).span.bytes, arrivedOn: 3, now: start)
     #expect(inquiry.replies.map(\.hardwareAddress) == [owner, other])
   }
 
-  @Test func `Segments are what RFC 9293 says, in both families`() throws {
+  @Test func `Segments conform to RFC 9293 in both IP families`() throws {
     for (from, to) in [("192.0.2.254", "192.0.2.3"), ("2001:db8::fe", "2001:db8::3")] {
       let source = try #require(IPAddress(from))
       let destination = try #require(IPAddress(to))
@@ -156,7 +156,7 @@ import Testing
     }
   }
 
-  @Test func `Survives any frame`() {
+  @Test func `Random frames do not crash an inquiry`() {
     var generator = SeededGenerator(seed: 1)
     var inquiry = inquiry()
     for _ in 0..<20_000 {

@@ -2,7 +2,7 @@ import Layer2
 import NetworkAddresses
 import Testing
 
-/// What a host that only listens learns of the owners of addresses.
+/// What a passive listener can infer about the owners of addresses.
 @Suite struct LinkOwnersTests {
   private let start = ContinuousClock.now
   private let wanted = IPv4Address(rawValue: 0x0a62_0096)
@@ -27,7 +27,7 @@ import Testing
     return packets.map { owners.receive($1, now: start + .seconds($0)) }.last ?? nil
   }
 
-  @Test func `Only another host moves an address`() {
+  @Test func `Only an announcement by a different host is a move`() {
     let before = (0.0, announcement(by: first))
     #expect(move([before]) == .init(address: wanted, from: nil, to: first))
     #expect(move([before, (1, announcement(by: first))]) == nil)
@@ -36,20 +36,20 @@ import Testing
         == .init(address: wanted, from: first, to: second))
   }
 
-  @Test func `Repeated requests tell how long nobody answered`() {
+  @Test func `Repeated requests show how long an address was unanswered`() {
     let before = (0.0, announcement(by: first))
     #expect(
       move([
         before, (10, question()), (11, question()), (12, question()),
         (12.5, announcement(by: second)),
       ]) == .init(address: wanted, from: first, to: second, silence: .seconds(2.5)))
-    // It was silent, and is back.
+    // The same owner returns after an outage.
     #expect(
       move([before, (10, question()), (11, question()), (11.5, announcement(by: first))])
         == .init(address: wanted, from: first, to: first, silence: .seconds(1.5)))
   }
 
-  @Test func `A request that is not repeated had its answer`() {
+  @Test func `A request that is not repeated counts as answered`() {
     let before = (0.0, announcement(by: first))
     let after = (10.5, announcement(by: second))
     #expect(move([before, (10, question()), after])?.silence == nil)
@@ -58,7 +58,7 @@ import Testing
     #expect(
       move([before, (5, question()), (6, question()), (10, announcement(by: second))])?.silence
         == nil)
-    // Probes are repeated although nobody waits.
+    // Probes are repeated even though no client is waiting.
     #expect(
       move([
         before, (5, question(from: 0)), (6, question(from: 0)), (6.5, announcement(by: second)),

@@ -12,7 +12,7 @@ import Testing
     WireRecording.neighborDiscovery(type: 135).map(packet).first { $0.count == 72 } ?? []
   }
 
-  /// Makes the checksum right again after a change, so that the change itself is what is judged.
+  /// Recomputes the checksum after a modification, so that the decoder rejects the modification itself.
   private func corrected(_ packet: [UInt8]) -> [UInt8] {
     var packet = packet
     (packet[42], packet[43]) = (0, 0)
@@ -29,7 +29,7 @@ import Testing
     try NeighborSolicitation(decoding: bytes.span.bytes)
   }
 
-  @Test func `Every recorded solicitation is encoded as it was`() throws {
+  @Test func `Every recorded solicitation encodes back to the same bytes`() throws {
     let frames = WireRecording.neighborDiscovery(type: 135)
     #expect(frames.count > 10)
     var encoded = 0
@@ -42,7 +42,7 @@ import Testing
     #expect(encoded == frames.count - 1, "one was crafted with hop limit 64")
   }
 
-  @Test func `Every recorded advertisement is encoded as it was`() throws {
+  @Test func `Every recorded advertisement encodes back to the same bytes`() throws {
     let frames = WireRecording.neighborDiscovery(type: 136)
     #expect(frames.count > 50)
     for bytes in frames.map(packet) {
@@ -52,7 +52,7 @@ import Testing
     }
   }
 
-  @Test func `A solicitation has its fields`() throws {
+  @Test func `The fields of a solicitation are decoded`() throws {
     let decoded = try decode(solicitation)
     #expect(
       decoded
@@ -61,7 +61,7 @@ import Testing
           target: try ipv6("fd98::1000"), sourceLinkLayerAddress: mac(0x64)))
   }
 
-  @Test func `Each flag of an advertisement has its bit`() throws {
+  @Test func `Each advertisement flag is encoded in the right bit`() throws {
     for (flags, bits) in [(0, 0x80), (1, 0x40), (2, 0x20)] as [(Int, UInt8)] {
       let advertisement = NeighborAdvertisement(
         source: try ipv6("fe80::1"), destination: try ipv6("fe80::2"), isRouter: flags == 0,
@@ -101,7 +101,7 @@ import Testing
     BrokenRule(testDescription: "UDP", error: .notNeighborDiscovery) { $0[6] = 17 },
     BrokenRule(testDescription: "advertisement", error: .notNeighborDiscovery) { $0[40] = 136 },
   ])
-  func `A broken rule of RFC 4861 is named`(rule: BrokenRule) {
+  func `Each violation of RFC 4861 throws the matching error`(rule: BrokenRule) {
     var bytes = solicitation
     rule.change(&bytes)
     #expect(throws: rule.error) { try decode(corrected(bytes)) }
@@ -133,7 +133,7 @@ import Testing
     #expect(throws: NeighborDiscoveryError.unspecifiedSource) { try decode(bytes) }
   }
 
-  @Test func `An advertisement to a group answers nobody`() throws {
+  @Test func `A multicast advertisement with the solicited flag is rejected`() throws {
     let advertisement = NeighborAdvertisement(
       source: try ipv6("fe80::1"), destination: .allNodes, isSolicited: true, isOverride: true,
       target: try ipv6("fd98::1"), targetLinkLayerAddress: mac(1))
@@ -151,7 +151,7 @@ import Testing
     #expect(try decode(corrected(bytes)).sourceLinkLayerAddress == mac(7))
   }
 
-  @Test func `A group and its hardware address come from the lower bits`() throws {
+  @Test func `The solicited-node group and its MAC address derive from the low bits`() throws {
     let group = try ipv6("fd98::12ab:cdef").solicitedNodeGroup
     #expect(group.description == "ff02::1:ffab:cdef")
     #expect(group.multicastHardwareAddress.description == "33:33:ff:ab:cd:ef")

@@ -27,7 +27,7 @@ import Testing
     }
   }
 
-  @Test func `A host that floods gets its share, and others get theirs`() throws {
+  @Test func `A flooding host is rate-limited without affecting other hosts`() throws {
     var limit = RequesterLimit()
     limit.answersPerSecond = 100
     limit.burst = 10
@@ -41,7 +41,7 @@ import Testing
     #expect(answers(&responder, to: mac(0x64), 1000, at: .seconds(60)) == 10)
   }
 
-  @Test func `Invented hardware addresses take no memory and no answers from others`() throws {
+  @Test func `A flood of forged MAC addresses does not throttle other hosts`() throws {
     var responder = Layer2Responder(requesterLimit: RequesterLimit())
     responder.update(
       ResponderInterface(index: 1, name: "eth0", hardwareAddress: mac(0x0d)), now: start)

@@ -15,7 +15,7 @@ import Testing
     .init(group: try ipv6(group), interface: index)
   }
 
-  @Test func `Addresses that share a group join it once and leave it with the last`() throws {
+  @Test func `A shared group is joined once and left with its last address`() throws {
     var responder = Layer2Responder()
     responder.update(try interface(1), now: start)
     responder.announce(try address("fd98::12:3456"), on: .all, now: start)
@@ -28,7 +28,7 @@ import Testing
     #expect(responder.takeGroupChanges() == [.leave(try membership("ff02::1:ff12:3456", 1))])
   }
 
-  @Test func `A late interface joins, and so does one that gets its link-local address late`()
+  @Test func `A group is joined when an interface or its link-local address appears later`()
     throws
   {
     var responder = Layer2Responder()

@@ -6,14 +6,14 @@ import Testing
 /// The frames of `Fixtures/l2-arp-ndp.pcap`, in order.
 enum WireRecording {
   struct Frame {
-    /// Since the first frame.
+    /// The time since the first frame.
     var time: Duration
     var bytes: [UInt8]
 
     var source: [UInt8] { Array(bytes[6..<12]) }
     var etherType: UInt16 { UInt16(bytes[12]) << 8 | UInt16(bytes[13]) }
 
-    /// Linux invents a flow label for each IPv6 flow (RFC 6437); ours is 0.
+    /// The frame with its flow label cleared. Linux generates one for each IPv6 flow (RFC 6437), but we send 0.
     var withoutFlowLabel: [UInt8] {
       guard etherType == EthernetHeader.ipv6 else { return bytes }
       var bytes = bytes
@@ -30,7 +30,7 @@ enum WireRecording {
     func word(_ offset: Int) -> Int {
       (0..<4).reduce(0) { $0 | Int(bytes[offset + $1]) << (8 * $1) }
     }
-    // pcap: a header of 24 bytes, then for each frame seconds, microseconds, kept length, length.
+    // pcap format: a 24-byte header, then for each frame the seconds, microseconds, captured length and length.
     var frames: [Frame] = []
     var offset = 24
     var start: Duration?
@@ -48,7 +48,7 @@ enum WireRecording {
   static let arp = frames.filter { $0.etherType == EthernetHeader.arp }
   static let ipv6 = frames.filter { $0.etherType == EthernetHeader.ipv6 }
 
-  /// Neighbour solicitations or advertisements.
+  /// Returns the neighbor solicitations or advertisements.
   static func neighborDiscovery(type: UInt8) -> [Frame] {
     ipv6.filter { $0.bytes[20] == 58 && $0.bytes[54] == type }
   }

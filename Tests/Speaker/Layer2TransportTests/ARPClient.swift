@@ -3,7 +3,7 @@ import LinuxNetwork
 import NetworkAddresses
 import Testing
 
-/// Asks for many addresses from one interface of the thread's namespace.
+/// Sends ARP requests for many addresses from one interface in the thread's namespace.
 final class ARPClient {
   private let socket: PacketSocket
   private let poller: Poller
@@ -18,8 +18,8 @@ final class ARPClient {
     try poller.add(socket.descriptor, token: 0)
   }
 
-  /// Keeps `outstanding` requests open until each address has been answered, and returns how many answers came. An
-  /// answer that is missing for five seconds ends it.
+  /// Requests every address with up to `outstanding` requests in flight, and returns the number of replies. Gives up
+  /// after five seconds without a reply.
   func ask(_ addresses: [IPv4Address], outstanding: Int) throws -> Int {
     var next = 0
     var answers = 0

@@ -6,7 +6,7 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// The client is the intruder: its kernel has the address, or tells the network that it has.
+/// The client acts as the conflicting host: its kernel has the address or announces it.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct AddressConflictNamespaceTests {
   private static let clientMAC = MACAddress(AnnouncerLink.clientMAC)
@@ -21,7 +21,7 @@ struct AddressConflictNamespaceTests {
   }
 
   @Test(arguments: [("10.98.0.150", 24), ("fd98::1000", 64)])
-  func `An address that another kernel has is found before it is announced`(
+  func `An address in use by another host is detected before it is announced`(
     ip: String, length: Int
   ) async throws {
     try await AnnouncerLink.with { link in
@@ -32,7 +32,7 @@ struct AddressConflictNamespaceTests {
     }
   }
 
-  @Test func `An address that nobody has is announced after three probes`() async throws {
+  @Test func `An unused address is announced after three probes`() async throws {
     try await AnnouncerLink.with(rounds: 1) { link in
       try await link.capture(EthernetHeader.arp) { frames in
         link.announcer.announce(
@@ -51,7 +51,7 @@ struct AddressConflictNamespaceTests {
     }
   }
 
-  @Test func `A host that takes an announced IPv4 address is noticed`() async throws {
+  @Test func `A host that takes an announced IPv4 address is detected`() async throws {
     try await AnnouncerLink.with { link in
       link.announcer.announce(try address("10.98.0.150"), interfaces: .all)
       try await link.client.ip("addr", "add", "10.98.0.150/24", "dev", "c0")
@@ -60,11 +60,11 @@ struct AddressConflictNamespaceTests {
     }
   }
 
-  @Test func `A host that takes an announced IPv6 address without asking is noticed`() async throws
+  @Test func `A host that takes an announced IPv6 address and skips DAD is detected`() async throws
   {
     try await AnnouncerLink.with { link in
       link.announcer.announce(try address("fd98::1000"), interfaces: .all)
-      // The kernel tells its neighbours about an address that it begins to use.
+      // Make the kernel send unsolicited advertisements for its addresses.
       try await link.client.run("sh", "-c", "echo 1 > /proc/sys/net/ipv6/conf/c0/ndisc_notify")
       try await link.client.ip("addr", "add", "fd98::1000/64", "dev", "c0", "nodad")
       try await link.client.ip("link", "set", "c0", "address", "02:00:00:00:00:65")
@@ -90,11 +90,12 @@ struct AddressConflictNamespaceTests {
     }
   }
 
-  @Test func `ndisc6 gets an answer about an announced IPv6 address`() async throws {
+  @Test func `ndisc6 gets a reply for an announced IPv6 address`() async throws {
     try await AnnouncerLink.with(rounds: 0) { link in
       link.announcer.announce(try address("fd98::1000"), interfaces: .all)
       try await link.capture(EthernetHeader.ipv6) { frames in
-        // It takes answers from the asked address only, as kernels give them; speakers answer from their link-local one.
+        // ndisc6 fails, because it accepts replies only from the requested address, as kernels send them. Speakers
+        // reply from their link-local address.
         try await link.client.run("sh", "-c", "ndisc6 -1 -r 1 -w 100 fd98::1000 c0 || true")
         let answer = try #require(await frames.advertisement(for: "fd98::1000"))
         #expect(answer.isSolicited && answer.isOverride)
@@ -103,7 +104,7 @@ struct AddressConflictNamespaceTests {
     }
   }
 
-  @Test func `A claim by a host that the kernel knows as a peer says so`() async throws {
+  @Test func `A claim names the peer if the kernel's neighbor table identifies it`() async throws {
     try await AnnouncerLink.with { link in
       try await link.node.ip(
         "neigh", "replace", "10.98.0.100", "lladdr", AnnouncerLink.clientMAC, "dev", "eth0")
@@ -115,7 +116,7 @@ struct AddressConflictNamespaceTests {
     }
   }
 
-  @Test func `A claim by a host that told its hardware address as a peer says so`() async throws {
+  @Test func `A claim names the peer that published the MAC address`() async throws {
     try await AnnouncerLink.with { link in
       link.announcer.setPeers(
         Peers(hardwareAddresses: [try #require(Self.clientMAC): "node2"]))
@@ -140,9 +141,9 @@ struct AddressConflictNamespaceTests {
     }
   }
 
-  @Test func `A flood leaves the announcer up, and others get their answers`() async throws {
+  @Test func `The announcer survives a flood and still replies to other hosts`() async throws {
     var limit = RequesterLimit()
-    // Far below what the busiest machine gets through.
+    // This is far below the rate that even a heavily loaded machine achieves.
     (limit.answersPerSecond, limit.burst) = (100, 1_000)
     try await AnnouncerLink.with(rounds: 0, configure: { [limit] in $0.requesterLimit = limit }) {
       link in
@@ -165,7 +166,7 @@ struct AddressConflictNamespaceTests {
     }
   }
 
-  @Test func `A client that asks as fast as it can is not slowed down by the limit`() async throws {
+  @Test func `The default limit does not throttle a fast client`() async throws {
     try await AnnouncerLink.with(rounds: 0) { link in
       link.announcer.announce(try address("10.98.0.150"), interfaces: .all)
       let wanted = IPv4Address(rawValue: 0x0a62_0096)
@@ -180,7 +181,7 @@ struct AddressConflictNamespaceTests {
     }
   }
 
-  @Test func `Interfaces that vanish while frames are sent stop nothing`() async throws {
+  @Test func `The announcer survives interfaces being removed while it sends`() async throws {
     try await AnnouncerLink.with { link in
       for number in 0..<20 as Range<UInt32> {
         link.announcer.announce(

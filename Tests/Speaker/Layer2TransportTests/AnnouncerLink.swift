@@ -17,7 +17,7 @@ struct AnnouncerLink {
   static let nodeMAC = "02:00:00:00:00:0d"
   static let clientMAC = "02:00:00:00:00:64"
 
-  /// Runs `body` beside an announcer that knows the node's `eth0` as usable for both families.
+  /// Runs `body` once the announcer reports the node's `eth0` as usable for both families.
   static func with(
     rounds: Int = 5, configure: (inout Layer2Announcer.Configuration) -> Void = { _ in },
     _ body: (AnnouncerLink) async throws -> Void
@@ -25,7 +25,7 @@ struct AnnouncerLink {
     try await TestNamespace.with(2) { namespaces in
       let (node, client) = (namespaces[0], namespaces[1])
       for namespace in namespaces {
-        // Link-local addresses count at once.
+        // Make link-local addresses usable immediately.
         try await namespace.run(
           "sh", "-c", "echo 0 > /proc/sys/net/ipv6/conf/default/accept_dad")
       }
@@ -54,7 +54,7 @@ struct AnnouncerLink {
     }
   }
 
-  /// Waits for a state of one interface; nil is one that is not usable.
+  /// Waits until an interface satisfies a condition. The condition receives nil if the interface is not usable.
   func waitForInterface(_ name: String, _ isReached: (ResponderInterface?) -> Bool) async throws {
     for await statuses in announcer.interfaceChanges {
       if isReached(statuses.first { $0.name == name }?.responderInterface) { return }
@@ -62,7 +62,7 @@ struct AnnouncerLink {
     Issue.record("the announcer ended")
   }
 
-  /// Waits for the next thing that happens to an address.
+  /// Waits for the next address report.
   func nextReport() async -> AddressReport? {
     for await report in announcer.reports { return report }
     return nil
@@ -72,7 +72,7 @@ struct AnnouncerLink {
     try metrics.expectCounter("metallb_layer2_\(name)", [("ip", ip)]).totalValue
   }
 
-  /// Lets `body` read the frames of an EtherType that the client's link carries from then on.
+  /// Captures the frames with an EtherType on the client's link while `body` runs.
   func capture(
     _ etherType: UInt16, on interface: String = "c0",
     _ body: (CapturedFrames) async throws -> Void
@@ -101,7 +101,7 @@ struct AnnouncerLink {
             do throws(LinuxError) {
               try socket.receive(into: &batch)
             } catch {
-              // Said once when the interface goes down.
+              // The socket reports this error once when the interface goes down.
               guard error.isInterfaceUnavailable else { throw error }
               continue
             }
@@ -120,13 +120,13 @@ struct AnnouncerLink {
     }
   }
 
-  /// What the client's kernel knows about an address, such as `lladdr 02:00:00:00:00:0d STALE`.
+  /// Returns the client's neighbor table entry for an address, such as `lladdr 02:00:00:00:00:0d STALE`.
   func neighbor(_ address: String) async throws -> String {
     try await client.ip("neigh", "show", address, "dev", "c0")
   }
 
-  /// Opens a TCP connection from the client to an address that the node's loopback has, where no port is open. The
-  /// answer "refused" proves that the client's kernel has found the node.
+  /// Connects from the client to a closed port of an address on the node's loopback interface. "Connection refused"
+  /// proves that the client's kernel resolved the address to the node.
   func reach(_ address: String) async throws -> Bool {
     let output = try await client.run(
       "timeout", "5", "bash", "-c", "exec 3<>/dev/tcp/\(address)/9 || true")
@@ -144,7 +144,7 @@ struct CapturedFrames: Sendable {
     return nil
   }
 
-  /// Waits for the next neighbour advertisement about an address.
+  /// Waits for the next neighbor advertisement for an address.
   func advertisement(for target: String) async -> NeighborAdvertisement? {
     for await frame in stream where frame.count > EthernetHeader.length {
       let packet = frame.span.bytes.extracting(EthernetHeader.length..<frame.count)

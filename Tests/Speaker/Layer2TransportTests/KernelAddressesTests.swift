@@ -11,7 +11,7 @@ import Testing
     (0, "eth0", true), (0, "kube-ipvs0", true), (1, "kube-ipvs0", false), (1, "eth0", true),
     (2, "kube-ipvs0", false), (2, "eth0", true), (3, "kube-ipvs0", true), (8, "eth0", false),
   ])
-  func `The kernel answers for its addresses as arp_ignore says`(
+  func `The kernel replies for its addresses according to arp_ignore`(
     arpIgnore: Int, holder: String, isExposed: Bool
   ) throws {
     let kernel = KernelAddresses(holders: [Self.wanted: holder], arpIgnore: ["eth0": arpIgnore])
@@ -22,7 +22,7 @@ import Testing
     #expect(kernel.exposure(of: .v4(IPv4Address(rawValue: 0xcb00_7108))) == nil)
   }
 
-  @Test func `Without a link nobody asks`() {
+  @Test func `No address is exposed without a link`() {
     let kernel = KernelAddresses(holders: [Self.wanted: "kube-ipvs0"], arpIgnore: [:])
     #expect(kernel.exposure(of: .v4(Self.wanted)) == nil)
   }
@@ -32,14 +32,14 @@ import Testing
     arguments: [
       ("all", 0, true), ("all", 1, false), ("eth0", 1, false), ("br9", 1, true),
     ])
-  func `What the kernel has, and how careful it is, is read from it`(
+  func `Addresses and arp_ignore are read from the kernel`(
     interface: String, value: Int, isExposed: Bool
   ) async throws {
     try await TestNamespace.with(2) { namespaces in
       let (node, client) = (namespaces[0], namespaces[1])
       try await TestNamespace.connect(
         (node, "eth0", AnnouncerLink.nodeMAC), (client, "c0", AnnouncerLink.clientMAC))
-      // A bridge without ports stands for kube-ipvs0.
+      // A bridge without ports stands in for kube-ipvs0.
       try await node.ip("link", "add", "br9", "type", "bridge")
       try await node.ip("link", "set", "br9", "up")
       try await node.ip("addr", "add", "203.0.113.7/32", "dev", "br9")
@@ -49,7 +49,7 @@ import Testing
         KernelAddresses(try NetworkInterface.all(), links: ["eth0"])
       }
       #expect((kernel.exposure(of: .v4(Self.wanted))?.holder == "br9") == isExposed)
-      // The kernel agrees; it answers hosts to which it has a route.
+      // Confirm the result against the kernel, which replies only to hosts that it has a route to.
       try await node.ip("addr", "add", "10.98.0.13/24", "dev", "eth0")
       try await client.ip("addr", "add", "10.98.0.100/24", "dev", "c0")
       let found = try await client.run(

@@ -13,7 +13,7 @@ struct Layer2AnnouncerNamespaceTests {
   private static let arp = EthernetHeader.arp
   private static let ipv6 = EthernetHeader.ipv6
 
-  // MARK: Answers
+  // MARK: Replies
 
   @Test func `arping finds an announced address, and not one that was withdrawn`() async throws {
     try await AnnouncerLink.with { link in
@@ -35,7 +35,8 @@ struct Layer2AnnouncerNamespaceTests {
 
   @Test func `The client's kernel reaches an announced IPv4 address`() async throws {
     try await AnnouncerLink.with { link in
-      // The address is on the loopback, and the kernel answers ARP only for those of the interface itself.
+      // The address is on the loopback interface, and the kernel replies to ARP only for the receiving interface's
+      // addresses.
       try await link.node.run("sh", "-c", "echo 1 > /proc/sys/net/ipv4/conf/all/arp_ignore")
       try await link.node.ip("addr", "add", "10.98.0.150/32", "dev", "lo")
       try await link.node.ip("route", "add", "10.98.0.0/24", "dev", "eth0")
@@ -113,7 +114,7 @@ struct Layer2AnnouncerNamespaceTests {
 
   // MARK: Gratuitous frames
 
-  @Test func `A burst is what it should be, byte for byte`() async throws {
+  @Test func `A burst has exactly the expected bytes`() async throws {
     try await AnnouncerLink.with { link in
       try await link.capture(Self.arp) { frames in
         link.announcer.announce(try address("10.98.0.150"), interfaces: .all)
@@ -149,20 +150,20 @@ struct Layer2AnnouncerNamespaceTests {
           #expect(advertisement.source.description == "fe80::ff:fe00:d")
         }
       }
-      // Frames are counted under the lock that this takes.
+      // Meant to wait for the lock under which frames are counted, but `interfaces` takes a different lock.
       #expect(!link.announcer.interfaces.isEmpty)
       #expect(try link.counter("gratuitous_sent", "fd98::1000") == 3)
     }
   }
 
-  @Test func `A client that knows the old owner learns the new one`() async throws {
+  @Test func `A client that cached the old owner learns the new one`() async throws {
     try await AnnouncerLink.with { link in
       for (ip, etherType) in [("10.98.0.150", Self.arp), ("fd98::1000", Self.ipv6)] {
         try await link.client.ip(
           "neigh", "replace", ip, "lladdr", "02:00:00:00:00:aa", "dev", "c0", "nud", "stale")
         try await link.capture(etherType) { frames in
           link.announcer.announce(try address(ip), interfaces: .all)
-          // The kernel has taken in a frame before the next one arrives.
+          // Wait for two frames, because the kernel has processed the first by the time the second arrives.
           var seen = 0
           while seen < 2, let frame = await frames.next() {
             if Array(frame[6..<12]) == [2, 0, 0, 0, 0, 0x0d] { seen += 1 }
@@ -175,7 +176,7 @@ struct Layer2AnnouncerNamespaceTests {
 
   // MARK: Interfaces
 
-  @Test func `An interface that appears later is used and told`() async throws {
+  @Test func `An interface that appears later gets a burst and replies`() async throws {
     try await AnnouncerLink.with { link in
       link.announcer.announce(try address("10.98.0.150"), interfaces: .named(["eth1"]))
       let silent = try await link.client.run(
@@ -194,14 +195,14 @@ struct Layer2AnnouncerNamespaceTests {
       #expect(found.contains("Received 1 response(s)"))
       try await link.node.ip("link", "del", "eth1")
       try await link.waitForInterface("eth1") { $0 == nil }
-      // It goes down before it is gone.
+      // The interface goes down before it is removed.
       try await TestProcess.until("no interface") {
         !link.announcer.interfaces.contains { $0.name == "eth1" }
       }
     }
   }
 
-  @Test func `A new hardware address is told and answered with`() async throws {
+  @Test func `A new MAC address triggers a burst and is used in replies`() async throws {
     try await AnnouncerLink.with(rounds: 1) { link in
       try await link.capture(Self.arp) { frames in
         link.announcer.announce(try address("10.98.0.150"), interfaces: .all)
@@ -216,7 +217,7 @@ struct Layer2AnnouncerNamespaceTests {
     }
   }
 
-  @Test func `An interface that goes down and up again is told again`() async throws {
+  @Test func `An interface that goes down and up again gets a new burst`() async throws {
     try await AnnouncerLink.with(rounds: 1) { link in
       try await link.capture(Self.arp) { frames in
         link.announcer.announce(try address("10.98.0.150"), interfaces: .all)
@@ -233,7 +234,7 @@ struct Layer2AnnouncerNamespaceTests {
     }
   }
 
-  @Test func `A carrier that returns is told`() async throws {
+  @Test func `A restored carrier triggers a burst`() async throws {
     try await AnnouncerLink.with(rounds: 1) { link in
       try await link.capture(Self.arp) { frames in
         link.announcer.announce(try address("10.98.0.150"), interfaces: .all)
@@ -267,10 +268,9 @@ struct Layer2AnnouncerNamespaceTests {
     }
   }
 
-  // MARK: Life cycle
+  // MARK: Lifecycle
 
-  @Test func `A lost netlink socket ends nothing, and interfaces are followed again`() async throws
-  {
+  @Test func `Interface monitoring recovers after losing the netlink socket`() async throws {
     try await AnnouncerLink.with(
       configure: { $0.resynchronizationInterval = .milliseconds(100) }
     ) { link in
@@ -288,7 +288,7 @@ struct Layer2AnnouncerNamespaceTests {
     }
   }
 
-  /// The socket of this process that follows the interfaces of a namespace.
+  /// Returns this process's netlink socket that monitors the interfaces of a namespace.
   private func routeSocket(in namespace: TestNamespace) async throws -> Int32? {
     try await NetworkThread.run(name: "search", in: namespace.networkNamespace) {
       // SO_NETNS_COOKIE
@@ -310,7 +310,7 @@ struct Layer2AnnouncerNamespaceTests {
     }
   }
 
-  @Test func `A stopped announcer returns and answers no more`() async throws {
+  @Test func `A stopped announcer returns and no longer replies`() async throws {
     try await AnnouncerLink.with { link in
       link.announcer.announce(try address("10.98.0.150"), interfaces: .all)
       _ = try await link.client.run("arping", "-f", "-w", "20", "-I", "c0", "10.98.0.150")
@@ -333,7 +333,7 @@ struct Layer2AnnouncerNamespaceTests {
     #expect(error?.isNotFound == true)
   }
 
-  @Test func `A pattern that does not compile is refused at once`() {
+  @Test func `An invalid pattern is rejected by the initializer`() {
     var configuration = Layer2Announcer.Configuration()
     configuration.excludedInterfaces = ["("]
     #expect(throws: InterfaceExclusion.InvalidPattern.self) {

@@ -6,7 +6,7 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// Two speakers on a link: one announces, the other one is asked what it hears.
+/// Two speakers on a link: one announces an address, and the other runs an inquiry for it.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct LinkInquiryNamespaceTests {
   /// Runs `body` with an announcer on the client's side.
@@ -33,14 +33,14 @@ struct LinkInquiryNamespaceTests {
   }
 
   @Test(arguments: ["10.98.0.150", "fd98::1000"])
-  func `Hears who has an address, and that a port there is refused`(text: String) async throws {
+  func `An inquiry finds the owner of an address and a closed port`(text: String) async throws {
     try await AnnouncerLink.with { link in
       let address = try address(text)
       let node = try #require(MACAddress(AnnouncerLink.nodeMAC))
       try await link.node.ip("addr", "add", "\(address)/\(address.family.bitWidth)", "dev", "lo")
       try await link.node.ip("route", "add", "10.98.0.0/24", "dev", "eth0")
       try await link.node.ip("route", "add", "fd98::/64", "dev", "eth0")
-      // The kernel answers for addresses of any interface otherwise.
+      // Otherwise the kernel replies for the addresses of all interfaces.
       try await link.node.run("sh", "-c", "echo 1 > /proc/sys/net/ipv4/conf/all/arp_ignore")
       try await withWitness(link) { witness in
         let question = LinkQuestion(addresses: [address], ports: [9], interfaces: .named(["c0"]))
@@ -63,7 +63,7 @@ struct LinkInquiryNamespaceTests {
     }
   }
 
-  @Test func `Without a link to ask on, nothing is heard`() async throws {
+  @Test func `An inquiry without a matching interface returns an empty result`() async throws {
     try await AnnouncerLink.with { link in
       let testimony = await link.announcer.inquire(
         LinkQuestion(
