@@ -1,14 +1,14 @@
 package import NetworkAddresses
 
-/// One entry of the table.
+/// One element of the nftables table.
 package enum HostRuleElement: Hashable, Sendable {
-  /// New connections to ports of this address are refused, except for those in ``port(_:_:)``.
+  /// New connections to this address are rejected, except to the ports in ``port(_:_:)``.
   case address(IPAddress)
-  /// The node answers echo requests to this address.
+  /// The node replies to ICMP echo requests for this address.
   case echo(IPAddress)
-  /// Nothing refuses connections to this port.
+  /// Connections to this port are not rejected.
   case port(IPAddress, HostPort)
-  /// Only clients in ``source(_:_:)`` see an answer of the node. For others, everything is as without rules.
+  /// Only clients in ``source(_:_:)`` get a response from the node. The rules do not apply to other clients.
   case restricted(IPAddress)
   case source(IPAddress, CIDRBlock)
 
@@ -20,7 +20,7 @@ package enum HostRuleElement: Hashable, Sendable {
     }
   }
 
-  /// Clients get an answer here.
+  /// Whether the element lets clients get a response.
   var isAnswer: Bool {
     switch self {
     case .echo, .port: true
@@ -31,10 +31,10 @@ package enum HostRuleElement: Hashable, Sendable {
 
 /// One transaction for the table.
 package struct HostRuleChange: Hashable, Sendable {
-  /// Nothing that the table has now is of use: it is to be written anew, with the added elements.
+  /// Whether the table must be rewritten from scratch with the added elements.
   package var isWhole = false
   package var removed: Set<HostRuleElement> = []
-  /// Elements that are also in ``removed`` get a new time-out.
+  /// The elements to add. Those that are also in ``removed`` get a new timeout.
   package var added: Set<HostRuleElement> = []
 
   package init(

@@ -1,38 +1,39 @@
 package import KubernetesAPI
 package import NetworkAddresses
 
-/// The content of a node's nftables table, which makes announced addresses answer as hosts do: they answer ping while a Service
-/// behind them works, and refuse connections to ports that no Service has.
+/// The contents of a node's nftables table, which makes announced addresses behave like hosts.
 ///
-/// The table refuses by knowledge. It knows which ports of an address Services have, and refuses new connections to others. A
-/// port that a Service has is refused only after the Service had no ready endpoint anywhere for 2 s, and never when the Service
-/// restricts its clients, as excluded ones are to see silence.
+/// An address replies to ping while a Service behind it works, and rejects connections to ports that no Service uses.
 ///
-/// All elements go away by themselves when no speaker renews them.
+/// Rejection is based on the ports that the Services at an address declare. A declared port is rejected only after its
+/// Service has had no ready endpoint on any node for 2 s. It is never rejected if the Service restricts its clients,
+/// because excluded clients must get no response.
 ///
-/// | Time | Length |
+/// All elements expire unless a speaker renews them.
+///
+/// | Timer | Length |
 /// |---|---|
-/// | life of an element | 60 s; 90 s for those that keep others from refusing |
-/// | from one renewal to the next | 20 to 40 s |
-/// | without endpoints, until ports are refused | 2 s |
-/// | after something new is answered, looks for clients that began before | at once, after 1 s and 4 s |
+/// | lifetime of an element | 60 s; 90 s for elements that exempt traffic from rejection |
+/// | interval between renewals | 20 to 40 s |
+/// | time without endpoints until ports are rejected | 2 s |
+/// | searches for older connections after a port or ping is enabled | immediately, after 1 s and after 4 s |
 package struct HostRules: Sendable {
   package static let lifetime = Duration.seconds(60)
   package static let exceptionLifetime = Duration.seconds(90)
   package static let idleTime = Duration.seconds(2)
-  /// The interval between calls of ``change(now:)`` without other reasons.
+  /// The interval at which to call ``change(now:)`` when nothing else has changed.
   package static let tick = Duration.milliseconds(500)
   private static let renewalInterval = Duration.seconds(20)
-  /// kube-proxy may write its rules later than the speaker.
+  /// The search is repeated, because kube-proxy may write its rules after the speaker does.
   private static let searchDelays: [Duration] = [.zero, .seconds(1), .seconds(4)]
   private static let searchInterval = Duration.seconds(1)
-  /// One of so many addresses is renewed at most in each call, so that no call takes long.
+  /// The divisor that limits the share of addresses renewed per call, so that no call takes long.
   private static let renewalShare = 40
   private static let leastRenewals = 100
 
   private struct Record {
     var service: HostedService
-    /// Since when no endpoint is ready.
+    /// The time since which no endpoint has been ready.
     var idleSince: ContinuousClock.Instant?
   }
 
@@ -43,28 +44,30 @@ package struct HostRules: Sendable {
 
   private var services: [NamespacedName: Record] = [:]
   private var users: [IPAddress: Set<NamespacedName>] = [:]
-  /// The addresses whose packets come to this node. One of a Service without any endpoint is announced nowhere, and clients
-  /// that know the way still come to the node that was the last one.
+  /// The addresses whose packets arrive at this node.
+  ///
+  /// The address of a Service without endpoints is not announced by any node, but clients with a cached path still
+  /// reach the node that announced it last.
   private var held: Set<IPAddress> = []
   private var changed: Set<IPAddress> = []
-  /// Services without an endpoint for less than ``idleTime``.
+  /// The Services that have had no endpoint for less than ``idleTime``.
   private var waiting: Set<NamespacedName> = []
   /// The elements in the table.
   private var entries: [IPAddress: Entry] = [:]
-  /// None of ``entries`` was renewed earlier.
+  /// A lower bound on the renewal times in ``entries``.
   private var oldest: ContinuousClock.Instant?
-  /// The table has what ``entries`` say.
+  /// Whether the kernel's table matches ``entries``.
   private var isWritten = false
-  /// When to look for clients that began before they could get an answer, in ascending order.
+  /// The times at which to search for connections that started before they could get a response, in ascending order.
   private var searches: [ContinuousClock.Instant] = []
   private var lastSearch: ContinuousClock.Instant?
 
   package init() {}
 
-  /// Takes the addresses in the table that the speaker before this one left.
+  /// Adopts the addresses that the previous speaker process left in the table.
   package mutating func takeOver(_ addresses: Set<IPAddress>) { held.formUnion(addresses) }
 
-  /// Takes the present facts of a Service; nil when it is gone.
+  /// Records the current state of a Service. Pass nil if it was deleted.
   package mutating func note(
     _ service: HostedService?, of key: NamespacedName, now: ContinuousClock.Instant
   ) {
@@ -89,11 +92,13 @@ package struct HostRules: Sendable {
     if idleSince == nil { waiting.remove(key) } else { waiting.insert(key) }
   }
 
-  /// Notes that the table is not as written: it is gone, or a transaction failed.
+  /// Marks the table for a complete rewrite, because it was deleted or a transaction failed.
   package mutating func forget() { isWritten = false }
 
-  /// Whether a search is due for connections that began before an element answered them. The kernel decides about translation
-  /// with the first packet, so a `ping` that runs on would stay without an answer.
+  /// Returns whether it is time to search for connections that started before their element was added.
+  ///
+  /// The kernel decides on address translation at the first packet, so a running `ping` would otherwise never get a
+  /// reply.
   package mutating func isSearchDue(now: ContinuousClock.Instant) -> Bool {
     guard let next = searches.first, now >= next,
       lastSearch.map({ now - $0 >= Self.searchInterval }) ?? true
@@ -108,7 +113,7 @@ package struct HostRules: Sendable {
     entries[element.address]?.elements.contains(element) ?? false
   }
 
-  /// The next transaction, which is taken for done.
+  /// Returns the next transaction and assumes that it will be applied.
   package mutating func change(now: ContinuousClock.Instant) -> HostRuleChange {
     let change = nextChange(now: now)
     if change.added.contains(where: { $0.isAnswer && !change.removed.contains($0) }) {
@@ -130,7 +135,7 @@ package struct HostRules: Sendable {
       let (old, new) = (entries[address], elements(of: address, now: now))
       change.removed.formUnion(old?.elements.subtracting(new) ?? [])
       change.added.formUnion(new.subtracting(old?.elements ?? []))
-      // What stays has its old time-out.
+      // Unchanged elements keep their existing timeout.
       entries[address] = new.isEmpty ? nil : Entry(elements: new, time: old?.time ?? now)
       oldest = oldest ?? now
     }
@@ -142,7 +147,7 @@ package struct HostRules: Sendable {
     guard let oldest, now - oldest >= Self.renewalInterval else { return }
     let due = entries.filter { now - $0.value.time >= Self.renewalInterval }
     let limit = max(Self.leastRenewals, entries.count / Self.renewalShare)
-    // One change removes an element at most once.
+    // Skip changed addresses, because a transaction can remove an element only once.
     for (address, entry) in due where !changed.contains(address) {
       guard change.added.count < limit * 4 else { break }
       change.removed.formUnion(entry.elements)
@@ -187,7 +192,7 @@ package struct HostRules: Sendable {
     if records.allSatisfy({ !$0.service.sources.isEmpty }) {
       elements.insert(.restricted(address))
       let sources = Set(records.flatMap(\.service.sources)).filter { $0.family == address.family }
-      // The kernel refuses overlapping ranges.
+      // The kernel rejects overlapping ranges.
       for source in sources where !sources.contains(where: { $0 != source && $0.contains(source) })
       {
         elements.insert(.source(address, source))

@@ -1,17 +1,17 @@
 package import NetworkAddresses
 
-/// The facts about one Service that the rules of a node depend on.
+/// The properties of a Service that a node's rules depend on.
 package struct HostedService: Hashable, Sendable {
-  /// All addresses at which clients from outside may use it.
+  /// All addresses at which external clients can reach the Service.
   package var addresses: Set<IPAddress>
-  /// Those that this node announces.
+  /// The addresses that this node announces.
   package var announced: Set<IPAddress>
   package var ports: Set<HostPort>
-  /// `loadBalancerSourceRanges`: the only clients that may use it. Empty: all.
+  /// The allowed clients, from `loadBalancerSourceRanges`. An empty set allows all clients.
   package var sources: Set<CIDRBlock>
-  /// An endpoint is ready on some node.
+  /// Whether an endpoint is ready on any node.
   package var hasEndpoints: Bool
-  /// Packets that arrive at this node reach a ready endpoint. With `externalTrafficPolicy: Local` it has to be on this node.
+  /// Whether packets arriving at this node reach a ready endpoint. `externalTrafficPolicy: Local` requires a local one.
   package var isServed: Bool
 
   package init(
@@ -29,13 +29,13 @@ package struct HostedService: Hashable, Sendable {
 
 /// A port of a Service.
 package struct HostPort: Hashable, Sendable {
-  /// The number of the protocol in IP headers.
+  /// A transport protocol. The raw value is its IP protocol number.
   package enum Transport: UInt8, Hashable, Sendable {
     case tcp = 6
     case udp = 17
     case sctp = 132
 
-    /// - Parameter name: the `protocol` of a Service's port; nil means TCP.
+    /// Converts the `protocol` of a Service port, where nil means TCP. Returns nil for an unknown protocol.
     package init?(name: String?) {
       switch name {
       case nil, "TCP": self = .tcp

@@ -24,7 +24,7 @@ import Testing
     Set(ports.map { .port(address, HostPort(.tcp, $0)) }).union([.address(address), .echo(address)])
   }
 
-  /// Rules with one Service, whose table is written.
+  /// Returns rules with one Service, after the first transaction.
   private func rules(with service: HostedService) -> HostRules {
     var rules = HostRules()
     rules.note(service, of: key, now: start)
@@ -32,7 +32,7 @@ import Testing
     return rules
   }
 
-  @Test func `The first transaction writes the whole table, and the next one what has changed`() {
+  @Test func `The first transaction writes the whole table and later ones only the changes`() {
     var rules = HostRules()
     rules.note(service(on: address), of: key, now: start)
     #expect(
@@ -50,7 +50,7 @@ import Testing
     #expect(rules.change(now: start).removed == elements(address, ports: 81))
   }
 
-  @Test func `An address that another node announces is left alone`() {
+  @Test func `An address that moves to another node is removed`() {
     var rules = rules(with: service(on: address))
     var moved = service(on: address)
     moved.announced = []
@@ -59,14 +59,14 @@ import Testing
       rules.change(now: start) == HostRuleChange(removed: elements(address, ports: 80)))
   }
 
-  @Test func `Ports are refused 2 s after the last endpoint, and ping is silent at once`() {
+  @Test func `Without endpoints, ping stops immediately and ports are rejected after 2 s`() {
     var rules = rules(with: service(on: address))
-    // No node announces the Service then, and clients still come to the one that did.
+    // No node announces the Service now, but clients still reach the node that did.
     var idle = HostedService(
       addresses: [address], ports: [HostPort(.tcp, 80)], hasEndpoints: false, isServed: false)
     rules.note(idle, of: key, now: start)
     #expect(rules.change(now: start) == HostRuleChange(removed: [.echo(address)]))
-    // A change of the Service does not begin the time anew.
+    // Changing the Service does not restart the timer.
     idle.ports.insert(HostPort(.tcp, 81))
     rules.note(idle, of: key, now: start + .milliseconds(1900))
     #expect(
@@ -82,19 +82,19 @@ import Testing
       ])
   }
 
-  @Test func `An idle Service that this node did not announce is none of its business`() {
+  @Test func `An idle Service that this node did not announce gets no rules`() {
     var rules = HostRules()
     let idle = HostedService(addresses: [address], hasEndpoints: false, isServed: false)
     rules.note(idle, of: key, now: start)
     #expect(rules.change(now: start + .seconds(3)) == HostRuleChange(isWhole: true))
-    // The speaker before this one did.
+    // Here, the previous speaker process announced the address.
     var successor = HostRules()
     successor.takeOver([address])
     successor.note(idle, of: key, now: start)
     #expect(successor.change(now: start + .seconds(3)).added == [.address(address)])
   }
 
-  @Test func `Services that share an address share what it answers`() {
+  @Test func `The rules for a shared address combine all its Services`() {
     var rules = rules(with: service(on: address))
     let second = NamespacedName(namespace: "shop", name: "mail")
     var mail = service(on: address, ports: [HostPort(.tcp, 25)])
@@ -111,7 +111,7 @@ import Testing
       ])
   }
 
-  @Test func `Only the clients of a restricted Service see that somebody is there`() throws {
+  @Test func `Only the allowed clients of a restricted Service get a response`() throws {
     let wide = try #require(CIDRBlock("10.0.0.0/8"))
     let narrow = try #require(CIDRBlock("10.1.0.0/16"))
     let foreign = try #require(CIDRBlock("fd00::/8"))
@@ -119,16 +119,16 @@ import Testing
     restricted.sources = [wide, narrow, foreign]
     var rules = HostRules()
     rules.note(restricted, of: key, now: start)
-    // The kernel takes no overlapping ranges.
+    // The kernel rejects overlapping ranges.
     let expected = elements(address, ports: 80).union([
       .restricted(address), .source(address, wide),
     ])
     #expect(rules.change(now: start).added == expected)
-    // Its port is never refused: others than its clients would hear that, too.
+    // The port is never rejected, because excluded clients would also see the rejection.
     (restricted.hasEndpoints, restricted.isServed) = (false, false)
     rules.note(restricted, of: key, now: start)
     #expect(rules.change(now: start + .seconds(5)) == HostRuleChange(removed: [.echo(address)]))
-    // A Service for everybody at the same address ends the secret.
+    // An unrestricted Service at the same address removes the restriction.
     rules.note(
       service(on: address, ports: [HostPort(.tcp, 25)]),
       of: NamespacedName(namespace: "shop", name: "mail"), now: start)
@@ -138,7 +138,7 @@ import Testing
       ])
   }
 
-  @Test func `Every element is renewed long before its end, a few at a time`() throws {
+  @Test func `Every element is renewed well before it expires, in small batches`() throws {
     var rules = HostRules()
     let count = 4000
     for index in 0..<count {
@@ -166,7 +166,7 @@ import Testing
     #expect(most <= 500)
   }
 
-  @Test func `Clients that began too early are looked for when something new is answered`() {
+  @Test func `A newly enabled port or ping triggers searches for older connections`() {
     var rules = rules(with: service(on: address))
     #expect(rules.contains(.echo(address)))
     #expect(!rules.contains(.echo(other)))
@@ -177,14 +177,14 @@ import Testing
           return rules.isSearchDue(now: start + $0)
         }
     }
-    // Renewals are nothing new.
+    // Renewals trigger no further searches.
     #expect(searches(until: .seconds(100)) == [.zero, .seconds(1), .seconds(4)])
-    // Neither is an element that goes.
+    // Removing an element triggers no search either.
     rules.note(service(on: address, ports: []), of: key, now: start)
     #expect(searches(until: .seconds(10)).isEmpty)
   }
 
-  @Test func `A table that was lost is written anew`() {
+  @Test func `A lost table is rewritten completely`() {
     var rules = rules(with: service(on: address, other))
     rules.forget()
     #expect(
