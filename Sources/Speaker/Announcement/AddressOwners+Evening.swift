@@ -12,11 +12,11 @@ extension AddressOwners {
     package var to: String
   }
 
-  /// The moves that balance addresses: nodes that may announce the same addresses get the same number, or one more. Only
-  /// `metallb rebalance` makes these moves.
+  /// Returns the moves that balance the addresses, so that the address counts of nodes with the same eligibility differ
+  /// by at most one. Only `metallb rebalance` performs these moves.
   package func evening(_ cluster: ClusterView, rules: Layer2Rules) -> [Move] {
     var cluster = cluster
-    // A user who rebalances knows which nodes stay, so new nodes count as settled.
+    // A user who rebalances has decided which nodes stay, so treat new nodes as settled.
     cluster.tenures = [:]
     var shares = Shares(self, cluster, rules)
     while shares.improve() {}
@@ -31,7 +31,7 @@ extension AddressOwners {
     }
   }
 
-  /// The number of addresses of each node during the moves.
+  /// Tracks how many addresses each node owns while the moves are planned.
   private struct Shares {
     private var takers: [Demand: [String]] = [:]
     private var held: [String: Set<IPAddress>] = [:]
@@ -60,7 +60,7 @@ extension AddressOwners {
 
     private func count(_ node: String) -> Int { held[node]?.count ?? 0 }
 
-    /// Makes the move that balances most; false when no move does.
+    /// Performs one move that improves the balance, trying the most loaded node first. Returns false if there is none.
     mutating func improve() -> Bool {
       let fewest = takers.mapValues { nodes in nodes.min { count($0) < count($1) } }
       for node in held.keys.sorted(by: { (count($1), $0) < (count($0), $1) }) {

@@ -2,8 +2,10 @@ import ClusterConfiguration
 package import KubernetesAPI
 package import NetworkAddresses
 
-/// The recorded owner of each address. Owners are recorded, instead of computed from names, with `ownership: Balanced` and
-/// for Services with several addresses.
+/// Tracks the recorded owner of each address.
+///
+/// Owners are recorded, rather than computed from node names, for `ownership: Balanced` and for Services with several
+/// addresses.
 ///
 /// ```
 ///  ServiceL2Status objects ─▶ records ─┐               ┌─▶ an owner keeps its address as long as it can announce it
@@ -11,22 +13,23 @@ package import NetworkAddresses
 ///  members, Nodes, configuration ──────┘               └─▶ an address without an owner goes to the node with the fewest
 /// ```
 ///
-/// The owner of an address records it in its `ServiceL2Status`, with a term that rises with every owner. Of all nodes that may
+/// The owner of an address records it in its `ServiceL2Status`, with a term that increases with each new owner. Of all nodes that may
 /// announce an address, the one with the highest term owns it. All speakers read the same objects and follow the same rules, so
 /// they agree without a message. While one of them is behind, two speakers may announce, until both have read the higher term.
 /// The objects survive a restart of all speakers.
 ///
 /// An owner changes for these reasons only:
-/// - the node is no candidate any more: its speaker is gone, it is being drained, it lost its interface or its last endpoint;
+/// - the node is no longer a candidate: its speaker is gone, it is being drained, it lost its interface or its last endpoint;
 /// - two addresses of one Service are on one node, and a settled node has none of them;
 /// - a user ran `metallb rebalance`, which annotates the owner's object.
 package struct AddressOwners: Sendable {
-  /// The record of one node about a Service.
+  /// One node's ownership record for a Service.
   package struct Record: Sendable, Hashable {
     package var node: String
-    /// By address. Nil from speakers that record no owners: then the node owns all addresses of the Service, with term 0.
+    /// The term of each owned address. Nil if the speaker does not record owners, in which case the node owns all
+    /// addresses of the Service with term 0.
     package var terms: [IPAddress: Int64]?
-    /// The next owner of addresses that a user moves.
+    /// The next owner of each address that a user has asked to move.
     package var successors: [IPAddress: String]
 
     package init(
@@ -45,14 +48,16 @@ package struct AddressOwners: Sendable {
     var successor: String?
   }
 
-  /// What decides which nodes may announce a Service. Many Services have the same, and are decided together: so
-  /// ``Layer2Rules/candidates(_:cluster:witnessed:refusals:)`` sees nothing else of a Service.
+  /// The properties of a Service that determine which nodes may announce it.
+  ///
+  /// Services with equal properties are decided together, so ``Layer2Rules/candidates(_:cluster:witnessed:refusals:)``
+  /// sees nothing else of a Service.
   struct Demand: Hashable {
     let pool: String
     let families: Set<AddressFamily>
     /// The nodes with endpoints, with `externalTrafficPolicy: Local`; otherwise nil.
     let hosts: Set<String>?
-    /// Those of the pool that select the Service, on whatever nodes.
+    /// The pool's advertisements that select the Service, regardless of which nodes they select.
     let advertisements: [ConfiguredL2Advertisement]
 
     init(_ service: EligibleService, _ endpoints: UsableEndpoints) {
@@ -62,7 +67,7 @@ package struct AddressOwners: Sendable {
       advertisements = service.l2Advertisements
     }
 
-    /// Leaves out the advertisements, which take long to hash.
+    /// Omits the advertisements, which are expensive to hash.
     func hash(into hasher: inout Hasher) {
       hasher.combine(pool)
       hasher.combine(families.count)
@@ -71,7 +76,7 @@ package struct AddressOwners: Sendable {
   }
 
   struct Entry: Hashable {
-    /// Groups of addresses that have one owner.
+    /// The addresses, in groups that each have a single owner.
     var parts: [[IPAddress]]
     var demand: Demand
 
@@ -79,31 +84,32 @@ package struct AddressOwners: Sendable {
     var keys: [IPAddress] { parts.compactMap(\.first) }
   }
 
-  /// The node to decide for.
+  /// The name of the local node.
   let node: String
   /// The Services whose owners are recorded.
   private(set) var entries: [NamespacedName: Entry] = [:]
-  /// By the keys of the entries; Services that share an address have one owner.
+  /// The Services that use each address in `Entry.keys`. Services that share an address have the same owner.
   private(set) var services: [IPAddress: [NamespacedName]] = [:]
   private var records: [NamespacedName: [Record]] = [:]
-  /// The addresses that this node took over, with the term. They count before other nodes have read the record.
+  /// The addresses that this node has taken over, with their terms. They take effect before other nodes have read the
+  /// record.
   private var taken: [IPAddress: Int64] = [:]
-  /// The next owner of addresses that have none, or that leave their owner.
+  /// The next owner of each address that is unowned or is moving away from its owner.
   private var dealt: [IPAddress: String] = [:]
-  /// Addresses that leave an owner that could keep them.
+  /// Addresses that are moving although their current owner could keep them.
   private var leaving: Set<IPAddress> = []
-  /// The nodes that were members since this process began.
+  /// The nodes that have been members at any time since this process started.
   private var seen: Set<String> = []
-  /// Whether every Service has been read. Only then is it known which node has the fewest addresses.
+  /// Whether every Service has been read. Until then, the address counts of the nodes are incomplete.
   package var isComplete = false
   /// Whether something changed since ``settle(_:rules:)``.
   package private(set) var isStale = false
-  /// Whether recorded owners are in force, which needs all members to support them.
+  /// Whether recorded ownership is in effect. It requires support from all members.
   private var isActive = false
 
   package init(node: String) { self.node = node }
 
-  // MARK: What is known
+  // MARK: Inputs
 
   /// Updates a Service.
   ///
@@ -153,9 +159,9 @@ package struct AddressOwners: Sendable {
 
   // MARK: Owners
 
-  /// The owner of an address, or its next owner; nil while that is undecided.
+  /// Returns the current or next owner of an address, or nil if it is undecided.
   ///
-  /// - Parameter nodes: those that may announce it.
+  /// - Parameter nodes: The nodes that may announce the address.
   package func owner(of address: IPAddress, among nodes: Set<String>) -> String? {
     let holder = holder(of: address, among: nodes)
     guard let next = dealt[address], nodes.contains(next),
@@ -164,17 +170,17 @@ package struct AddressOwners: Sendable {
     return next
   }
 
-  /// The owner of an address by the records, or the next owner that a user chose.
+  /// Returns the recorded owner of an address, or the successor that a user chose.
   ///
-  /// - Parameter nodes: those that may announce it.
+  /// - Parameter nodes: The nodes that may announce the address.
   func holder(of address: IPAddress, among nodes: Set<String>) -> String? {
     guard let last = last(of: address, among: nodes) else { return nil }
     return last.successor.flatMap { nodes.contains($0) ? $0 : nil } ?? last.node
   }
 
-  /// The owner with the highest term.
+  /// Returns the owner with the highest term.
   ///
-  /// - Parameter nodes: the nodes that may be owner; nil for all.
+  /// - Parameter nodes: The nodes to consider, or nil for all nodes.
   func last(of address: IPAddress, among nodes: Set<String>? = nil) -> Holder? {
     var best: Holder?
     func consider(_ node: String, _ term: Int64, _ successor: String? = nil) {
@@ -200,8 +206,8 @@ package struct AddressOwners: Sendable {
     return best
   }
 
-  /// Makes this node the owner of addresses. It chooses a term once: otherwise, two nodes that lost each other would outbid
-  /// each other forever.
+  /// Makes this node the owner of the addresses. The term is chosen only once, because two partitioned nodes would
+  /// otherwise outbid each other forever.
   mutating func take(_ addresses: some Sequence<IPAddress>) {
     for address in addresses where services[address] != nil && taken[address] == nil {
       let last = last(of: address)
@@ -215,7 +221,7 @@ package struct AddressOwners: Sendable {
     for address in addresses { taken[address] = nil }
   }
 
-  /// The addresses of a Service that this node has, whether it announces them or not, with their terms.
+  /// Returns the terms of the Service's addresses that this node owns, whether or not it announces them.
   package func terms(of service: NamespacedName) -> [IPAddress: Int64] {
     var terms: [IPAddress: Int64] = [:]
     for part in entries[service]?.parts ?? [] {
@@ -235,7 +241,7 @@ package struct AddressOwners: Sendable {
     }
   }
 
-  /// The owner of each of a Service's addresses. Addresses with one owner move together.
+  /// Returns the owner of each group of a Service's addresses. The addresses in a group move together.
   package func placement(
     of service: NamespacedName, in cluster: ClusterView, rules: Layer2Rules
   ) -> [(addresses: [IPAddress], node: String?)] {
@@ -246,7 +252,7 @@ package struct AddressOwners: Sendable {
     }
   }
 
-  // MARK: What has no owner
+  // MARK: Assigning unowned addresses
 
   /// Chooses nodes for addresses without an owner. Returns the Services whose decision may change.
   package mutating func settle(
@@ -290,7 +296,7 @@ package struct AddressOwners: Sendable {
         orphans[entry.demand, default: []].append(address)
       }
     }
-    // Addresses with the fewest possible nodes come first.
+    // Assign the addresses with the fewest eligible nodes first.
     let order = orphans.map { (demand: $0.key, addresses: $0.value.sorted()) }.sorted {
       let counts = (takers[$0.demand]?.best.count ?? 0, takers[$1.demand]?.best.count ?? 0)
       return counts.0 == counts.1
@@ -313,8 +319,10 @@ package struct AddressOwners: Sendable {
     }
   }
 
-  /// The addresses that should move because their owner has another address of the same Service. There are at most as many as
-  /// there are nodes without an address of it. Each owner keeps the address that it has had longest.
+  /// Returns the addresses that should move because their owner has another address of the same Service.
+  ///
+  /// At most one address is returned for each node that has no address of the Service. Each owner keeps its address
+  /// with the lowest term.
   private func crowded(_ entry: Entry, _ able: Takers) -> [(IPAddress, holder: String)] {
     let held = entry.keys.compactMap { key in
       holder(of: key, among: able.all).map { node in
@@ -327,19 +335,19 @@ package struct AddressOwners: Sendable {
     return extra.suffix(max(0, min(free, extra.count))).map { ($0.address, $0.node) }
   }
 
-  /// Whether to wait for the last owner of an address, whose speaker may be starting like all others. An owner that was a
-  /// member and left is not awaited.
+  /// Whether to wait for the last owner of an address, because all speakers are starting and the owner's may not have
+  /// joined yet. An owner that joined and then left is not awaited.
   private func isAwaited(_ address: IPAddress, _ cluster: ClusterView) -> Bool {
     guard cluster.isStarting, let last = last(of: address)?.node else { return false }
     return cluster.nodes[last] != nil && !seen.contains(last)
   }
 
-  /// The nodes that may own the addresses of some Services.
+  /// The nodes that are eligible to own the addresses of Services with the same `Demand`.
   struct Takers {
     /// The nodes that may keep an address.
     var all: Set<String>
-    /// The nodes that get an address without an owner: the nodes with the highest preference, without those that came up
-    /// only recently.
+    /// The nodes that receive unowned addresses: those with the highest preference. Recently started nodes are excluded
+    /// unless there are no others.
     var best: Set<String>
 
     init(_ demand: Demand, _ cluster: ClusterView, _ rules: Layer2Rules) {
@@ -368,8 +376,10 @@ extension EligibleService {
       }
   }
 
-  /// The groups of addresses that have one owner, which the first address of a group decides. With one address of each family,
-  /// all of them are one group; with several, the first ones of both families are, then the second ones, and so on.
+  /// The addresses, in groups that each have a single owner. The first address of a group determines the owner.
+  ///
+  /// With one address per family, all addresses form one group. With several, the first addresses of both families form
+  /// a group, then the second addresses, and so on.
   var parts: [[IPAddress]] {
     guard facts.hasSeveralAddresses else { return [addresses] }
     var parts: [[IPAddress]] = []

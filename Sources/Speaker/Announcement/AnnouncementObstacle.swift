@@ -1,15 +1,17 @@
 package import ClusterConfiguration
 
-/// The reason why no node announces a Service by any protocol: the end of a sentence about the Service.
+/// The reason why no node announces a Service over any protocol, phrased to complete a sentence about the Service.
 ///
-/// Speakers know only their own part of the announcement, so one of them asks this about the whole cluster.
+/// Each speaker normally decides only for its own node, so one speaker evaluates this for the whole cluster.
 package struct AnnouncementObstacle: Sendable, Hashable, CustomStringConvertible {
   package var description: String
 
+  /// Determines why no node announces a Service.
+  ///
   /// - Parameters:
-  ///   - ignoresExclusionLabel: whether the speakers run with `--ignore-exclude-lb`.
-  ///   - memory: a cache for Services that the same nodes may announce.
-  /// - Returns: nil when a node announces the Service, or when this MetalLB does not serve it.
+  ///   - ignoresExclusionLabel: Whether the speakers run with `--ignore-exclude-lb`.
+  ///   - memory: A cache shared by Services that have the same candidates.
+  /// - Returns: Nil if a node announces the Service, or if this installation does not handle it.
   package init?(
     _ situation: ServiceSituation, cluster: ClusterView, ignoresExclusionLabel: Bool = false,
     memory: inout ElectionMemory
@@ -39,7 +41,7 @@ package struct AnnouncementObstacle: Sendable, Hashable, CustomStringConvertible
     var reasons: [String: String] = [:]
     if !layer2.isEmpty {
       let rules = Layer2Rules(node: "", ignoresExclusionLabel: ignoresExclusionLabel)
-      // The cache holds only Services whose addresses belong to no node.
+      // The cache does not apply to Services that use a node's own address.
       let isPlain = cluster.owners(of: service.addresses).isEmpty
       guard !isPlain || !memory.hasCandidate(for: service, situation.endpoints, cluster, rules),
         let standing = try? rules.standing(of: situation, cluster: cluster), standing.order.isEmpty
@@ -58,13 +60,13 @@ package struct AnnouncementObstacle: Sendable, Hashable, CustomStringConvertible
     description = Self.text(reasons)
   }
 
-  /// Why no node announces the addresses of a pool; nil where an advertisement selects it.
+  /// Returns a message if no advertisement selects the pool, and nil otherwise.
   package static func lackOfAdvertisement(_ pool: ConfiguredPool) -> String? {
     guard pool.l2Advertisements.isEmpty, pool.bgpAdvertisements.isEmpty else { return nil }
     return "no L2Advertisement or BGPAdvertisement selects pool \(pool.name)"
   }
 
-  /// `worker-1, worker-2 may not (…); worker-3 may not (…)`
+  /// Groups the nodes by reason, for example `worker-1, worker-2 are not eligible (…); worker-3 is not eligible (…)`.
   private static func text(_ reasons: [String: String]) -> String {
     guard !reasons.isEmpty else { return "no node in the cluster runs a speaker" }
     let groups = Dictionary(grouping: reasons.keys.sorted()) { reasons[$0, default: ""] }

@@ -1,13 +1,13 @@
 package import NetworkAddresses
 
-/// The interfaces and options of an address.
+/// The interfaces and options with which an address is announced.
 package struct AnnouncementTerms: Sendable, Hashable {
   package var interfaces: NameSelection
-  /// The interval between gratuitous announcements. Nil for none.
+  /// The interval between periodic gratuitous announcements, or nil to disable them.
   package var refreshInterval: Duration?
   /// Whether an address that is assigned for the first time is probed before it is announced.
   package var detectsDuplicates: Bool
-  /// Whether the address stays with its node while the speaker there restarts.
+  /// Whether the address stays on its node while that node's speaker restarts.
   package var staysOnRestart = true
 
   package init(
@@ -19,11 +19,12 @@ package struct AnnouncementTerms: Sendable, Hashable {
     self.detectsDuplicates = detectsDuplicates
   }
 
-  /// The node owns the address and announces it on no link: something else routes the traffic there.
+  /// Terms under which the node owns the address but does not announce it on any link, because traffic is routed to the
+  /// node by other means.
   static let silent = AnnouncementTerms(interfaces: .named([]), detectsDuplicates: false)
 
-  /// The terms for Services that share an address: the interfaces of each, the shortest interval, and probing only if
-  /// all of them want it.
+  /// Merges the terms of Services that share an address: the union of the interfaces, the shortest interval, and
+  /// probing only if all Services enable it.
   static func merged(_ terms: some Collection<AnnouncementTerms>) -> AnnouncementTerms? {
     guard !terms.isEmpty else { return nil }
     var merged = AnnouncementTerms(

@@ -1,11 +1,11 @@
 package import BGP
 package import KubernetesAPI
 
-/// The announcements of one node over BGP for all Services. Follows the decisions of ``BGPRules`` from one to the next.
+/// Tracks the BGP announcements of one node for all Services across successive decisions of ``BGPRules``.
 ///
 /// ```
 ///            ┌───────────────── withheld ◀──────────────┐
-///            │ decided to                               │ the time is over, or there is another reason
+///            │ decided to                               │ drain time expires, or another reason applies
 ///            ▼         other nodes announce it          │
 ///        announced ───────────────────────────────▶ leaving
 ///            ▲                                          │
@@ -17,11 +17,11 @@ package struct BGPAnnouncements: Sendable {
   /// The result of the last decision about a Service.
   package enum Outcome: Hashable, Sendable {
     case announced(BGPAnnouncement)
-    /// The node asks routers to prefer other nodes until that time, and then withdraws the routes.
+    /// The node asks routers to prefer other nodes until the deadline, and then withdraws the routes.
     case leaving(BGPAnnouncement, BGPWithholdReason, until: ContinuousClock.Instant)
     case withheld(BGPWithholdReason)
 
-    /// The announcement that routers have.
+    /// The announcement that is currently advertised to routers.
     package var announcement: BGPAnnouncement? {
       switch self {
       case .announced(let announcement): announcement
@@ -34,15 +34,15 @@ package struct BGPAnnouncements: Sendable {
   /// A change for one Service.
   package struct Change: Sendable, Hashable {
     package var outcome: Outcome
-    /// Nil for a Service without an earlier decision.
+    /// The previous outcome, or nil if this is the first decision for the Service.
     package var before: Outcome?
 
     package var routes: [RouteAnnouncement] { outcome.announcement?.routes ?? [] }
     package var isRouteChange: Bool { routes != before?.announcement?.routes ?? [] }
   }
 
-  /// The time between asking routers to prefer other nodes and withdrawing a route. They need milliseconds; routers
-  /// behind them may need seconds.
+  /// The time between asking routers to prefer other nodes and withdrawing a route. Direct peers converge in
+  /// milliseconds, but the routers behind them may need seconds.
   package static let drainTime = Duration.seconds(5)
 
   package var rules: BGPRules
@@ -54,7 +54,7 @@ package struct BGPAnnouncements: Sendable {
 
   package subscript(service: NamespacedName) -> Outcome? { outcomes[service] }
 
-  /// The Services with routes, in no order.
+  /// The Services that have routes, in no particular order.
   package var announced: [NamespacedName] {
     outcomes.filter { $0.value.announcement != nil }.map(\.key)
   }

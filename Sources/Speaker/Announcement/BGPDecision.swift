@@ -1,10 +1,11 @@
 package import BGP
 package import NetworkAddresses
 
-/// The decision of this node about a Service over BGP.
+/// This node's decision on whether to announce a Service over BGP.
 package enum BGPDecision: Sendable, Hashable {
   case announce(BGPAnnouncement)
-  /// Other nodes announce the Service. If this node does too, it moves the traffic away before it withdraws the route.
+  /// Other nodes announce the Service. If this node currently does too, it drains the traffic before it withdraws the
+  /// route.
   case leave(BGPAnnouncement, BGPWithholdReason)
   case withhold(BGPWithholdReason)
 }
@@ -12,13 +13,13 @@ package enum BGPDecision: Sendable, Hashable {
 /// The announcement of a Service by this node.
 package struct BGPAnnouncement: Sendable, Hashable {
   package var pool: String
-  /// In the order of the Service's status.
+  /// The addresses, in the order of the Service's status.
   package var addresses: [IPAddress]
-  /// One for each address and advertisement.
+  /// The routes, one for each address and advertisement.
   package var routes: [RouteAnnouncement]
   /// Entries of the status that belong to no pool.
   package var ignoredEntries: [String]
-  /// In the order of the routes.
+  /// The aggregates that are not advertised, in the order of the routes.
   package var declinedAggregates: [DeclinedAggregate] = []
 
   package init(
@@ -30,7 +31,7 @@ package struct BGPAnnouncement: Sendable, Hashable {
     self.ignoredEntries = ignoredEntries
   }
 
-  /// The prefixes for one peer, whatever families its session carries.
+  /// Returns the prefixes for a peer, regardless of which address families its session carries.
   package func prefixes(for peer: String) -> [CIDRBlock] {
     routes.filter { $0.peers.contains(peer) }.map(\.prefix)
   }
@@ -49,17 +50,17 @@ package enum BGPWithholdReason: Error, Hashable {
   case ineligible(Ineligibility)
   /// No BGPAdvertisement of the pool selects this node.
   case notOwner
-  /// None of those that select this node selects the Service.
+  /// None of the BGPAdvertisements that select this node selects the Service.
   case noMatchingAdvertisement
-  /// Two advertisements want different values of an attribute that a route has once.
+  /// Two advertisements set different values for a single-valued route attribute.
   case conflictingAdvertisements
-  /// A reason that layer 2 has, too.
+  /// A node-level reason that also applies to layer 2.
   case node(NodeRefusal)
   /// No endpoint is ready.
   case noEndpoints
-  /// kube-proxy has no rules for it on this node yet.
+  /// kube-proxy has not programmed rules for the Service on this node yet.
   case notServedYet
-  /// `maxNextHops` nodes that precede this one announce the Service.
+  /// The Service is already announced by `maxNextHops` nodes that rank ahead of this node.
   case enoughNextHops
 }
 

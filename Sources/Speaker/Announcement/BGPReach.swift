@@ -1,24 +1,25 @@
 package import KubernetesAPI
 
-/// The peers that have routes of each Service, for status objects.
+/// Tracks which peers have received the routes of each Service, for use in status objects.
 ///
-/// A peer without a session keeps counting for a while. Otherwise each restart of a router would cost two writes for each
-/// Service on each node.
+/// A peer whose session is down stays listed for ``timeout``. Otherwise, every router restart would cause two writes
+/// per Service per node.
 package struct BGPReach: Sendable {
-  /// The time after which a peer without a session no longer counts.
+  /// How long a peer stays listed after its session goes down.
   package static let timeout = Duration.seconds(30)
 
   private var peers: [NamespacedName: Set<String>] = [:]
-  /// Peers without a session, with the time at which it ended.
+  /// The peers whose session is down, with the time at which it went down.
   private var lost: [String: ContinuousClock.Instant] = [:]
-  /// The start of the sessions. A Service that no peer has yet is reported only some time later.
+  /// The time at which the sessions were started. A Service that has not reached any peer is not reported until
+  /// ``timeout`` after this time.
   private var start: ContinuousClock.Instant
 
   package init(start: ContinuousClock.Instant) {
     self.start = start
   }
 
-  /// Nil while nothing is known about the Service.
+  /// The peers that have the routes of a Service, or nil if that is not known yet.
   package subscript(service: NamespacedName) -> Set<String>? { peers[service] }
 
   /// Updates which peers have a session.
@@ -29,9 +30,9 @@ package struct BGPReach: Sendable {
     for peer in all.subtracting(established) where lost[peer] == nil { lost[peer] = now }
   }
 
-  /// Updates which peers have routes of the announced Services. Returns the Services whose status changes.
+  /// Updates which peers have the routes of the announced Services, and returns the Services whose status changes.
   ///
-  /// - Parameter services: the Services to compare, announced or not. Nil for all.
+  /// - Parameter services: The Services to compare, whether announced or not, or nil for all Services.
   package mutating func update(
     _ present: [NamespacedName: Set<String>], of services: Set<NamespacedName>? = nil,
     now: ContinuousClock.Instant

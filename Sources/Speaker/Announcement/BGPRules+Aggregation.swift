@@ -1,13 +1,13 @@
 package import ClusterConfiguration
 package import NetworkAddresses
 
-/// An aggregate that a BGPAdvertisement asks for and that is not announced. The node announces single addresses instead.
+/// An aggregate that a BGPAdvertisement requests but that is not advertised. The node advertises host routes instead.
 package struct DeclinedAggregate: Sendable, Hashable {
   package enum Reason: Sendable, Hashable {
     /// `externalTrafficPolicy: Local`: routers would also send clients to nodes without an endpoint.
     case localPolicy
-    /// The aggregate contains addresses of nodes, and is more specific than the prefix of their link. Routers would reach all
-    /// nodes through the one that announces it.
+    /// The aggregate contains node addresses and is more specific than the prefix of their link. Routers would send the
+    /// traffic for those nodes to the node that advertises it.
     case holdsNodes
   }
 
@@ -23,7 +23,7 @@ package struct DeclinedAggregate: Sendable, Hashable {
 }
 
 extension DeclinedAggregate {
-  /// One sentence for users, with the field to change.
+  /// A user-facing explanation that names the field to change.
   package var explanation: String {
     let field = prefix.family == .ipv4 ? "aggregationLength" : "aggregationLengthV6"
     let reason =
@@ -39,9 +39,10 @@ extension DeclinedAggregate {
 }
 
 extension BGPRules {
-  /// The prefix for one address; nil when another advertisement already covers the address for the same peers.
+  /// Returns the prefix to advertise for an address. The prefix is nil if the aggregate is declined and another
+  /// advertisement already provides a host route to the same peers.
   ///
-  /// - Parameter all: the advertisements by which this node announces the Service.
+  /// - Parameter all: The advertisements through which this node announces the Service.
   func prefix(
     of address: IPAddress, _ service: ServiceFacts, _ advertisement: ConfiguredBGPAdvertisement,
     among all: [ConfiguredBGPAdvertisement], _ cluster: ClusterView
@@ -51,7 +52,7 @@ extension BGPRules {
     guard length < width, let aggregate = CIDRBlock(address, prefixLength: length) else {
       return (CIDRBlock(address, prefixLength: length), nil)
     }
-    // Routers prefer the routes of single addresses, so an additional aggregate does no harm.
+    // Routers prefer host routes, so an additional aggregate is harmless.
     let isAccompanied = all.contains { other in
       other.aggregationLength(for: address.family) == width
         && (other.peers.isEmpty
@@ -71,15 +72,16 @@ extension BGPRules {
     )
   }
 
-  /// Whether routers would prefer the aggregate to their present route to some node.
+  /// Whether routers would prefer the aggregate over their current route to some node.
   ///
-  /// Every Node counts, also one that is down, so that the answer stays while nodes come and go.
+  /// All Nodes are considered, including those that are down, so that the result is stable while nodes fail and
+  /// recover.
   private func cutsOffNodes(_ aggregate: CIDRBlock, _ cluster: ClusterView) -> Bool {
     let own = cluster.nodes[node]?.addresses ?? []
     return cluster.nodes.values.contains { other in
       other.addresses.contains { address in
         guard aggregate.contains(address) else { return false }
-        // Links of other nodes mostly have the same prefix length.
+        // The links of other nodes usually have the same prefix length as this node's link.
         let link = linkLength(of: [address]) ?? linkLength(of: own)
         return aggregate.prefixLength > link ?? 0
       }
@@ -90,7 +92,7 @@ extension BGPRules {
   private func linkLength(of addresses: [IPAddress]) -> Int? {
     let lengths = (networks ?? []).filter { network in addresses.contains { network.contains($0) } }
       .map(\.prefixLength)
-    // DHCPv6 assigns single addresses, on links with the usual /64 (RFC 4291 §2.5.4).
+    // DHCPv6 assigns /128 addresses on links that have the usual /64 prefix (RFC 4291 §2.5.4).
     return lengths.max().map { $0 == 128 ? 64 : $0 }
   }
 }

@@ -2,18 +2,18 @@ import BGP
 import ClusterConfiguration
 package import NetworkAddresses
 
-/// Decides for one node what it announces over BGP.
+/// Decides what one node announces over BGP.
 ///
-/// All nodes that an advertisement selects announce a Service, and routers spread traffic over them. Two extensions reduce the
-/// nodes: `maxNextHops` keeps the first ones in the order of the layer 2 election, which all speakers compute alike. `drainOn`
-/// drops nodes that are being drained, unless all of them are.
+/// Every node that an advertisement selects announces the Service, and routers spread the traffic across them. Two
+/// extensions reduce this set. `maxNextHops` keeps the first nodes in the layer 2 election order, which is the same on
+/// all speakers. `drainOn` removes nodes that are being drained, unless that would remove all nodes.
 package struct BGPRules: Sendable, Hashable {
-  /// The node to decide for.
+  /// The name of the node that the decisions apply to.
   package var node: String
   /// Whether nodes that are excluded from external load balancers may still announce.
   package var ignoresExclusionLabel: Bool
-  /// The networks of the node's links, to which aggregates are compared. Nil where they are unknown: then every aggregate that
-  /// contains a node counts as more specific.
+  /// The networks on the node's links, against which aggregates are checked. If nil, the networks are unknown, and
+  /// every aggregate that contains a node address is treated as more specific than the link.
   package var networks: [CIDRBlock]?
 
   package init(node: String, ignoresExclusionLabel: Bool = false) {
@@ -66,7 +66,7 @@ package struct BGPRules: Sendable, Hashable {
     }
   }
 
-  /// The advertisements that select this node and the Service; at least one.
+  /// Returns the advertisements that select both this node and the Service. The result is never empty.
   private func advertisements(
     for service: EligibleService, _ cluster: ClusterView
   ) throws(BGPWithholdReason) -> [ConfiguredBGPAdvertisement] {
@@ -105,7 +105,8 @@ package struct BGPRules: Sendable, Hashable {
     isAnnounced(by: cluster.members.subtracting([node]), situation, cluster)
   }
 
-  /// Whether this node is the first by name that announces the Service. The first one reports what is true of all.
+  /// Whether no node whose name sorts before this node's announces the Service. The first announcer reports conditions
+  /// that apply to all announcers.
   package func isFirstAnnouncer(of situation: ServiceSituation, cluster: ClusterView) -> Bool {
     !isAnnounced(by: cluster.members.filter { $0 < node }, situation, cluster)
   }
@@ -121,9 +122,9 @@ package struct BGPRules: Sendable, Hashable {
     }
   }
 
-  // MARK: Leaving it to others
+  // MARK: Deferring to other nodes
 
-  /// Why an advertisement leaves the Service to other nodes; nil when this node announces it.
+  /// Returns why an advertisement assigns the Service to other nodes, or nil if this node announces it.
   private func absence(
     _ advertisement: ConfiguredBGPAdvertisement, _ service: EligibleService,
     _ endpoints: UsableEndpoints, _ cluster: ClusterView

@@ -2,11 +2,11 @@ import KubernetesAPI
 package import MetalLBAPI
 package import NetworkAddresses
 
-/// The router that a `BGPSessionState` is about.
+/// Identifies the router that a `BGPSessionState` describes.
 package struct BGPSessionSubject: Hashable, Sendable, CustomStringConvertible {
-  /// The address in the form of a label value, which has no colons.
+  /// The peer's address, formatted as a label value, which cannot contain colons.
   package var peer: String
-  /// Empty for the default VRF.
+  /// The name of the VRF, or an empty string for the default VRF.
   package var vrf: String
 
   package init(peer: String, vrf: String) {
@@ -14,7 +14,7 @@ package struct BGPSessionSubject: Hashable, Sendable, CustomStringConvertible {
     self.vrf = vrf
   }
 
-  /// - Parameter address: an IPv6 address is written in full, with dashes.
+  /// Creates the subject for a peer address. An IPv6 address is fully expanded, with dashes in place of colons.
   package init(_ address: IPAddress, vrf: String) {
     let peer: String
     switch address {
@@ -33,7 +33,7 @@ package struct BGPSessionSubject: Hashable, Sendable, CustomStringConvertible {
   package var description: String { vrf.isEmpty ? peer : "\(peer) \(vrf)" }
 }
 
-/// The objects have the labels of frr-k8s, so that tools for its objects also read ours.
+/// The objects use the same labels as frr-k8s, so that tools written for frr-k8s can read them.
 extension BGPSessionState: NodeStatusObject {
   private static let nodeLabel = "frrk8s.metallb.io/node"
   private static let peerLabel = "frrk8s.metallb.io/peer"

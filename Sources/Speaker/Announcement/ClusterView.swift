@@ -3,16 +3,16 @@ package import KubernetesAPI
 package import Layer2
 package import NetworkAddresses
 
-/// The properties of a Node that decisions need.
+/// The properties of a Node that affect announcement decisions.
 package struct NodeFacts: Sendable, Hashable {
   package var labels: [String: String]
-  /// The types of its conditions that are `True`, of those in ``NodeRefusal/signs``.
+  /// The condition types listed in ``NodeRefusal/signs`` that are `True` on the Node.
   package var conditions: Set<String>
-  /// The kubelet stops the Pods because the host shuts down.
+  /// Whether the kubelet is stopping Pods because the host is shutting down.
   package var isShuttingDown: Bool
-  /// The present states of the node that `drainOn` of an advertisement may name.
+  /// The `drainOn` triggers that currently apply to the node.
   package var drainTriggers: Set<DrainTrigger>
-  /// Its addresses inside the cluster's network (`InternalIP`).
+  /// The node's `InternalIP` addresses.
   package var addresses: [IPAddress]
 
   package init(
@@ -43,7 +43,7 @@ package struct NodeFacts: Sendable, Hashable {
   /// The message of the condition `Ready` while a node shuts down.
   package static let shutdownMessage = "node is shutting down"
 
-  /// Present with any value, it takes a node out of external load balancing.
+  /// The label that excludes a node from external load balancing, regardless of its value.
   package static let exclusionLabel = "node.kubernetes.io/exclude-from-external-load-balancers"
 
   /// The types of the conditions that speakers keep in memory.
@@ -51,32 +51,32 @@ package struct NodeFacts: Sendable, Hashable {
     NodeRefusal.signs.map(\.1.name) + DrainTrigger.conditions.map(\.rawValue) + ["Ready"])
 }
 
-/// The cluster at one moment. All speakers should see the same.
+/// A snapshot of the cluster, which should be the same on all speakers.
 package struct ClusterView: Sendable, Hashable {
-  /// By name.
+  /// The Nodes, keyed by name.
   package var nodes: [String: NodeFacts]
-  /// The nodes whose speaker is alive, by gossip or by the readiness of Pods, and those of ``away``.
+  /// The nodes whose speaker is alive according to gossip or Pod readiness, plus the nodes in ``away``.
   package var members: Set<String>
-  /// The extensions of upstream's election that all members support. Others would lead to different owners.
+  /// The extensions to upstream's election that all members support. Using any other extension would make speakers
+  /// elect different owners.
   package var extensions: SpeakerMetadata.Capabilities
-  /// The interfaces on which each member can announce, by name, with their families. For former members, the last known
-  /// ones.
+  /// The interfaces on which each member can announce, keyed by node name and then by interface name, with their
+  /// address families. Former members keep their last known interfaces.
   package var interfaces: [String: [String: Set<AddressFamily>]]
-  /// The nodes whose speaker is alive but cut off from gossip: see ``LostSpeakers``. They count where the link shows that
-  /// they answer.
+  /// The nodes whose speaker is alive but partitioned from gossip (see ``LostSpeakers``). Such a node is a candidate
+  /// only for addresses that it is seen answering for on the link.
   package var cutOff: Set<String> = []
-  /// The members whose speaker is away for a moment, while the node lives and keeps its addresses. Another node answers in
-  /// their place, with these hardware addresses.
+  /// The members whose speaker is temporarily down while the node stays up and keeps its addresses. Another node
+  /// answers on their behalf, using these MAC addresses.
   package var away: [String: LinkAddresses] = [:]
-  /// The addresses of the Nodes themselves. Only the Node itself announces a Service with such an address.
+  /// The Nodes' own addresses. A Service with such an address is announced only by the Node that has it.
   package var nodeAddresses = NodeAddresses()
   /// The tenure of members that are not settled yet.
   package var tenures: [String: SpeakerMetadata.Tenure] = [:]
 
-  /// The rule of `drainOn`, for every way to announce: nodes that are being drained do not announce, unless all candidates
-  /// are.
+  /// Applies `drainOn` for any protocol: removes the nodes that are being drained, unless all candidates are.
   ///
-  /// - Parameter candidates: the nodes that could announce.
+  /// - Parameter candidates: The nodes that could announce.
   func staying(
     of candidates: Set<String>, drainedBy triggers: Set<DrainTrigger>
   ) -> Set<String> {
@@ -86,7 +86,7 @@ package struct ClusterView: Sendable, Hashable {
     return staying.isEmpty ? candidates : staying
   }
 
-  /// The nodes to which one of these addresses belongs; mostly none.
+  /// Returns the nodes that have one of these addresses as their own. The result is usually empty.
   func owners(of addresses: [IPAddress]) -> Set<String> {
     guard !nodeAddresses.nodes.isEmpty else { return [] }
     return Set(addresses.compactMap { nodeAddresses[$0] })
@@ -100,7 +100,7 @@ package struct ClusterView: Sendable, Hashable {
     return view
   }
 
-  /// Whether all members have just started, so that more of them may follow.
+  /// Whether all members have just started, in which case more members may be about to join.
   package var isStarting: Bool { members.allSatisfy { tenures[$0] == .starting } }
 
   package init(
@@ -114,10 +114,12 @@ package struct ClusterView: Sendable, Hashable {
     self.interfaces = interfaces
   }
 
+  /// Creates a view from gossip metadata.
+  ///
   /// - Parameters:
-  ///   - metadata: the gossip metadata of each member; unreadable from other programs.
-  ///   - memory: the last metadata of members, including lost ones.
-  ///   - absentees: the members whose speaker is away for a moment.
+  ///   - metadata: The gossip metadata of each member. Metadata from other implementations cannot be decoded.
+  ///   - memory: The last known metadata of current and lost members.
+  ///   - absentees: The members whose speaker is temporarily down.
   package init(
     nodes: [String: NodeFacts], metadata: [String: [UInt8]], memory: PeerMemory = PeerMemory(),
     absentees: Set<String> = []
@@ -132,7 +134,8 @@ package struct ClusterView: Sendable, Hashable {
       interfaces: memory.interfaces.merging(told.mapValues(\.interfaces)) { _, told in told })
     tenures = told.mapValues(\.tenure).filter { $0.value != .settled }
     for name in absentees {
-      // A node without hardware addresses cannot be assisted. A speaker that leaves for good reports none.
+      // Other nodes cannot answer for a node whose MAC addresses are unknown. A speaker that shuts down permanently
+      // publishes none.
       guard extensions.contains(.gracefulRestart), let links = told[name]?.links,
         !links.interfaces.isEmpty, nodes[name]?.isShuttingDown == false
       else {

@@ -1,11 +1,14 @@
 import KubernetesAPI
 import NetworkAddresses
 
-/// A cache of candidates and leaders. In a large cluster, one node that joins or leaves changes the leader of a few
-/// addresses only. A new election for all addresses would take seconds.
+/// A cache of election candidates and leaders.
 ///
-/// The answers are those of ``Layer2Rules`` and ``Layer2Election``. Services that the same nodes may announce form a group. The
-/// group records which nodes joined and left since the last view, so that a leader is compared with those only.
+/// In a large cluster, a node that joins or leaves changes the leader of only a few addresses, whereas repeating the
+/// election for all addresses would take seconds.
+///
+/// The results are those of ``Layer2Rules`` and ``Layer2Election``. Services with the same candidates form a group.
+/// Each group records which nodes joined and left since the previous view, so that a cached leader is compared only
+/// with those nodes.
 package struct ElectionMemory: Sendable {
   /// The nodes that may announce a Service, and the one that does.
   struct Result {
@@ -17,7 +20,7 @@ package struct ElectionMemory: Sendable {
 
   private struct Group {
     let number: Int
-    /// The number of views that changed the candidates.
+    /// A counter that increases whenever a view changes ``best``.
     var turn = 0
     /// The last view that used the group.
     var view: Int
@@ -26,7 +29,7 @@ package struct ElectionMemory: Sendable {
     var nodes: Set<String>
     /// The candidates with the highest score.
     var best: Set<String>
-    /// The changes of ``best`` in the last turns, the latest one last.
+    /// The changes to ``best`` in recent turns, oldest first.
     var changes: [(gone: Set<String>, new: Set<String>)] = []
   }
 
@@ -34,13 +37,14 @@ package struct ElectionMemory: Sendable {
     var group: Int
     var turn: Int
     var name: String?
-    /// Whether it is the leader. Otherwise it only precedes the node to decide for.
+    /// Whether `name` is the actual leader. If false, it is merely a node that ranks ahead of the local node.
     var isFirst = true
   }
 
   /// The number of changes that a group keeps.
   private static let depth = 16
-  /// With more candidates than this, any node that precedes this one counts as the leader at first.
+  /// The number of candidates above which any node that ranks ahead of this node is provisionally treated as the
+  /// leader.
   private static let haste = 100
   /// The number of cached leaders at which the cache is emptied.
   private static let limit = 100_000
@@ -55,10 +59,13 @@ package struct ElectionMemory: Sendable {
 
   package init() {}
 
-  /// In a large cluster, the first answer for an address is any node that precedes this one, not the leader. Otherwise a
-  /// speaker that starts would compute millions of digests, and announce its own addresses too late.
+  /// Returns the candidates for a Service and, optionally, the leader.
   ///
-  /// - Parameter elects: whether the caller needs the leader.
+  /// In a large cluster, the initial result for an address names any node that ranks ahead of this node instead of the
+  /// actual leader. Otherwise, a starting speaker would compute millions of digests and announce its own addresses too
+  /// late.
+  ///
+  /// - Parameter elects: Whether the caller needs the leader.
   mutating func result(
     for service: EligibleService, _ endpoints: UsableEndpoints, _ cluster: ClusterView,
     _ rules: Layer2Rules, elects: Bool
@@ -69,7 +76,7 @@ package struct ElectionMemory: Sendable {
       leader: elects ? leader(of: service.first, group, rules.node) : nil)
   }
 
-  /// The exact leader of a Service, whatever the cost.
+  /// Returns the actual leader for a Service, regardless of the cost.
   mutating func leader(
     for service: EligibleService, _ endpoints: UsableEndpoints, _ cluster: ClusterView,
     _ rules: Layer2Rules
@@ -103,7 +110,7 @@ package struct ElectionMemory: Sendable {
     if cluster != self.cluster {
       self.cluster = cluster
       view += 1
-      // With externalTrafficPolicy: Local, groups come and go with Pods.
+      // With externalTrafficPolicy: Local, groups change as Pods move, so evict the unused ones.
       if groups.count > Self.limit / 10 { groups = groups.filter { $0.value.view >= view - 2 } }
     }
     return group(AddressOwners.Demand(service, endpoints), rules)
@@ -138,8 +145,10 @@ package struct ElectionMemory: Sendable {
     return group
   }
 
-  /// - Parameter node: the node to decide for, where any node that precedes it is a sufficient answer. Nil for the
-  ///   exact leader.
+  /// Returns the leader for an address, using the cache if possible.
+  ///
+  /// - Parameter node: The local node, if any node that ranks ahead of it is an acceptable result. Pass nil to get the
+  ///   actual leader.
   private mutating func leader(
     of address: IPAddress, _ group: Group, _ node: String?
   ) -> String? {

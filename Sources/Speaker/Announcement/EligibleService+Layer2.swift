@@ -2,23 +2,23 @@ import ClusterConfiguration
 package import NetworkAddresses
 
 extension EligibleService {
-  /// The L2Advertisements of its pool that select the Service, for any node.
+  /// The pool's L2Advertisements that select the Service, regardless of which nodes they select.
   var l2Advertisements: [ConfiguredL2Advertisement] {
     pool.l2Advertisements.filter { $0.selectsService(labels: facts.labels) }
   }
 
-  /// The interfaces on which nodes announce it on layer 2.
+  /// The interfaces on which nodes announce the Service on layer 2.
   package var layer2Interfaces: NameSelection { l2Advertisements.interfaceSelection }
 }
 
 extension [ConfiguredL2Advertisement] {
-  /// Whether nodes answer ARP and NDP, which one of the advertisements is enough to ask for.
+  /// Whether nodes answer ARP and NDP requests. True if at least one advertisement enables this, or if there are none.
   var resolveAddresses: Bool { isEmpty || contains(where: \.resolvesAddresses) }
 
-  /// Whether addresses stay with their node while its speaker restarts. One that moves them is enough to ask for it.
+  /// Whether addresses stay on their node while its speaker restarts. True only if all advertisements enable this.
   var stayOnRestart: Bool { allSatisfy(\.staysOnRestart) }
 
-  /// The interfaces of all of them, taken together.
+  /// The union of the advertisements' interfaces.
   var interfaceSelection: NameSelection {
     map { $0.interfaces.isEmpty ? .all : .named(Set($0.interfaces)) }
       .reduce(.named([])) { $0.union($1) }

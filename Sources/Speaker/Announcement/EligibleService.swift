@@ -6,17 +6,19 @@ package import NetworkAddresses
 package struct EligibleService: Sendable, Hashable {
   package var facts: ServiceFacts
   package var pool: ConfiguredPool
-  /// The addresses that belong to the pool, in the order of the status; at least one. Entries of other controllers, with
-  /// host names or addresses of no pool, are left alone.
+  /// The addresses that belong to the pool, in the order of the status. Never empty. Entries from other controllers,
+  /// such as hostnames or addresses outside all pools, are ignored.
   package var addresses: [IPAddress]
-  /// The first of ``addresses``: it decides for all of them.
+  /// The first of ``addresses``, which determines the election result for all of them.
   package var first: IPAddress
   /// Entries of the status that belong to no pool.
   package var ignoredEntries: [String] = []
 
+  /// Checks that a Service is eligible, and throws the reason if it is not.
+  ///
   /// - Parameters:
-  ///   - service: nil when the Service is gone.
-  ///   - loadBalancerClass: the class of Services to handle; nil for those without a class.
+  ///   - service: The Service, or nil if it was deleted.
+  ///   - loadBalancerClass: The class of Services to handle, or nil for Services without a class.
   package init(
     _ service: ServiceFacts?, loadBalancerClass: String?, configuration: ValidatedConfiguration
   ) throws(Ineligibility) {
@@ -55,7 +57,7 @@ package enum Ineligibility: Error, Hashable {
   case noIPAllocated
   /// No entry of the status is an IP address.
   case invalidIP
-  /// No pool contains any of the addresses, or several pools contain them.
+  /// None of the addresses belongs to a pool, or the addresses belong to different pools.
   case ipNotAllowed
 }
 

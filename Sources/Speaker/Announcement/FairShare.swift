@@ -1,34 +1,38 @@
 import KubernetesAPI
 import NetworkAddresses
 
-/// Distributes addresses so that all nodes end with the same number, or one more: an address always goes to a node with
-/// the fewest.
+/// Distributes addresses so that the nodes' address counts differ by at most one. An address always goes to a node that
+/// is below its share.
 ///
-/// All speakers compute the same distribution, and record their addresses one after the other. A record does not change the
-/// result for the remaining addresses: the even share follows from the total, and a hash chooses among the nodes with room.
+/// All speakers compute the same distribution and record their addresses one at a time. Recording an address does not
+/// change the result for the remaining addresses, because the share follows from the total and a hash chooses among the
+/// nodes that have room.
 struct FairShare: Sendable {
   private struct Taker {
     var name: String
     var hash: UInt64
-    /// The number of addresses that the node still gets. It gets the last one only while ``extras`` is not used up.
+    /// The number of addresses that the node can still receive. It receives the last one only if ``extras`` is
+    /// positive.
     var room: Int
   }
 
   private var takers: [Taker]
-  /// The number of nodes that get one more than the others.
+  /// The number of nodes that receive one more address than the others.
   private var extras = 0
 
+  /// Computes the share of each node.
+  ///
   /// - Parameters:
-  ///   - count: how many addresses are dealt.
-  ///   - nodes: those that may get one.
-  ///   - loads: how many each node has; 0 for those that are missing.
+  ///   - count: The number of addresses to distribute.
+  ///   - nodes: The nodes that may receive an address.
+  ///   - loads: The number of addresses that each node already has. Missing nodes have none.
   init(_ count: Int, to nodes: Set<String>, loads: [String: Int]) {
     let present = nodes.map { loads[$0, default: 0] }.sorted()
     var level = present.first ?? 0
     var left = count
     for index in present.indices {
       let width = index + 1
-      // Raises the nodes with the fewest addresses to the next level, as far as the addresses suffice.
+      // Raise the least loaded nodes to the next level, as long as enough addresses remain.
       if width < present.count, (present[width] - level) * width <= left {
         left -= (present[width] - level) * width
         level = present[width]
@@ -44,9 +48,9 @@ struct FairShare: Sendable {
     }
   }
 
-  /// The node that gets the next address; nil without nodes.
+  /// Assigns an address and returns its node, or nil if there are no nodes.
   ///
-  /// - Parameter avoided: nodes that get it only if there are no others.
+  /// - Parameter avoided: Nodes that receive the address only if there are no others.
   mutating func take(_ address: IPAddress, avoiding avoided: Set<String> = []) -> String? {
     let hash = address.bytes.stableHash
     var best: (index: Int, choice: Choice)?
@@ -54,7 +58,7 @@ struct FairShare: Sendable {
       let hasRoom = taker.room > 1 || taker.room == 1 && extras > 0
       let choice = Choice(
         isAvoided: !avoided.isEmpty && avoided.contains(taker.name), hasRoom: hasRoom,
-        // When no node has room except avoided ones, the node with the fewest addresses gets it.
+        // If only avoided nodes have room, choose the node with the fewest addresses.
         load: hasRoom ? 0 : -taker.room, rank: Self.rank(taker.hash, hash))
       if best.map({ choice < $0.choice }) ?? true { best = (index, choice) }
     }
@@ -77,12 +81,12 @@ struct FairShare: Sendable {
     }
   }
 
-  /// The rank of a node in the order of an address. The lowest comes first.
+  /// Returns the rank of a node for an address. The lowest rank wins.
   static func rank(of node: String, for address: IPAddress) -> UInt64 {
     rank(node.utf8.stableHash, address.bytes.stableHash)
   }
 
-  /// SplitMix64's last step, which makes every bit of the result depend on every bit of both.
+  /// Mixes two hashes with the SplitMix64 finalizer, so that every output bit depends on every input bit.
   private static func rank(_ node: UInt64, _ address: UInt64) -> UInt64 {
     var value = node ^ (address &* 0x9e37_79b9_7f4a_7c15)
     value = (value ^ (value >> 30)) &* 0xbf58_476d_1ce4_e5b9

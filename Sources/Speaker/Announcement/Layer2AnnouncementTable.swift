@@ -1,8 +1,8 @@
 package import KubernetesAPI
 package import NetworkAddresses
 
-/// The present announcements of this node. Each address is announced once, however many Services share it, on terms
-/// that suit all of them.
+/// The current layer 2 announcements of this node. An address that several Services share is announced once, with their
+/// merged terms.
 package struct Layer2AnnouncementTable: Sendable {
   /// The effect of a change on the links.
   package enum Change: Sendable, Hashable {
@@ -12,20 +12,20 @@ package struct Layer2AnnouncementTable: Sendable {
   }
 
   private var announcements: [NamespacedName: Layer2Announcement] = [:]
-  /// The Services behind each announced address.
+  /// The Services that use each announced address, with their terms.
   private var claims: [IPAddress: [NamespacedName: AnnouncementTerms]] = [:]
 
   package init() {}
 
   package subscript(service: NamespacedName) -> Layer2Announcement? { announcements[service] }
 
-  /// The announced Services, in no order.
+  /// The announced Services, in no particular order.
   package var services: some Collection<NamespacedName> { announcements.keys }
 
-  /// The announced addresses, in no order.
+  /// The announced addresses, in no particular order.
   package var addresses: some Collection<IPAddress> { claims.keys }
 
-  /// The Services for which an address is announced, in no order.
+  /// Returns the Services for which an address is announced, in no particular order.
   package func services(of address: IPAddress) -> [NamespacedName] {
     claims[address].map { Array($0.keys) } ?? []
   }
@@ -35,7 +35,8 @@ package struct Layer2AnnouncementTable: Sendable {
     AnnouncementTerms.merged((claims[address] ?? [:]).values)
   }
 
-  /// Replaces what is announced for a Service; nil withdraws it. Returns the changes for the links, withdrawals first.
+  /// Replaces the announcement of a Service, or withdraws it if `announcement` is nil. Returns the changes to apply to
+  /// the links, withdrawals first.
   package mutating func set(
     _ announcement: Layer2Announcement?, for service: NamespacedName
   ) -> [Change] {

@@ -1,6 +1,6 @@
 package import NetworkAddresses
 
-/// The decision of this node about a Service on layer 2.
+/// This node's decision on whether to announce a Service on layer 2.
 package enum Layer2Decision: Sendable, Hashable {
   case announce(Layer2Announcement)
   case withhold(WithholdReason)
@@ -9,16 +9,16 @@ package enum Layer2Decision: Sendable, Hashable {
 /// The announcement of a Service by this node.
 package struct Layer2Announcement: Sendable, Hashable {
   package var pool: String
-  /// In the order of the Service's status.
+  /// The addresses, in the order of the Service's status.
   package var addresses: [IPAddress]
   package var terms: AnnouncementTerms
-  /// Further addresses of the Service for which this node cannot answer.
+  /// The Service's other addresses, for which this node has no suitable interface.
   package var shortage: InterfaceShortage?
-  /// Entries of the status that belong to no pool: addresses and host names of other controllers.
+  /// Status entries that belong to no pool, such as addresses and hostnames set by other controllers.
   package var ignoredEntries: [String]
-  /// Further addresses of the Service, with the nodes that own them.
+  /// The Service's addresses that other nodes own, with their owners.
   package var elsewhere: [IPAddress: String] = [:]
-  /// The addresses of ``elsewhere`` whose owner is cut off from gossip.
+  /// The addresses in ``elsewhere`` whose owner is partitioned from gossip.
   package var watched: [IPAddress] = []
 
   package init(
@@ -37,19 +37,20 @@ package enum WithholdReason: Error, Hashable {
   case ineligible(Ineligibility)
   /// No endpoint is ready.
   case noUsableEndpoint
-  /// The Service shares addresses, and an advertisement selects Services by label: Services with one address could end
-  /// up on different nodes. Without the selector, `leader` would announce it.
+  /// The Service shares its addresses and an advertisement selects Services by label, so Services with the same address
+  /// could end up on different nodes. Without the selector, `leader` would announce the Service.
   case sharedIPWithServiceSelector(leader: String?)
   /// No advertisement selects the Service and this node. `leader` announces it instead.
   case noMatchingAdvertisement(leader: String?)
-  /// No node may announce it.
+  /// No node is eligible to announce the Service.
   case noCandidate
-  /// One of the addresses belongs to a node that does not announce the Service. No other node may.
+  /// One of the addresses is the own address of a node that does not announce the Service, and no other node may
+  /// announce it.
   case addressOfNode(String)
   case otherNodeLeads(String)
   /// The owners of the addresses are still undecided: not all Services have been read.
   case ownerUnsettled
-  /// This node leads, but kube-proxy has no rules for the Service here yet.
+  /// This node is the leader, but kube-proxy has not programmed rules for the Service on it yet.
   case notServedYet
 }
 

@@ -1,15 +1,16 @@
 import Cryptography
 package import NetworkAddresses
 
-/// Elects the node that answers for an address. Every speaker computes the same order from the same facts, without a message.
+/// Elects the node that answers for an address. Every speaker computes the same order from the same inputs, without
+/// exchanging messages.
 ///
-/// The order is upstream's, bit for bit, so that speakers of both kinds may share a cluster: the higher score first, then
-/// the smaller SHA-256 digest of `node#address`, compared as unsigned bytes. The address is the first of the
-/// Service, in canonical text; it decides for all others too.
+/// The order is identical to upstream's, so that both implementations can run in one cluster. Nodes are sorted by
+/// descending score and then by ascending SHA-256 digest of `node#address`, compared as unsigned bytes. The address is
+/// the Service's first address in canonical form, and the result also applies to its other addresses.
 package enum Layer2Election {
   package struct Candidate: Sendable, Hashable {
     package var node: String
-    /// The sum of the preferences that the node matches; 0 without any.
+    /// The sum of the preferences that the node matches, or 0 if it matches none.
     package var score: Int
 
     package init(node: String, score: Int = 0) {
@@ -18,15 +19,15 @@ package enum Layer2Election {
     }
   }
 
-  /// The node that leads, or nil without candidates.
+  /// Returns the leader, or nil if there are no candidates.
   package static func leader(of address: IPAddress, among candidates: [Candidate]) -> String? {
     let suffix = Rank.suffix(of: address)
     return preferred(candidates).lazy.map { (node: $0, rank: Rank.of($0, suffix)) }
       .min { $0.rank < $1.rank }?.node
   }
 
-  /// The first candidate found that precedes a node; nil when the node leads. This computes few digests,
-  /// ``leader(of:among:)`` one for each candidate.
+  /// Returns the first candidate found that ranks ahead of `own`, or nil if `own` is the leader. This usually computes
+  /// only a few digests, whereas ``leader(of:among:)`` computes one per candidate.
   static func predecessor(
     of own: Candidate, for address: IPAddress, among candidates: some Sequence<Candidate>
   ) -> String? {
@@ -56,9 +57,9 @@ package enum Layer2Election {
 
   /// The digest that orders nodes with equal scores.
   private enum Rank {
-    /// A large cluster needs millions of digests, so this makes no copies.
+    /// Computes the digest without copying its input, because a large cluster needs millions of digests.
     ///
-    /// - Parameter suffix: the part of the text after the node.
+    /// - Parameter suffix: The bytes that follow the node name.
     static func of(_ node: String, _ suffix: [UInt8]) -> SHA256Digest {
       var hash = SHA256Hash()
       var node = node

@@ -2,24 +2,25 @@ import KubernetesAPI
 import Layer2
 import NetworkAddresses
 
-/// Checking that the answers of assisting nodes arrive.
+/// Verifies that replies sent on behalf of an absent owner are delivered.
 ///
-/// Some switches inspect ARP, and drop frames that name another hardware address than their own. So a third node, the next but one
-/// in the order of the election, asks the link for an address of the absent owner. Without an answer, speakers must not wait for
-/// each other on this network. With two nodes there is no third one, and the address stays.
+/// Some switches inspect ARP and drop frames whose sender MAC address differs from the frame's source. A third node,
+/// which follows the assisting node in the election order, therefore sends requests for an address of the absent owner.
+/// If it gets no reply, graceful restart must not be used on this network. A two-node cluster has no third node, so the
+/// address stays with its owner.
 extension Layer2Ownership {
   struct AnswerCheck: Sendable, Hashable {
     var owner: String
     var service: NamespacedName
     var begin: ContinuousClock.Instant
-    /// Nil while the check goes on.
+    /// Whether a reply arrived, or nil while the check is in progress.
     var isAnswered: Bool?
   }
 
-  /// The time for an answer to one of three questions.
+  /// How long to wait for a reply. This allows for three requests.
   package static let answerTime = Duration.milliseconds(3500)
 
-  /// Begins and ends checks because of a Service. One address of each absent node is enough.
+  /// Starts and stops the checks for a Service. One address is checked per absent node.
   mutating func checkAnswers(
     of situation: ServiceSituation, _ outcome: Outcome, _ cluster: ClusterView,
     now: ContinuousClock.Instant
@@ -45,7 +46,7 @@ extension Layer2Ownership {
     return (commands + [.watch(service.first, service.layer2Interfaces)], isUnanswered)
   }
 
-  /// Whether this node comes after the one that assists.
+  /// Whether this node follows the assisting node in the election order.
   private mutating func isThird(
     for service: EligibleService, _ situation: ServiceSituation, _ cluster: ClusterView
   ) -> Bool {
@@ -62,9 +63,10 @@ extension Layer2Ownership {
     assistedServices[address] != nil || !table.services(of: address).isEmpty
   }
 
-  /// Notes that a node answers for an address. Returns the end of its check.
+  /// Records that a node answers for an address, and returns the commands that stop the check.
   ///
-  /// Any node counts: a speaker that has just started does not know the absent one, and announces the address as its own.
+  /// A reply from any node counts, because a speaker that has just started has no record of the absent speaker and
+  /// announces the address as its own.
   mutating func noteAnswer(for address: IPAddress) -> [Command] {
     guard let check = answerChecks[address], check.isAnswered == nil else { return [] }
     answerChecks[address]?.isAnswered = true

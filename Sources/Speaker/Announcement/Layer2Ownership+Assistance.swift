@@ -2,16 +2,17 @@ import KubernetesAPI
 import Layer2
 package import NetworkAddresses
 
-/// Answering in the place of nodes whose speaker is away for a moment.
+/// Answers on behalf of nodes whose speaker is temporarily down.
 ///
-/// Such a node forwards traffic as before, so nothing has to move: only ARP and NDP would stay unanswered. The next node in the
-/// order of the election answers them with the hardware address of the owner. All speakers compute that order, so one of them
-/// does. It takes the address over instead where
+/// Such a node still forwards traffic, so its addresses do not have to move. Only ARP and NDP requests would go
+/// unanswered. The next node in the election order answers them with the owner's MAC address. All speakers compute the
+/// same order, so exactly one node assists. That node takes over the address instead if:
 ///
-/// - it announced the address itself until now, or the last owner was a third node: then the absent one never had it;
-/// - it has no interface on a link on which it knows the owner's hardware address.
+/// - it announced the address itself until now, or the last owner was a third node, so the absent node never owned it;
+/// - it has no interface on a link for which it has the owner's MAC address.
 ///
-/// When the owner dies, stays away too long or may no longer announce, it is no candidate any more, and the election decides.
+/// If the owner fails, is absent for too long or becomes ineligible, it stops being a candidate and the election
+/// chooses a new owner.
 extension Layer2Ownership {
   /// How to answer for the address of another node.
   struct Assistance: Sendable, Hashable {
@@ -21,7 +22,7 @@ extension Layer2Ownership {
   }
 
   enum Absence {
-    /// The addresses for which this node has to answer in the place of others; mostly none.
+    /// The addresses for which this node must answer on behalf of other nodes. Usually empty.
     case assistance([IPAddress: Assistance])
     case takeover(Outcome)
   }
@@ -39,7 +40,7 @@ extension Layer2Ownership {
     }
   }
 
-  /// The longest time for which this node still assists after the owner's speaker is back.
+  /// The maximum time for which this node keeps assisting after the owner's speaker has returned.
   package static let assistanceOverlap = Duration.seconds(3)
 
   mutating func absence(
@@ -84,7 +85,7 @@ extension Layer2Ownership {
     return .assistance(assistance)
   }
 
-  /// Whether this node announced a Service until now, or a node that no longer may.
+  /// Whether the Service was last announced by this node, or by a third node that is no longer a candidate.
   private func hadOtherOwner(
     _ service: NamespacedName, than owner: String, _ cluster: ClusterView, _ nodes: Set<String>
   ) -> Bool {
@@ -95,7 +96,7 @@ extension Layer2Ownership {
     }
   }
 
-  /// Updates the addresses for which this node assists because of a Service.
+  /// Updates the addresses of a Service for which this node answers on behalf of other nodes.
   mutating func setAssistance(
     _ new: [IPAddress: Assistance], for service: NamespacedName, _ cluster: ClusterView
   ) -> [Command] {
@@ -120,7 +121,7 @@ extension Layer2Ownership {
     return commands
   }
 
-  /// The addresses for which this node answers in the place of their owners, with the names of those.
+  /// The addresses for which this node answers on behalf of other nodes, with the names of their owners.
   package var assistedAddresses: [IPAddress: String] {
     assistance.values.reduce(into: [:]) { all, some in
       all.merge(some.mapValues(\.owner)) { first, _ in first }

@@ -2,19 +2,19 @@ package import KubernetesAPI
 package import Layer2
 package import NetworkAddresses
 
-/// The reports from the link, and their consequences.
+/// Handles address reports from the link.
 ///
-/// | Other host with the address | When | This node |
+/// | Other host with the address | Condition | Action of this node |
 /// |---|---|---|
-/// | a host that is no node | before it was announced for the first time | does not announce it, and reports it in event and status; the controller assigns another address |
-/// | a host that is no node | later | defends it, and reports it |
-/// | a node that comes first in the election | gossip is cut off from it, and it certainly lives | yields, and asks every second whether that node still answers |
-/// | any other node | for more than a moment | defends it, and reports it |
+/// | not a node | before the first announcement | does not announce it; reports it in an event and the status, and the controller assigns another address |
+/// | not a node | after the first announcement | defends the address and reports the conflict |
+/// | a node that ranks higher | partitioned from gossip, but proven alive | yields, and probes that node every second |
+/// | any other node | for longer than a brief overlap | defends the address and reports the conflict |
 extension Layer2Ownership {
   /// The time for which two nodes may announce an address during a move before it counts as a split brain.
   private static let overlap = Duration.seconds(2)
 
-  /// The consequence of a report.
+  /// The actions to take in response to a report.
   package struct Consequence: Sendable, Hashable {
     package var commands: [Command] = []
     /// Services to reconcile now.
@@ -35,11 +35,11 @@ extension Layer2Ownership {
     }
   }
 
-  /// An event for users.
+  /// An event to report to users.
   package enum News: Sendable, Hashable {
-    /// The address is not announced: a host that is no node uses it.
+    /// The address is not announced because a host outside the cluster uses it.
     case addressInUse(AddressClaim)
-    /// A host that is no node claims an announced address.
+    /// A host outside the cluster claims an announced address.
     case addressConflict(AddressClaim)
     /// Another node announces the same address, or a host forges its frames.
     case splitBrain(AddressClaim, node: String)
@@ -66,7 +66,7 @@ extension Layer2Ownership {
     return consequence
   }
 
-  /// The foreign hosts that use addresses of a Service.
+  /// Returns the conflicts with other hosts that use addresses of a Service.
   package func conflicts(
     of service: NamespacedName, now: ContinuousClock.Instant
   ) -> [(address: IPAddress, conflict: LinkKnowledge.Conflict)] {
@@ -81,7 +81,7 @@ extension Layer2Ownership {
     guard claim.stage != .watching else { return }
     let isNews = link.noteConflict(claim, now: now)
     consequence.services = table.services(of: claim.address)
-    // The status changes once the foreign host has been silent for long enough.
+    // Update the status once the conflicting host has been silent for long enough.
     consequence.lookAgain(
       at: consequence.services, after: LinkKnowledge.conflictLife + .seconds(1))
     if claim.stage == .announcing { consequence.commands = [.defend(claim.address)] }

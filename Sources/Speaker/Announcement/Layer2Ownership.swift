@@ -3,29 +3,29 @@ package import Layer2
 import MetalLBAPI
 package import NetworkAddresses
 
-/// The announcements of one node for the addresses of all Services. Follows the decisions of ``Layer2Rules`` from one to
-/// the next, and the reports from the link.
+/// Tracks the layer 2 announcements of one node for all Services, across successive decisions of ``Layer2Rules`` and
+/// reports from the link.
 ///
 /// ```
 ///                        ┌────────────── withheld ◀───────────────┐
 ///   another node leads   │                                        │ any other reason: withdraw
-///   and answers: watch   ▼              it is this node's turn    │
+///   and answers: watch   ▼              this node is elected      │
 ///        yielded ──────────────────────▶ announced ───────────────┤
-///                   it fell silent         ▲   │                  │ another node's turn: answer on
-///                                          └───┘                  │ until that node tells the network
-///                                interfaces, conflicts: tell ─────┘
+///                   it fell silent         ▲   │                  │ another node leads: keep answering
+///                                          └───┘                  │ until that node announces
+///                                interfaces, conflicts: report ───┘
 /// ```
 ///
-/// A value: facts, reports and the time go in, commands for the link and news for users come out. The speaker runs one,
+/// This type performs no I/O: it takes facts, reports and the time, and returns link commands and events. The speaker runs one,
 /// the simulator many.
 package struct Layer2Ownership: Sendable {
   /// The result of the last decision about a Service.
   package enum Outcome: Hashable, Sendable {
     case announced(Layer2Announcement)
     case withheld(WithholdReason)
-    /// This node leads, but can answer for none of the addresses.
+    /// This node is the leader, but has no suitable interface for any of the addresses.
     case interfacesMissing(InterfaceShortage)
-    /// This node would lead, but a node that is cut off from gossip precedes it and answers on the link.
+    /// This node would be the leader, but a higher-ranked node that is partitioned from gossip answers on the link.
     case yielded(Layer2Announcement, to: String)
 
     package var announcement: Layer2Announcement? {
@@ -33,10 +33,10 @@ package struct Layer2Ownership: Sendable {
       return announcement
     }
 
-    /// The word for two halves of the cluster that lost each other, also as the reason of events.
+    /// The reason code for a partitioned cluster, which is also used as an event reason.
     package static let splitBrain = EventReason.splitBrain.rawValue
 
-    /// Why this node announces nothing; nil while it does.
+    /// The reason why this node does not announce the Service, or nil if it does.
     package var reason: ReasonRow? {
       switch self {
       case .announced: nil
@@ -65,9 +65,9 @@ package struct Layer2Ownership: Sendable {
     case handOver(IPAddress, within: Duration)
     case watch(IPAddress, NameSelection)
     case defend(IPAddress)
-    /// Answer in the place of the owner, whose speaker is away, with its hardware addresses.
+    /// Answer on behalf of an owner whose speaker is down, using the owner's MAC addresses.
     case assist(IPAddress, NameSelection, as: LinkAddresses)
-    /// End that once the owner announces the address, or after this time.
+    /// Stop assisting when the owner announces the address or the timeout expires.
     case endAssistance(IPAddress, within: Duration)
   }
 
@@ -75,24 +75,25 @@ package struct Layer2Ownership: Sendable {
   package struct Change: Sendable, Hashable {
     package var commands: [Command] = []
     package var outcome: Outcome
-    /// Nil for a Service without an earlier decision.
+    /// The previous outcome, or nil if this is the first decision for the Service.
     package var before: Outcome?
-    /// The addresses that this node answers for: before the change, and now.
+    /// The addresses that this node answered for before the change. `addresses` holds those after the change.
     package var addressesBefore: [IPAddress]
     package var addresses: [IPAddress]
-    /// Whether owners start or stop to be recorded for the Service, which changes its status object.
+    /// Whether owner recording was turned on or off for the Service, which changes its status object.
     package var changesMemory = false
     /// Whether the Service has to be reconciled after ``answerTime``.
     package var checksAnswers = false
-    /// Whether the answers of a node that assists do not arrive.
+    /// Whether the replies of an assisting node failed to arrive.
     package var missesAnswers = false
 
     package var isNews: Bool { before != outcome || addressesBefore != addresses }
   }
 
-  /// The longest time for which this node still answers after another node has become the leader. It stops earlier, as soon as
-  /// the new leader tells the network. A long time does no harm, and helps when the new leader is busy or its first frames get
-  /// lost.
+  /// The maximum time for which this node keeps answering after another node has become the leader.
+  ///
+  /// It stops as soon as the new leader announces the address. A long timeout is harmless, and helps if the new leader
+  /// is busy or its first frames are lost.
   package static let handover = Duration.seconds(3)
 
   package let rules: Layer2Rules
@@ -105,7 +106,8 @@ package struct Layer2Ownership: Sendable {
   /// The owner of each address, where owners are recorded.
   package private(set) var owners: AddressOwners
   var elections = ElectionMemory()
-  /// The addresses for which this node answers in the place of others, by Service, and the number of Services of each.
+  /// The addresses for which this node answers on behalf of other nodes, by Service. `assistedServices` counts the
+  /// Services per address.
   var assistance: [NamespacedName: [IPAddress: Assistance]] = [:]
   var assistedServices: [IPAddress: Int] = [:]
   var standIns = StandIns()
@@ -113,7 +115,7 @@ package struct Layer2Ownership: Sendable {
   /// The Services whose owners were recorded at the last decision.
   private var remembered: Set<NamespacedName> = []
   private var members: Set<String> = []
-  /// Addresses that wait for their next owner while this process ends.
+  /// The addresses that are waiting for their next owner while this process shuts down.
   var leaving: Set<IPAddress> = []
   package private(set) var isStopped = false
 
@@ -124,10 +126,10 @@ package struct Layer2Ownership: Sendable {
 
   package subscript(service: NamespacedName) -> Outcome? { outcomes[service] }
 
-  /// Finds the owner of a Service. In a large cluster, ``reconcile(_:cluster:interfaces:now:)`` may have named a node that is
-  /// not the leader.
+  /// Determines the actual owner of a Service. In a large cluster, ``reconcile(_:cluster:interfaces:now:)`` may have
+  /// named a node that is not the leader.
   ///
-  /// - Returns: the owner when this node is next in the election, else nil.
+  /// - Returns: The owner if this node is next in the election order, and nil otherwise.
   package mutating func review(
     _ situation: ServiceSituation, cluster: ClusterView, now: ContinuousClock.Instant
   ) -> String? {
@@ -146,13 +148,13 @@ package struct Layer2Ownership: Sendable {
     return isNext ? owner : nil
   }
 
-  /// All Services with their last outcome, in no order.
+  /// All Services with their last outcome, in no particular order.
   package var all: some Collection<(key: NamespacedName, value: Outcome)> { outcomes }
 
   /// The addresses of a Service that this node answers for.
   package func addresses(of service: NamespacedName) -> [IPAddress] { told[service] ?? [] }
 
-  /// The Services of an address that is announced or probed.
+  /// Returns the Services that use an address that is being announced or probed.
   package func services(of address: IPAddress) -> [NamespacedName] { table.services(of: address) }
 
   /// The addresses that are announced or probed, in order.
@@ -160,9 +162,10 @@ package struct Layer2Ownership: Sendable {
 
   // MARK: Services
 
-  /// Updates the addresses of a Service. Only addresses that it gets while this process runs are new to the network.
+  /// Updates the addresses of a Service. Only addresses that are assigned while this process is running count as new to
+  /// the network.
   ///
-  /// - Parameter old: nil for a Service that this process sees for the first time.
+  /// - Parameter old: The previous addresses, or nil if this process sees the Service for the first time.
   package mutating func noteAddresses(
     from old: [IPAddress]?, to new: [IPAddress], now: ContinuousClock.Instant
   ) {
@@ -171,9 +174,9 @@ package struct Layer2Ownership: Sendable {
     link.noteAssigned(after.subtracting(before), justNow: old != nil, now: now)
   }
 
-  /// Decides about one Service; nil after ``stop()`` or ``leave(within:)``.
+  /// Reconciles one Service. Returns nil after ``stop()`` or ``leave(within:)``.
   ///
-  /// - Parameter interfaces: the interfaces of this node, with the families that it can answer for.
+  /// - Parameter interfaces: This node's interfaces, with the address families that each supports.
   package mutating func reconcile(
     _ situation: ServiceSituation, cluster: ClusterView, interfaces: LocalInterfaces,
     now: ContinuousClock.Instant
@@ -223,7 +226,7 @@ package struct Layer2Ownership: Sendable {
     let addresses = situation.facts?.addresses ?? []
     let witnessed = witnesses(of: addresses, cluster, now: now)
     var known: ElectionMemory.Result?
-    // The cached election knows no nodes that are only heard on the link.
+    // The cached election does not include nodes that are seen only on the link.
     if witnessed.isEmpty, let service = try? situation.eligibility.get() {
       known = elections.result(
         for: service, situation.endpoints, cluster, rules,
@@ -254,7 +257,8 @@ package struct Layer2Ownership: Sendable {
     }
   }
 
-  /// The nodes that are candidates although gossip has lost them. A frame on the link is not enough, as any host can forge it.
+  /// Returns the nodes that remain candidates although they are partitioned from gossip. A frame on the link is not
+  /// sufficient by itself, because any host can forge it.
   private mutating func witnesses(
     of addresses: [IPAddress], _ cluster: ClusterView, now: ContinuousClock.Instant
   ) -> Set<String> {
@@ -262,9 +266,9 @@ package struct Layer2Ownership: Sendable {
     return link.witnesses(of: addresses, now: now).intersection(cluster.cutOff)
   }
 
-  // MARK: Owners that are remembered
+  // MARK: Recorded owners
 
-  /// Notes the addresses that this node gets and loses. While a Service is not announced, its addresses keep their
+  /// Records which addresses this node gains and loses. While a Service is not announced, its addresses keep their
   /// owners.
   private mutating func noteOwners(_ outcome: Outcome, of situation: ServiceSituation) {
     switch outcome {
@@ -277,12 +281,13 @@ package struct Layer2Ownership: Sendable {
     }
   }
 
-  /// Updates the records of all nodes about a Service. Returns whether they changed: then the Service has to be reconciled.
+  /// Updates the ownership records of all nodes for a Service. Returns true if they changed, in which case the Service
+  /// must be reconciled.
   package mutating func note(
     _ records: [AddressOwners.Record], about service: NamespacedName
   ) -> Bool { owners.note(records, about: service) }
 
-  /// Every Service has been reconciled once.
+  /// Records that every Service has been reconciled at least once.
   package mutating func noteCompleteness() { owners.isComplete = true }
 
   /// Chooses owners for addresses without one. Returns the Services that have to be reconciled.
@@ -293,7 +298,8 @@ package struct Layer2Ownership: Sendable {
 
   // MARK: Steps
 
-  /// Forgets what was heard from nodes that left: their last frames must not keep the next owners from announcing.
+  /// Discards the observations of nodes that have left, so that their last frames do not prevent the next owners from
+  /// announcing.
   private mutating func follow(_ members: Set<String>) {
     guard members != self.members else { return }
     link.forgetWitnesses(self.members.subtracting(members))
@@ -328,12 +334,12 @@ package struct Layer2Ownership: Sendable {
   ) -> Command {
     switch change {
     case .announce(let address, let terms):
-      // An address that is being probed stays so, unless no Service wants probing any more.
+      // Keep probing an address that is already being probed, unless probing has been disabled.
       let mayProbe = link.isFresh(address, now: now) || link.probed.contains(address)
       let options = AnnouncementOptions(
         probesFirst: terms.detectsDuplicates && mayProbe, refreshInterval: terms.refreshInterval)
       link.noteKnown([address])
-      // Other nodes now learn of the new owner: only what they send from here on counts.
+      // Other nodes are about to learn of the new owner, so only the frames that they send from now on count.
       link.forgetWitnesses(of: address)
       if options.probesFirst { link.beginProbing(address) }
       return .announce(address, terms.interfaces, options)
@@ -352,8 +358,8 @@ package struct Layer2Ownership: Sendable {
       case .withheld(let reason): hasNextOwner = reason.owner != nil
       case .interfacesMissing: hasNextOwner = false
       }
-      // Only the responder knows the order of frames, so it decides whether the next owner has told the network already.
-      // A report may be late, and be about an earlier move.
+      // Only the responder sees the order of frames, so it decides whether the next owner has already announced the
+      // address. A report may be delayed and refer to an earlier move.
       return isAnswered && hasNextOwner
         ? .handOver(address, within: Self.handover) : .withdraw(address)
     }
@@ -366,12 +372,15 @@ package struct Layer2Ownership: Sendable {
       .map { .withdraw($0) }
   }
 
-  // MARK: The end
+  // MARK: Shutdown
 
-  /// Announces nothing new. This node still answers for each address until its next owner tells the network, or the time
-  /// is up. ``stop()`` has to follow, once ``hasLeft`` is true.
+  /// Stops announcing new addresses and starts handing over the current ones.
   ///
-  /// - Parameter isComingBack: whether the speaker restarts. Then most addresses stay, and this node answers until ``stop()``.
+  /// This node keeps answering for each address until its next owner announces it or the timeout expires. Call
+  /// ``stop()`` once ``hasLeft`` is true.
+  ///
+  /// - Parameter isComingBack: Whether the speaker is restarting. If so, addresses that use graceful restart stay on
+  ///   this node, which answers for them until ``stop()``.
   package mutating func leave(
     within duration: Duration, isComingBack: Bool = false
   ) -> [Command] {

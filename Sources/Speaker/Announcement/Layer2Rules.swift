@@ -3,7 +3,7 @@ import KubernetesAPI
 import Layer2
 import NetworkAddresses
 
-/// Decides for one node what it announces on layer 2.
+/// Decides what one node announces on layer 2.
 ///
 /// ```
 /// Service, EndpointSlices, configuration ──▶ ServiceSituation ─┬─▶ Layer2Rules ──▶ Layer2Decision
@@ -13,11 +13,11 @@ import NetworkAddresses
 /// The decision depends on the inputs alone, not on the present owner, so all speakers that see the same cluster agree.
 /// Recorded owners are an input, too (``AddressOwners``).
 package struct Layer2Rules: Sendable, Hashable {
-  /// The node to decide for.
+  /// The name of the node that the decisions apply to.
   package var node: String
   /// Whether nodes that are excluded from external load balancers may still announce.
   package var ignoresExclusionLabel: Bool
-  /// The interval of gratuitous ARP for advertisements without one. Nil for none.
+  /// The gratuitous ARP interval for advertisements that do not set one, or nil to disable periodic announcements.
   package var refreshInterval: Duration?
 
   package init(
@@ -28,8 +28,11 @@ package struct Layer2Rules: Sendable, Hashable {
     self.refreshInterval = refreshInterval
   }
 
-  /// - Parameter witnessed: the nodes that are cut off from gossip, certainly alive, and heard on the link answering for
-  ///   the Service's addresses. So both halves of a split brain count the same nodes, and one owner is left.
+  /// Decides whether this node announces a Service.
+  ///
+  /// - Parameter witnessed: The nodes that are partitioned from gossip, proven alive, and seen answering for the
+  ///   Service's addresses on the link. Including them gives both sides of a split brain the same candidates, so that
+  ///   only one owner remains.
   package func decide(
     _ situation: ServiceSituation, cluster: ClusterView, witnessed: Set<String> = []
   ) -> Layer2Decision {
@@ -48,7 +51,7 @@ package struct Layer2Rules: Sendable, Hashable {
       let endpoints = situation.endpoints
       guard endpoints.exist else { throw .noUsableEndpoint }
       let advertisements = service.l2Advertisements
-      // Nil: this decision needs no reasons of nodes that are no candidates.
+      // Left nil because this decision does not need the reasons why other nodes are ineligible.
       var refusals: [String: NodeRefusal]?
       var candidates =
         known?.candidates
@@ -100,9 +103,9 @@ package struct Layer2Rules: Sendable, Hashable {
     return terms
   }
 
-  /// The nodes that may announce the Service, with their scores.
+  /// Returns the nodes that may announce the Service, with their scores.
   ///
-  /// - Parameter refusals: receives the reason of each member that is no candidate, unless it is nil.
+  /// - Parameter refusals: If not nil, receives the reason for each member that is not a candidate.
   func candidates(
     _ demand: AddressOwners.Demand, cluster: ClusterView, witnessed: Set<String>,
     refusals: inout [String: NodeRefusal]?
@@ -123,7 +126,7 @@ package struct Layer2Rules: Sendable, Hashable {
     }
     if cluster.extensions.contains(.interfaceAvailability), advertisements.resolveAddresses {
       let answered = names.reduce(into: [String: Set<AddressFamily>]()) { answered, name in
-        // A node that answers on the link has an interface, unless its metadata says otherwise.
+        // Assume that a node that answers on the link has an interface, unless its metadata shows otherwise.
         answered[name] =
           witnessed.contains(name) && cluster.interfaces[name] == nil
           ? Set(AddressFamily.allCases) : families(of: name, advertisements, cluster)
@@ -132,7 +135,8 @@ package struct Layer2Rules: Sendable, Hashable {
       names.prefer(otherwise: .noInterface, &refusals) {
         !wanted.isDisjoint(with: answered[$0, default: []])
       }
-      // Without the metadata of all nodes, two halves of a split brain would decide differently: both would yield, or neither.
+      // Without the metadata of all nodes, the two sides of a split brain would decide differently, and either both or
+      // neither would yield.
       if witnessed.allSatisfy({ cluster.interfaces[$0] != nil }) {
         names.prefer(otherwise: .someFamiliesOnly, &refusals) {
           wanted.isSubset(of: answered[$0, default: []])
@@ -156,7 +160,7 @@ package struct Layer2Rules: Sendable, Hashable {
     }
   }
 
-  /// The reason why a node may not announce the Service, whatever other nodes can do.
+  /// Returns why a node may not announce the Service, considering only reasons that do not depend on other nodes.
   private func refusal(
     of name: String, _ node: NodeFacts, _ demand: AddressOwners.Demand, _ cluster: ClusterView
   ) -> NodeRefusal? {
@@ -167,8 +171,8 @@ package struct Layer2Rules: Sendable, Hashable {
       ?? (demand.hosts?.contains(name) ?? true ? nil : .noLocalEndpoint)
   }
 
-  /// The families for which a node has an interface. Where not all members announce their families, an interface counts for
-  /// both.
+  /// Returns the address families for which a node has an interface. Unless all members publish their families, every
+  /// interface counts for both.
   private func families(
     of node: String, _ advertisements: [ConfiguredL2Advertisement], _ cluster: ClusterView
   ) -> Set<AddressFamily> {
@@ -180,7 +184,7 @@ package struct Layer2Rules: Sendable, Hashable {
     return present.values.reduce([]) { $0.union($1) }
   }
 
-  /// The interfaces of all advertisements that select a node, taken together.
+  /// Returns the union of the interfaces of all advertisements that select a node.
   private func interfaces(
     of advertisements: [ConfiguredL2Advertisement], node: String, _ cluster: ClusterView
   ) -> NameSelection {
@@ -191,10 +195,10 @@ package struct Layer2Rules: Sendable, Hashable {
 
 /// The distribution of a Service's addresses over nodes, as one node sees it.
 private struct Placement {
-  /// The node to decide for, if it owns any of the addresses; else the owner of the first one. Nil without candidates,
-  /// and while owners are undecided.
+  /// The local node if it owns any of the addresses, and otherwise the owner of the first address. Nil if there are no
+  /// candidates or the owners are undecided.
   var leader: String?
-  /// The addresses of the node to decide for, in order.
+  /// The addresses that the local node owns, in order.
   var addresses: [IPAddress]
   /// The owners of the other addresses.
   var elsewhere: [IPAddress: String] = [:]
@@ -227,7 +231,8 @@ private struct Placement {
 }
 
 extension Set<String> {
-  /// Keeps the nodes that satisfy the condition, or all when none does, as any owner is better than none.
+  /// Keeps only the nodes that satisfy the condition. If no node does, keeps all of them, because any owner is better
+  /// than none.
   fileprivate mutating func prefer(
     otherwise refusal: NodeRefusal, _ refusals: inout [String: NodeRefusal]?,
     _ condition: (String) -> Bool

@@ -1,9 +1,9 @@
 package import Layer2
 package import NetworkAddresses
 
-/// What the link shows about addresses, without this node's own announcements.
+/// The state of addresses as observed on the link, excluding this node's own announcements.
 package struct LinkKnowledge: Sendable {
-  /// A foreign host that uses an announced or probed address.
+  /// A host outside the cluster that uses an announced or probed address.
   package struct Conflict: Sendable, Hashable {
     package var hardwareAddress: MACAddress
     package var interface: String
@@ -12,11 +12,11 @@ package struct LinkKnowledge: Sendable {
     package var lastHeard: ContinuousClock.Instant
   }
 
-  /// A node that was heard answering for an address.
+  /// A node that was seen answering for an address.
   package struct Witness: Sendable, Hashable {
     package var first: ContinuousClock.Instant
     package var last: ContinuousClock.Instant
-    /// Whether users have been told.
+    /// Whether this has been reported to users.
     fileprivate var isTold = false
 
     package init(first: ContinuousClock.Instant, last: ContinuousClock.Instant) {
@@ -24,11 +24,11 @@ package struct LinkKnowledge: Sendable {
     }
   }
 
-  /// The time for which a node counts as answering after it was heard. It is asked every second.
+  /// How long a node counts as answering after its last frame. The node is probed every second.
   package static let witnessLife = Duration.seconds(3)
-  /// The time for which a foreign host counts after it was heard.
+  /// How long a conflict is kept after the last frame from the conflicting host.
   package static let conflictLife = Duration.seconds(600)
-  /// The time after which a new event reports another foreign host.
+  /// How long a conflict must be quiet before a different conflicting host is reported in a new event.
   private static let dispute = Duration.seconds(60)
   /// The time for which a newly assigned address is worth probing.
   package static let freshLife = Duration.seconds(600)
@@ -43,10 +43,10 @@ package struct LinkKnowledge: Sendable {
 
   package init() {}
 
-  // MARK: Addresses that are new
+  // MARK: Newly assigned addresses
 
-  /// A Service has addresses. Those that it was assigned just now are new, as no node has announced them yet, unless
-  /// another Service shares them.
+  /// Records that a Service has the addresses. An address that was just assigned counts as new, because no node has
+  /// announced it yet, unless another Service shares it.
   package mutating func noteAssigned(
     _ addresses: some Sequence<IPAddress>, justNow: Bool, now: ContinuousClock.Instant
   ) {
@@ -56,7 +56,7 @@ package struct LinkKnowledge: Sendable {
     }
   }
 
-  /// A Service no longer has addresses.
+  /// Records that a Service no longer has the addresses.
   package mutating func noteReleased(_ addresses: some Sequence<IPAddress>) {
     for address in addresses {
       let rest = holders[address, default: 1] - 1
@@ -65,7 +65,7 @@ package struct LinkKnowledge: Sendable {
     }
   }
 
-  /// Addresses are no longer new, as a node has announced them.
+  /// Records that a node has announced the addresses, so they are no longer new.
   package mutating func noteKnown(_ addresses: some Sequence<IPAddress>) {
     for address in addresses { fresh[address] = nil }
   }
@@ -76,23 +76,24 @@ package struct LinkKnowledge: Sendable {
 
   package mutating func beginProbing(_ address: IPAddress) { probed.insert(address) }
 
-  /// The address is announced after all, or given up.
+  /// Ends probing because the address is now announced or has been abandoned.
   package mutating func endProbing(_ address: IPAddress) {
     probed.remove(address)
     if conflicts[address]?.isAnnounced == false { conflicts[address] = nil }
   }
 
-  /// The address is no longer announced from here.
+  /// Discards the state of an address that this node no longer announces.
   package mutating func forget(_ address: IPAddress) {
     probed.remove(address)
     conflicts[address] = nil
   }
 
-  // MARK: Hosts that have an address, too
+  // MARK: Address conflicts
 
-  /// Handles a claim by a host that is no node. Returns whether it has to be reported.
+  /// Records a claim by a host outside the cluster, and returns whether it must be reported.
   ///
-  /// The first of several hosts counts as long as claims go on, as an attacker may invent a new host each second.
+  /// As long as claims continue, only the first host is recorded, because an attacker could forge a new host every
+  /// second.
   package mutating func noteConflict(_ claim: AddressClaim, now: ContinuousClock.Instant) -> Bool {
     let old = conflict(of: claim.address, now: now)
     if let old, old.isAnnounced == (claim.stage == .announcing), now - old.lastHeard < Self.dispute
@@ -113,7 +114,7 @@ package struct LinkKnowledge: Sendable {
 
   // MARK: Nodes that answer
 
-  /// Notes that a node answers for an address. Returns since when it does so without a pause.
+  /// Records that a node answers for an address, and returns the period for which it has done so continuously.
   package mutating func noteWitness(
     _ node: String, of address: IPAddress, now: ContinuousClock.Instant
   ) -> Witness {
@@ -124,14 +125,15 @@ package struct LinkKnowledge: Sendable {
     return witness
   }
 
-  /// Whether an event has to tell users that another node answers for an address, too. One event is enough until it stops.
+  /// Returns whether to emit an event because another node also answers for an address. Returns true only once until
+  /// that node stops answering.
   mutating func tellWitness(_ node: String, of address: IPAddress) -> Bool {
     guard witnesses[address]?[node]?.isTold == false else { return false }
     witnesses[address]?[node]?.isTold = true
     return true
   }
 
-  /// Forgets nodes that left or died: their earlier frames prove nothing any more.
+  /// Discards the observations of nodes that have left or failed, because their earlier frames are no longer evidence.
   package mutating func forgetWitnesses(_ nodes: Set<String>) {
     guard !nodes.isEmpty else { return }
     witnesses = witnesses.compactMapValues { known in
@@ -140,7 +142,7 @@ package struct LinkKnowledge: Sendable {
     }
   }
 
-  /// Forgets the nodes that were heard about an address.
+  /// Discards all observations of nodes answering for an address.
   package mutating func forgetWitnesses(of address: IPAddress) { witnesses[address] = nil }
 
   /// The nodes that recently answered for any of the addresses.

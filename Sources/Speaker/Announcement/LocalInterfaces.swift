@@ -1,16 +1,16 @@
 package import Layer2
 package import NetworkAddresses
 
-/// The interfaces of this node that are not excluded by name, with the families that it can answer for on each.
+/// This node's interfaces, except those excluded by name, with the address families that each supports.
 package struct LocalInterfaces: Sendable, Hashable {
   package enum Ability: Sendable, Hashable {
-    /// Answers for addresses of these families; at least one.
+    /// The interface supports these address families. The set is never empty.
     case answers(Set<AddressFamily>)
-    /// Answers for none.
+    /// The interface supports no address family.
     case unusable(UnusableInterface, master: String?)
   }
 
-  /// By name.
+  /// The abilities, keyed by interface name.
   package var abilities: [String: Ability]
 
   package init(_ abilities: [String: Ability]) {
@@ -63,7 +63,7 @@ package struct LocalInterfaces: Sendable, Hashable {
 
 /// Why one interface does not answer for an address.
 package enum InterfaceObstacle: Sendable, Hashable {
-  /// The node does not have it, or its name is excluded.
+  /// The interface does not exist on the node, or is excluded by name.
   case missing(String)
   case unusable(String, UnusableInterface, master: String?)
   case lacksFamily(String, AddressFamily)
@@ -90,9 +90,9 @@ extension InterfaceObstacle: CustomStringConvertible {
 /// Addresses for which a node should answer but has no suitable interface.
 package struct InterfaceShortage: Sendable, Hashable {
   package var addresses: [IPAddress]
-  /// Whether the advertisements name interfaces. Others do not count then.
+  /// Whether the advertisements list specific interfaces, in which case other interfaces are ignored.
   package var isNamed: Bool
-  /// By interface, in order.
+  /// The obstacles, sorted by interface name.
   package var obstacles: [InterfaceObstacle]
 
   package init(addresses: [IPAddress], isNamed: Bool, obstacles: [InterfaceObstacle]) {
@@ -105,10 +105,10 @@ package struct InterfaceShortage: Sendable, Hashable {
 extension InterfaceShortage: CustomStringConvertible {
   package var row: ReasonRow { ReasonRow("interfacesMissing", description) }
 
-  /// The number of interfaces to name. A node may have hundreds of bridge ports.
+  /// The maximum number of interfaces to list. A node may have hundreds of bridge ports.
   private static let limit = 4
 
-  /// The reason, as the end of a sentence about the node.
+  /// The reason, phrased to complete a sentence about the node.
   package var description: String {
     let lacking = obstacles.compactMap { obstacle -> AddressFamily? in
       guard case .lacksFamily(_, let family) = obstacle else { return nil }

@@ -1,22 +1,24 @@
-/// Speakers that run according to the API server, and that gossip has lost.
+/// Tracks the speakers that are running according to the API server but are missing from gossip.
 ///
-/// Either gossip is cut off from them, or their nodes have just died and the API server has not noticed. A frame on the link is
-/// evidence for a speaker only once it is proven alive, as any host can forge frames: see ``proven(now:)``.
+/// Either gossip is partitioned, or their nodes have just failed and the API server has not detected it yet. Because
+/// any host can forge frames, a frame on the link is attributed to a speaker only once that speaker is proven alive.
+/// See ``proven(now:)``.
 package struct LostSpeakers: Sendable {
-  /// The API server calls the Pods of a dead node ready for 50 s at most.
+  /// How long to wait for the API server to detect a node failure. It reports the Pods of a failed node as ready for at
+  /// most 50 seconds.
   package static let noticeTime = Duration.seconds(60)
 
   private let noticeTime: Duration
-  /// The time from which each of them is certainly alive.
+  /// The time from which each missing speaker is considered proven alive.
   private var proofs: [String: ContinuousClock.Instant] = [:]
 
   package init(noticeTime: Duration = Self.noticeTime) { self.noticeTime = noticeTime }
 
-  /// Updates the missing speakers.
+  /// Updates the set of missing speakers.
   ///
   /// - Parameters:
-  ///   - running: the nodes whose speaker is ready.
-  ///   - members: the nodes that gossip knows.
+  ///   - running: The nodes whose speaker is ready.
+  ///   - members: The nodes that are gossip members.
   package mutating func note(
     running: Set<String>, members: some Sequence<String>, now: ContinuousClock.Instant
   ) {
@@ -25,9 +27,10 @@ package struct LostSpeakers: Sendable {
     for node in missing where proofs[node] == nil { proofs[node] = now + noticeTime }
   }
 
-  /// A speaker wrote to the API server, so it is alive. Returns whether that was not certain before.
+  /// Records that a speaker wrote to the API server, which proves that it is alive. Returns true if that had not been
+  /// proven before.
   ///
-  /// - Parameter isMeant: whether a node is the one that wrote.
+  /// - Parameter isMeant: Returns whether the given node is the writer.
   package mutating func noteWrite(
     by isMeant: (String) -> Bool, now: ContinuousClock.Instant
   ) -> Bool {
@@ -39,12 +42,12 @@ package struct LostSpeakers: Sendable {
     return isNews
   }
 
-  /// The nodes that are certainly alive, but cut off from gossip.
+  /// Returns the nodes that are proven alive but are partitioned from gossip.
   package func proven(now: ContinuousClock.Instant) -> Set<String> {
     Set(proofs.filter { $0.value <= now }.keys)
   }
 
-  /// When ``proven(now:)`` changes by itself.
+  /// Returns the next time at which ``proven(now:)`` changes without further input.
   package func next(after now: ContinuousClock.Instant) -> ContinuousClock.Instant? {
     proofs.values.filter { $0 > now }.min()
   }

@@ -1,24 +1,26 @@
 package import KubernetesAPI
 
-/// Whether a speaker that is stopped will come back.
+/// Whether a speaker that is being stopped is expected to return.
 ///
-/// | The node | The speaker's Pod | |
+/// | Node | Speaker Pod | Result |
 /// |---|---|---|
-/// | shuts down | | goes away |
-/// | is in a state of ``DrainTrigger``, such as cordoned | is of the DaemonSet's current revision | leaves |
-/// | is in such a state | is of an older one, which an update replaces | comes back |
-/// | anything else | | comes back |
+/// | is shutting down | any | `goesAway` |
+/// | matches a ``DrainTrigger``, such as cordoned | has the DaemonSet's current revision | `leaves` |
+/// | matches a ``DrainTrigger`` | has an older revision and is replaced by an update | `comesBack` |
+/// | any other state | any | `comesBack` |
 ///
-/// A node that leaves keeps the Services that no other node announces, as it may come back sooner than expected.
+/// A node that leaves keeps the Services that no other node announces, because it may return sooner than expected.
 package enum NodeDeparture: Sendable, Hashable {
   case comesBack
   case leaves
-  /// The host is off soon, whether or not other nodes announce.
+  /// The host is about to power off, whether or not other nodes announce its Services.
   case goesAway
 
+  /// Classifies the shutdown of a speaker.
+  ///
   /// - Parameters:
-  ///   - node: nil when there is no such Node.
-  ///   - isReplaced: whether an update ends the speaker.
+  ///   - node: The speaker's Node, or nil if it does not exist.
+  ///   - isReplaced: Whether the speaker is being stopped by an update.
   package init(of node: NodeFacts?, isReplaced: Bool) {
     if node?.isShuttingDown == true {
       self = .goesAway
@@ -33,16 +35,16 @@ extension Pod {
   private static let templateLabel = "pod-template-generation"
   private static let templateAnnotation = "deprecated.daemonset.template.generation"
 
-  /// Whether an update of its DaemonSet replaces the Pod.
+  /// Whether the Pod is being replaced by an update of its DaemonSet.
   ///
   /// - Parameters:
-  ///   - daemonSet: nil where it could not be read.
-  ///   - others: Pods of the same DaemonSet.
+  ///   - daemonSet: The DaemonSet, or nil if it could not be read.
+  ///   - others: The Pods of the same DaemonSet.
   package func isReplaced(by daemonSet: DaemonSet?, among others: [Pod]) -> Bool {
     let labels = metadata.labels
     guard let daemonSet, let template = daemonSet.metadata.annotations[Self.templateAnnotation]
     else {
-      // An update always deletes the Pod. Otherwise, the host or the container is ending.
+      // An update always deletes the Pod. If the Pod is not being deleted, the host or the container is stopping.
       return metadata.deletionTimestamp != nil
     }
     if labels[Self.templateLabel] == template { return false }

@@ -1,26 +1,28 @@
 import ClusterConfiguration
 import NetworkAddresses
 
-/// Why a node may not announce a Service, in the order in which ``Layer2Rules`` checks the reasons. Some count for BGP, too.
+/// The reason why a node may not announce a Service, in the order in which ``Layer2Rules`` checks them. Some reasons
+/// also apply to BGP.
 ///
-/// For a new reason, add a case with its ``row``. If a condition or label of the Node is the reason, give the row a ``ReasonRow/Sign``
-/// with a capability bit of its own (``ReasonRow/Sign/needs``). Both protocols, `explain` and `status` then follow it. A reason that
-/// depends on the Service or on other nodes also needs a check in the rules.
+/// To add a reason, add a case and its ``row``. If the reason is a Node condition or label, give the row a
+/// ``ReasonRow/Sign`` with its own capability bit (``ReasonRow/Sign/needs``). Both protocols and the `explain` and
+/// `status` commands then honor it. A reason that depends on the Service or on other nodes also needs a check in the
+/// rules.
 package enum NodeRefusal: Sendable, Hashable, CaseIterable {
-  /// It has no speaker, or none that is alive.
+  /// The node has no live speaker.
   case noSpeaker
   /// No advertisement of the Service selects the node.
   case notSelected
   case networkUnavailable
-  /// A label keeps it out of external load balancing.
+  /// A label excludes the node from external load balancing.
   case excluded
   /// `externalTrafficPolicy: Local`, and the node has no ready endpoint.
   case noLocalEndpoint
-  /// It has none of the interfaces of the advertisements, and other nodes have one.
+  /// The node has none of the advertisements' interfaces, but other nodes do.
   case noInterface
-  /// It can answer for some of the addresses only, and other nodes for all.
+  /// The node can answer for only some of the addresses, but other nodes can answer for all of them.
   case someFamiliesOnly
-  /// It is being drained, and other nodes can announce the Service.
+  /// The node is being drained, and other nodes can announce the Service.
   case draining
   /// One of the addresses belongs to another node. An announcement would cut that node off.
   case addressOfOtherNode
@@ -56,7 +58,7 @@ package enum NodeRefusal: Sendable, Hashable, CaseIterable {
     }
   }
 
-  /// The reasons with a sign.
+  /// The reasons that are triggered by a Node condition or label.
   static let signs = allCases.compactMap { refusal in refusal.row.sign.map { (refusal, $0) } }
   package static let capabilities = signs.reduce(into: SpeakerMetadata.Capabilities()) {
     $0.formUnion($1.1.needs)
@@ -64,7 +66,7 @@ package enum NodeRefusal: Sendable, Hashable, CaseIterable {
 }
 
 extension ClusterView {
-  /// The reasons of a Node itself to announce nothing, by any protocol.
+  /// Returns the reasons, taken from a Node's conditions and labels, why it must not announce over any protocol.
   package func refusals(of node: NodeFacts, ignoresExclusionLabel: Bool) -> [NodeRefusal] {
     NodeRefusal.signs.compactMap { refusal, sign in
       guard sign.isLabel ? node.labels[sign.name] != nil : node.conditions.contains(sign.name),
@@ -79,14 +81,14 @@ extension ClusterView {
 package struct Layer2Standing: Sendable, Hashable {
   /// The candidates. The first one announces, the others follow in the order of the election.
   package var order: [String] = []
-  /// By node.
+  /// The reason why each other node is ineligible, keyed by node name.
   package var refusals: [String: NodeRefusal] = [:]
 }
 
 extension Layer2Rules {
-  /// The standing of every node of the cluster, by the rules of ``decide(_:cluster:witnessed:)``.
+  /// Returns the eligibility of every node, using the same rules as ``decide(_:cluster:witnessed:)``.
   ///
-  /// - Throws: the reason why no node may announce. A Service without ready endpoints still gets an answer.
+  /// - Throws: The reason why the Service itself is ineligible. A Service without ready endpoints is not an error.
   package func standing(
     of situation: ServiceSituation, cluster: ClusterView
   ) throws(Ineligibility) -> Layer2Standing {

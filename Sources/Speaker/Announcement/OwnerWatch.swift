@@ -1,12 +1,13 @@
 package import KubernetesAPI
 package import NetworkAddresses
 
-/// Decides when this node checks on the link that the owner of a Service answers.
+/// Schedules the probes with which this node verifies that the owner of a Service answers on the link.
 ///
-/// Only the next node in the election checks, so that each address is asked for once. After a change of owner, it asks all
-/// hosts; later, it asks the owner's interface every few minutes. It repeats a question without an answer soon.
+/// Only the next node in the election order probes, so that each address is probed by one node. After the owner
+/// changes, the probe goes to all hosts. Later probes go to the owner's MAC address every few minutes. An unanswered
+/// probe is retried sooner.
 package struct OwnerWatch: Sendable {
-  /// A Service for which this node would be next, and its present owner.
+  /// The current owner, addresses and interfaces of a Service for which this node is next in the election order.
   package struct Subject: Sendable, Hashable {
     package var owner: String
     package var addresses: [IPAddress]
@@ -33,7 +34,9 @@ package struct OwnerWatch: Sendable {
 
   package init() {}
 
-  /// - Parameter subject: nil when another node is next, or no node announces the Service.
+  /// Starts, updates or stops watching a Service.
+  ///
+  /// - Parameter subject: Nil if another node is next, or if no node announces the Service.
   package mutating func follow(
     _ service: NamespacedName, _ subject: Subject?, now: ContinuousClock.Instant
   ) {
@@ -41,7 +44,8 @@ package struct OwnerWatch: Sendable {
     watches[service] = subject.map { Watch(subject: $0, due: now) }
   }
 
-  /// The Services to check now, all on the same interfaces, with about `limit` addresses at most.
+  /// Returns the Services that are due for a check. They all use the same interfaces and have at most about `limit`
+  /// addresses in total.
   package func due(
     _ limit: Int, now: ContinuousClock.Instant
   ) -> [(service: NamespacedName, subject: Subject, hosts: [IPAddress: MACAddress])] {
@@ -55,12 +59,12 @@ package struct OwnerWatch: Sendable {
     }.map { ($0.key, $0.value.subject, $0.value.hosts) }
   }
 
-  /// When something is due; nil while nothing is watched.
+  /// The time at which the next check is due, or nil if nothing is watched.
   package var next: ContinuousClock.Instant? { watches.values.map(\.due).min() }
 
-  /// Notes the host that answered for each address.
+  /// Records which host answered for each address.
   ///
-  /// - Returns: the addresses without an answer; none when the Service has moved meanwhile.
+  /// - Returns: The addresses that got no reply. Empty if the Service has moved in the meantime.
   package mutating func note(
     _ hosts: [IPAddress: MACAddress], for service: NamespacedName, _ subject: Subject,
     now: ContinuousClock.Instant
@@ -72,7 +76,7 @@ package struct OwnerWatch: Sendable {
     return silent
   }
 
-  /// Delays the check: this node has no such link now.
+  /// Postpones a check because this node currently has no suitable link.
   package mutating func postpone(_ service: NamespacedName, now: ContinuousClock.Instant) {
     watches[service]?.due = now + Self.interval
   }

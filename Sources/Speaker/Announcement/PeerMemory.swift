@@ -1,24 +1,24 @@
 package import Layer2
 package import NetworkAddresses
 
-/// The last gossip metadata of the speakers of other nodes, also of lost ones.
+/// The last known gossip metadata of other speakers, including lost ones.
 ///
-/// A node that gossip has lost may still announce, and this node has to recognise its frames. So the last metadata is
-/// kept as long as the Node exists.
+/// A node that is missing from gossip may still announce addresses, and this node must recognize its frames. Its
+/// metadata is therefore kept for as long as the Node exists.
 package struct PeerMemory: Sendable, Hashable {
-  /// By node.
+  /// The metadata, keyed by node name.
   private var told: [String: SpeakerMetadata] = [:]
-  /// Whether a speaker runs that gossip does not hear.
+  /// Whether a running speaker is missing from gossip.
   private var missesSpeakers = false
 
   package init() {}
 
-  /// Updates the metadata of members.
+  /// Updates the metadata of the members.
   ///
   /// - Parameters:
-  ///   - nodes: the names of all Nodes.
-  ///   - running: the nodes whose speaker runs, according to the API server.
-  ///   - absentees: the members that gossip does not hear. Their hardware addresses may have changed meanwhile.
+  ///   - nodes: The names of all Nodes.
+  ///   - running: The nodes whose speaker is running according to the API server.
+  ///   - absentees: The members that are currently silent in gossip. Their MAC addresses may have changed.
   package mutating func note(
     _ metadata: [String: [UInt8]], nodes: Set<String>, running: Set<String> = [],
     absentees: Set<String> = []
@@ -27,20 +27,20 @@ package struct PeerMemory: Sendable, Hashable {
     told = told.filter { nodes.contains($0.key) }
     for (node, bytes) in metadata where nodes.contains(node) {
       guard var new = SpeakerMetadata(decoding: bytes) else { continue }
-      // A tenure means nothing once its node is lost.
+      // The tenure is meaningless once the node is lost.
       new.tenure = .settled
       told[node] = new
     }
   }
 
-  /// The addresses by which other nodes are recognised on the link.
+  /// Returns the addresses that identify other nodes on the link.
   ///
   /// - Parameters:
-  ///   - own: the node that asks.
-  ///   - nodes: the addresses of all Nodes.
+  ///   - own: The name of the local node.
+  ///   - nodes: The addresses of all Nodes.
   package func peers(of own: String, nodes: [String: [IPAddress]]) -> Peers {
     var peers = Peers(isComplete: !missesSpeakers)
-    // When two nodes claim one address, the first by name wins on all nodes.
+    // If two nodes claim the same address, every speaker attributes it to the node whose name sorts first.
     for (node, addresses) in nodes.sorted(by: { $0.key > $1.key }) where node != own {
       for address in addresses { peers.addresses[address] = node }
       for address in told[node]?.hardwareAddresses ?? [] { peers.hardwareAddresses[address] = node }

@@ -15,20 +15,20 @@ package import NetworkAddresses
 /// Releases before 1.34 have no label for the family. `…_service_changes_pending` is of no use: the tracker of the other
 /// family overwrites it with 0.
 package struct ProxyReport: Sendable, Hashable {
-  /// One address family. Times are counted from 1970-01-01T00:00:00Z.
+  /// The sync state of one address family. Times are relative to the Unix epoch.
   package struct Rules: Sendable, Hashable {
-    /// The arrival of the last change. Nil where only `/healthz` answers.
+    /// When the last change was queued, or nil if only `/healthz` is available.
     package var queued: Duration?
-    /// The end of the last complete pass. Nil before the first one.
+    /// When the last complete sync finished, or nil before the first sync.
     package var synced: Duration?
-    /// The number of passes, and their total length.
+    /// The number of syncs. `busy` is their total duration.
     package var passes = 0
     package var busy = Duration.zero
   }
 
   package private(set) var rules: [AddressFamily: Rules] = [:]
 
-  /// - Returns: nil when the page is of another program.
+  /// Parses a `/metrics` page. Returns nil if the page is not from kube-proxy.
   package init?(metrics page: [UInt8]) {
     let prefix = Array("kubeproxy_sync_proxy_rules_".utf8)
     for line in page.split(separator: UInt8(ascii: "\n")) where line.starts(with: prefix) {
@@ -53,7 +53,8 @@ package struct ProxyReport: Sendable, Hashable {
     guard !rules.isEmpty else { return nil }
   }
 
-  /// - Returns: nil when the answer is of another program, or of a release before 1.34, whose times mean nothing.
+  /// Parses a `/healthz` response. Returns nil if it is not from kube-proxy, or is from a release before 1.34, whose
+  /// timestamps are not meaningful.
   package init?(health answer: String) {
     guard let status = try? JSONValue(parsing: answer)["status"] else { return nil }
     for (name, family) in [("IPv4", AddressFamily.ipv4), ("IPv6", .ipv6)] {

@@ -1,31 +1,29 @@
 package import KubernetesAPI
 package import NetworkAddresses
 
-/// Holds new addresses back until kube-proxy has rules for them on this node.
+/// Delays the announcement of new addresses until kube-proxy has programmed rules for them on this node.
 ///
-/// kube-proxy writes its rules up to two seconds after the change of a Service. Earlier TCP connections are refused. A UDP
-/// sender with a fixed port is worse off: the kernel remembers its packets as traffic to the node itself, and each further
-/// packet renews that entry, so it never reaches the Service.
+/// kube-proxy writes its rules up to two seconds after a Service changes. TCP connections that arrive earlier are
+/// refused. The effect on a UDP sender with a fixed source port is worse: conntrack records its packets as traffic to
+/// the node itself, and every further packet refreshes that entry, so the sender never reaches the Service.
 ///
-/// The wait begins on every node when the Service gets the address, or its first endpoint that the node may use. So an address
-/// that moves to another node later does not wait again.
+/// The wait starts on every node when the Service gets the address, or gets the first endpoint that the node may use.
+/// An address that later moves to another node therefore does not wait again.
 ///
-/// | Time | Length |
-/// |---|---|
-/// | at most | 2 s |
-/// | for kube-proxy to hear of the change, when nothing shows that it has | 0.5 s |
+/// The wait lasts at most 2 seconds. If there is no evidence that kube-proxy has received the change, it is assumed to
+/// have done so after 0.5 seconds.
 package struct ProxyWaits: Sendable {
   package static let limit = Duration.seconds(2)
-  /// The tolerance between two programs that receive the same event from a watch.
+  /// The allowed skew between two processes that receive the same watch event.
   private static let lead = Duration.milliseconds(50)
   private static let hearing = Duration.milliseconds(500)
-  /// The tolerance for a pass that begins right after the change that caused it.
+  /// The tolerance for a sync that starts immediately after the change that triggered it.
   private static let precision = Duration.milliseconds(1)
 
   private struct Wait {
     var addresses: Set<IPAddress>
     var start: ContinuousClock.Instant
-    /// The same by the wall clock, from 1970-01-01T00:00:00Z on.
+    /// The wall-clock time of `start`, relative to the Unix epoch.
     var time: Duration
   }
 
@@ -34,7 +32,7 @@ package struct ProxyWaits: Sendable {
   private var served: [NamespacedName: [IPAddress]] = [:]
   private var waits: [NamespacedName: Wait] = [:]
   private var last: ProxyReport?
-  /// The beginning of the last pass, from 1970-01-01T00:00:00Z on.
+  /// The start of the last sync, relative to the Unix epoch.
   private var began: [AddressFamily: Duration] = [:]
 
   package init(node: String) {
@@ -43,11 +41,11 @@ package struct ProxyWaits: Sendable {
 
   package var isEmpty: Bool { waits.isEmpty }
 
-  /// The addresses of a Service for which kube-proxy has no rules yet.
+  /// Returns the addresses of a Service for which kube-proxy has no rules yet.
   ///
   /// - Parameters:
-  ///   - isOld: whether the Service existed before this process. Such a Service does not wait.
-  ///   - time: the wall clock, from 1970-01-01T00:00:00Z on.
+  ///   - isOld: Whether the Service existed before this process started. Such a Service is not delayed.
+  ///   - time: The wall-clock time, relative to the Unix epoch.
   package mutating func addresses(
     of situation: ServiceSituation, isOld: Bool, now: ContinuousClock.Instant, time: Duration
   ) -> Set<IPAddress> {
@@ -74,10 +72,11 @@ package struct ProxyWaits: Sendable {
     return wait.addresses
   }
 
-  /// Handles a report of kube-proxy.
+  /// Handles a report from kube-proxy.
   ///
-  /// - Parameter report: nil when it does not answer. Where it never has, another program does its work, and no address waits.
-  /// - Returns: the Services whose addresses are served from now on.
+  /// - Parameter report: Nil if kube-proxy did not respond. If it has never responded, it is assumed to have been
+  ///   replaced by another implementation, and no address is delayed.
+  /// - Returns: The Services whose wait is over.
   package mutating func take(
     _ report: ProxyReport?, now: ContinuousClock.Instant, time: Duration
   ) -> [NamespacedName] {
@@ -95,17 +94,17 @@ package struct ProxyWaits: Sendable {
     return over.keys.sorted()
   }
 
-  /// Computes when the last pass of a family began. A change during a pass waits for the next one.
+  /// Computes when the last sync of a family started. A change that arrives during a sync is applied by the next sync.
   private mutating func note(_ rules: ProxyReport.Rules, of family: AddressFamily) {
     guard let synced = rules.synced else { return }
     var (passes, busy) = (rules.passes, rules.busy)
     if let before = last?.rules[family], before.passes <= passes {
       passes -= before.passes
       busy -= before.busy
-      // kube-proxy reports the length of a pass a moment after its end.
+      // kube-proxy reports the duration of a sync shortly after the sync ends.
       guard passes > 0 || rules.queued == nil else { return }
     }
-    // After several passes, their total length is an upper bound for the last one.
+    // After several syncs, their total duration is an upper bound for the duration of the last one.
     began[family] = synced - busy
   }
 
@@ -114,7 +113,7 @@ package struct ProxyWaits: Sendable {
   ) -> Bool {
     // kube-proxy may receive the change a moment later.
     guard let began = began[family], time >= wait.time + Self.lead else { return false }
-    // Without the time of the last change, only a pass that began after the change is proof.
+    // If the time of the last change is unknown, only a sync that started after the change proves that the rules exist.
     guard let queued = rules.queued else { return began >= wait.time }
     if began >= wait.time + Self.lead { return true }
     let isHeard = queued >= wait.time - Self.lead || time >= wait.time + Self.hearing

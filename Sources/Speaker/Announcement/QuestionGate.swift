@@ -1,30 +1,34 @@
 package import MetalLBAPI
 
-/// Limits the questions of users to a speaker: it answers at most ``limit`` a minute, as each may send frames. It removes a
-/// question that its client has left behind after a minute.
+/// Rate-limits user queries to a speaker.
+///
+/// At most ``limit`` queries are answered per minute, because each may send frames. A query that its client has
+/// abandoned is removed after a minute.
 package struct QuestionGate: Sendable {
   package enum Decision: Sendable, Hashable {
-    /// There is no question, or it has its answer. Check again after this time, if any.
+    /// There is no query, or it needs no response. Check again after the given delay, if any.
     case nothing(lookAgainAfter: Duration?)
     case answer(SpeakerQuestion)
-    /// Answer that there were too many questions.
+    /// Respond that the rate limit was exceeded.
     case refuse(SpeakerQuestion)
-    /// Remove the question and its answer.
+    /// Remove the query and its response.
     case tidy
   }
 
   package static let limit = 30
   package static let window = Duration.seconds(60)
 
-  /// When questions were answered or refused within the window.
+  /// The times of the queries within the window that were answered. `refused` holds those that were rejected.
   private var answered: [ContinuousClock.Instant] = []
   private var refused: [ContinuousClock.Instant] = []
-  /// The present question, and since when it exists.
+  /// The current query and the time at which it was first seen.
   private var current: (id: String, since: ContinuousClock.Instant)?
 
   package init() {}
 
-  /// - Parameter question: the present question; nil for none.
+  /// Decides how to handle the current query.
+  ///
+  /// - Parameter question: The current query, or nil if there is none.
   package mutating func note(_ question: SpeakerQuestion?, now: ContinuousClock.Instant) -> Decision
   {
     guard let question else {
@@ -42,7 +46,7 @@ package struct QuestionGate: Sendable {
       answered.append(now)
       return .answer(question)
     }
-    // A refusal is a write, too.
+    // Rejections are also limited, because each one is a write to the API server.
     guard refused.count < Self.limit else { return .nothing(lookAgainAfter: Self.window) }
     refused.append(now)
     return .refuse(question)

@@ -1,45 +1,47 @@
-/// Everything that logs, events and people's commands say about one reason not to announce a Service.
+/// Describes one reason for not announcing a Service, for use in logs, events and CLI output.
 ///
-/// | Question | Reasons, each with its row |
+/// | Question | Type that lists the reasons |
 /// |---|---|
 /// | Is the Service announced at all? | ``Ineligibility`` |
 /// | Does this node announce it on layer 2? | ``WithholdReason`` |
-/// | Has this node the interfaces for it? | ``InterfaceShortage`` |
-/// | Does another node answer for it, after a split brain? | ``Layer2Ownership/Outcome/reason`` |
+/// | Does this node have the required interfaces? | ``InterfaceShortage`` |
+/// | Does another node answer for it after a split brain? | ``Layer2Ownership/Outcome/reason`` |
 /// | Does this node announce it over BGP? | ``BGPWithholdReason`` |
-/// | Which nodes may announce it, by any protocol? | ``NodeRefusal`` |
+/// | Which nodes may announce it over any protocol? | ``NodeRefusal`` |
 ///
-/// A new reason is a new case: the compiler then asks for its row.
+/// To add a reason, add a case to one of these types. The compiler then requires its row.
 package struct ReasonRow: Sendable, Hashable {
-  /// What mends it. `explain` prints the commands for the reason that most nodes have.
+  /// How to fix the problem. `explain` prints the commands for the reason that applies to the most nodes.
   package enum Remedy: Sendable, Hashable {
     case editAdvertisement, editPool, removeExclusionLabel, repairSpeaker, repairNode, endDrain
-    /// `externalTrafficPolicy: Cluster`
+    /// Set `externalTrafficPolicy: Cluster`.
     case useAllNodes
   }
 
   package enum Weight: Sendable, Hashable {
-    /// A user asked for exactly this.
+    /// The state is intended by the user.
     case wanted
     case usual
-    /// Every node that has the reason sends an event.
+    /// Every affected node emits an event.
     case fault
   }
 
-  /// A condition of a Node that is `True`, or a label with any value, with which the Node announces nothing.
+  /// A Node condition that is `True`, or a label with any value, that prevents the Node from announcing.
   package struct Sign: Sendable, Hashable {
     var isLabel = false
     package var name: String
-    /// The sign counts only while gossip shows that all speakers have these capabilities, so that they elect the same node. Leave
-    /// it empty for a sign that upstream knows. A new sign takes the next free bit from 16 on: `.init(rawValue: 1 << 16)`.
+    /// The capabilities that all speakers must publish through gossip before the sign takes effect, so that they elect
+    /// the same node. Leave this empty for a sign that upstream supports. A new sign uses the next free bit, starting
+    /// at bit 16: `.init(rawValue: 1 << 16)`.
     package var needs: SpeakerMetadata.Capabilities = []
   }
 
-  /// For machines, in log lines and JSON; upstream's word where it has one. Never renamed.
+  /// The machine-readable reason code for logs and JSON. It matches upstream's code if there is one, and must never be
+  /// renamed.
   package var word: String
-  /// The word for BGP, if upstream has another one there.
+  /// The reason code for BGP, if upstream uses a different one there.
   private var bgpWord: String?
-  /// For people, as the end of a sentence about the Service or the node.
+  /// The human-readable reason, phrased to complete a sentence about the Service or the node.
   package var sentence: String
   package var remedy: Remedy?
   package var weight: Weight

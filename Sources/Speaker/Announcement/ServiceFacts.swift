@@ -2,7 +2,7 @@ package import KubernetesAPI
 import MetalLBAPI
 package import NetworkAddresses
 
-/// The properties of a Service that decisions need, read from the object once.
+/// The properties of a Service that affect announcement decisions, extracted from the object once.
 package struct ServiceFacts: Sendable, Hashable {
   package var key: NamespacedName
   package var labels: [String: String]
@@ -10,13 +10,13 @@ package struct ServiceFacts: Sendable, Hashable {
   package var loadBalancerClass: String?
   /// The addresses in `status.loadBalancer.ingress`, in its order.
   package var addresses: [IPAddress]
-  /// The entries there without a valid address: their host names or invalid texts.
+  /// The hostnames or invalid strings of the ingress entries that have no valid address.
   package var entriesWithoutAddress: [String]
-  /// `externalTrafficPolicy: Local`: only nodes with an endpoint of their own take traffic.
+  /// Whether `externalTrafficPolicy` is `Local`, so that only nodes with a local endpoint receive traffic.
   package var isLocal: Bool
   /// Whether a sharing annotation is present, whatever its value.
   package var hasSharingAnnotation: Bool
-  /// The Service asks for several addresses of each family, which go to different nodes.
+  /// Whether the Service requests several addresses per family, which are placed on different nodes.
   package var hasSeveralAddresses = false
 
   package init(

@@ -7,12 +7,12 @@ package import NetworkAddresses
 extension ServiceL2Status: ServiceStatusObject {
   package static let namePrefix = "l2-"
 
-  /// The status of a Service that `node` announces.
+  /// Returns the status for a Service that `node` announces.
   ///
   /// - Parameters:
-  ///   - usableInterfaces: the interfaces on which the node can announce. The status leaves out other interfaces, even if
-  /// an advertisement names them.
-  ///   - terms: the terms of the addresses, with recorded owners.
+  ///   - usableInterfaces: The interfaces on which the node can announce. The status omits other interfaces, even if an
+  ///     advertisement lists them.
+  ///   - terms: The term of each address, if owners are recorded.
   package static func contents(
     of announcement: Layer2Announcement, for service: NamespacedName, node: String,
     usableInterfaces: Set<String>, conflicts: [Conflict] = [], previous: Previous? = nil,
@@ -47,7 +47,7 @@ extension [IPAddress: Int64] {
 }
 
 extension AddressOwners.Record {
-  /// The record in an object. Nil while its status is not written.
+  /// Reads the record from a status object. Returns nil if the status has not been written yet.
   package init?(_ object: ServiceL2Status) {
     guard let status = object.status, let node = status.node else { return nil }
     self.init(
@@ -60,7 +60,8 @@ extension AddressOwners.Record {
       successors: Self.successors(object.metadata.annotations[Self.successorAnnotation] ?? ""))
   }
 
-  /// On the object of an owner: the next owners of its addresses, such as `192.0.2.1=worker-2,192.0.2.7=worker-3`.
+  /// The annotation on an owner's object that names the next owners of its addresses, for example
+  /// `192.0.2.1=worker-2,192.0.2.7=worker-3`.
   package static let successorAnnotation = "metallb.io/successors"
 
   package static func text(successors: [IPAddress: String]) -> String {

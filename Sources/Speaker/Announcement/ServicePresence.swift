@@ -1,19 +1,19 @@
 /// The state of a load balancer Service in the whole cluster, according to the rules.
 package enum ServicePresence: String, Sendable, Hashable, CaseIterable {
-  /// Some node announces it.
+  /// At least one node announces the Service.
   case announced
-  /// It has no address yet.
+  /// The Service has no address yet.
   case waiting
   /// No endpoint is ready, so no node announces it.
   case idle
-  /// It has an address that no node may announce.
+  /// The Service has an address, but no node may announce it.
   case unannounced
 }
 
 extension ServiceSituation {
-  /// Nil for a Service that this MetalLB does not serve.
+  /// Returns the cluster-wide state of the Service, or nil if this installation does not handle it.
   ///
-  /// - Parameter obstacle: the reason why no node announces it.
+  /// - Parameter obstacle: The reason why no node announces the Service, if any.
   package func presence(with obstacle: AnnouncementObstacle?) -> ServicePresence? {
     switch eligibility {
     case .failure(.serviceDeleted), .failure(.notLoadBalancer), .failure(.otherLoadBalancerClass):

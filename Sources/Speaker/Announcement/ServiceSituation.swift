@@ -2,19 +2,21 @@ package import ClusterConfiguration
 package import KubernetesAPI
 package import NetworkAddresses
 
-/// One Service at one moment: the input of every decision about it.
+/// A snapshot of one Service, which is the input to every decision about it.
 package struct ServiceSituation: Sendable {
   package var key: NamespacedName
-  /// Nil when the Service is gone.
+  /// The Service's properties, or nil if it was deleted.
   package var facts: ServiceFacts?
   package var endpoints: UsableEndpoints
   package var eligibility: Result<EligibleService, Ineligibility>
   /// The addresses for which kube-proxy has no rules on this node yet (``ProxyWaits``).
   package var unserved: Set<IPAddress> = []
 
+  /// Creates a snapshot and evaluates the Service's eligibility.
+  ///
   /// - Parameters:
-  ///   - facts: nil when the Service is gone.
-  ///   - loadBalancerClass: the class of Services to handle; nil for those without a class.
+  ///   - facts: The Service's properties, or nil if it was deleted.
+  ///   - loadBalancerClass: The class of Services to handle, or nil for Services without a class.
   package init(
     _ key: NamespacedName, _ facts: ServiceFacts?, endpoints: UsableEndpoints,
     configuration: ValidatedConfiguration, loadBalancerClass: String? = nil

@@ -3,9 +3,9 @@ package import KubernetesAPI
 
 /// A field of a BGP session that speakers report, and `metallb peers -o wide` prints.
 package struct SessionDetail: Sendable {
-  /// In the order of the columns. A new field of a session is one row here.
+  /// All fields, in column order. To add a session field, add an entry here.
   package static let all: [SessionDetail] = [
-    // Seconds, as negotiated.
+    // The negotiated hold time, in seconds.
     .init("holdTime", column: "HOLD") {
       $0.agreement.map { .integer($0.holdTime.components.seconds) }
     },
@@ -19,14 +19,14 @@ package struct SessionDetail: Sendable {
     },
   ]
 
-  /// The member in the details of a speaker's answer. Keys get added, never renamed.
+  /// The key in the details of a speaker's response. Keys may be added but never renamed.
   package let key: String
   package let column: String
   /// Whether `metallb peers -o json` prints it too, under its key.
   package let isInJSON: Bool
   private let value: @Sendable (PeerStatus) -> JSONValue?
 
-  /// - Parameter value: nil where it is unknown.
+  /// - Parameter value: Returns the field's value, or nil if it is unknown.
   private init(
     _ key: String, column: String, isInJSON: Bool = false,
     value: @escaping @Sendable (PeerStatus) -> JSONValue?
@@ -44,7 +44,8 @@ package struct SessionDetail: Sendable {
 }
 
 extension PeerStatus {
-  /// A number that follows from the counters. Nil for a session of FRR, whose counters the speaker does not have.
+  /// Wraps a number derived from the counters. Returns nil for an FRR session, whose counters are not available to the
+  /// speaker.
   fileprivate func counted(_ number: Int) -> JSONValue? {
     isCounted ? .integer(Int64(max(0, number))) : nil
   }

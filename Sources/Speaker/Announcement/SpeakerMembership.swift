@@ -2,9 +2,10 @@ package import KubernetesAPI
 
 /// The nodes with a live speaker, according to the API server.
 package enum SpeakerMembership {
-  /// The ready Nodes with a ready speaker that is not being deleted. All speakers see the same objects, so they agree.
+  /// Returns the ready Nodes that have a ready speaker Pod that is not being deleted. All speakers see the same
+  /// objects, so they get the same result.
   ///
-  /// - Parameter speakers: the Pods of all speakers; nil when every Node counts as having one.
+  /// - Parameter speakers: All speaker Pods, or nil to assume that every Node has one.
   package static func members(nodes: [Node], speakers: [Pod]?) -> Set<String> {
     let ready = Set(nodes.filter(\.isReady).map(\.metadata.name))
     guard let speakers else { return ready }

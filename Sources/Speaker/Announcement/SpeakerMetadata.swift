@@ -9,35 +9,35 @@ package import NetworkAddresses
 ///  | with `familyAvailability`: for each interface, in the same order, a byte of families (1: IPv4, 2: IPv6)
 ///  | with `hardwareAddresses`: their number | each: 6 bytes
 ///  | with `balancedOwnership`: the tenure (a byte)
-///  | with `gracefulRestart`: the number of interfaces, or 0 | each, in the same order: its hardware address (6 bytes)
+///  | with `gracefulRestart`: the number of interfaces, or 0 | each, in the same order: its MAC address (6 bytes)
 /// ```
 ///
 /// Numbers are big-endian, lengths and counts one byte. Later versions may append fields: readers ignore them.
 package struct SpeakerMetadata: Sendable, Hashable {
-  /// Of the program; for people.
+  /// The speaker's version, for display only.
   package var version: String
   /// The extensions that this speaker supports. Unknown bits are kept and ignored.
   package var capabilities: Capabilities
-  /// The interfaces on which the speaker can announce, by name, with their families; both where it does not announce
-  /// families.
+  /// The interfaces on which the speaker can announce, keyed by name, with their address families. Both families are
+  /// assumed if the speaker does not publish them.
   package var interfaces: [String: Set<AddressFamily>]
-  /// The hardware addresses by which other speakers recognise its frames.
+  /// The MAC addresses by which other speakers recognize this speaker's frames.
   package var hardwareAddresses: Set<MACAddress>
   package var tenure = Tenure.settled
-  /// The hardware addresses with which other nodes answer in its place while it restarts. None from a speaker that leaves for
-  /// good.
+  /// The MAC addresses that other nodes use to answer on this speaker's behalf while it restarts. Empty if the speaker
+  /// is shutting down permanently.
   package var links = LinkAddresses()
 
   /// The age of a speaker, as a measure of its stability.
   package enum Tenure: UInt8, Sendable, Hashable {
     case settled = 0
-    /// It joined recently and may leave again: settled nodes get addresses first.
+    /// The speaker joined recently and may leave again, so settled nodes receive addresses first.
     case new = 1
-    /// Its process has just started. While all members are starting, addresses wait for their last owners.
+    /// The speaker has just started. While all members are starting, addresses are reserved for their last owners.
     case starting = 2
   }
 
-  /// Bits from 16 on belong to the rows of ``NodeRefusal``.
+  /// The optional features of a speaker. Bits 16 and above are reserved for the rows of ``NodeRefusal``.
   package struct Capabilities: OptionSet, Sendable, Hashable {
     package let rawValue: UInt32
 
@@ -51,21 +51,21 @@ package struct SpeakerMetadata: Sendable, Hashable {
     package static let draining = Capabilities(rawValue: 2)
     /// Counts an interface only for the families that it can answer for.
     package static let familyAvailability = Capabilities(rawValue: 4)
-    /// Announces its hardware addresses.
+    /// Publishes its MAC addresses.
     package static let hardwareAddresses = Capabilities(rawValue: 8)
     /// Counts conditions of the Node as reasons to drain.
     package static let drainConditions = Capabilities(rawValue: 32)
     /// Records owners (``AddressOwners``).
     package static let balancedOwnership = Capabilities(rawValue: 64)
 
-    /// Finds out from the kernel of a silent node whether it lives.
+    /// Probes the kernel of a silent node to determine whether the node is still up.
     package static let nodeQuestions = Capabilities(rawValue: 128)
-    /// Answers in the place of speakers that restart.
+    /// Answers on behalf of speakers that are restarting.
     package static let gracefulRestart = Capabilities(rawValue: 256)
     /// Understands `Balanced` as a value of `ownership`, in addition to the lowercase spelling.
     package static let camelCaseValues = Capabilities(rawValue: 512)
 
-    /// The extensions that this version knows.
+    /// The extensions that this version supports.
     package static let known: Capabilities = [
       NodeRefusal.capabilities,
       .interfaceAvailability, .draining, .familyAvailability, .hardwareAddresses,
@@ -73,7 +73,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
     ]
   }
 
-  /// Memberlist's limit.
+  /// The maximum size of memberlist metadata, in bytes.
   package static let limit = 512
   private static let start = Array("MLB".utf8) + [1]
   private static let longestVersion = 64
@@ -90,11 +90,11 @@ package struct SpeakerMetadata: Sendable, Hashable {
 
   // MARK: Writing
 
-  /// A node whose interfaces do not fit leaves them out, and with them the capability. It sends as many hardware
-  /// addresses as fit.
+  /// The encoded metadata. If the interfaces do not fit, they are omitted along with their capabilities. As many MAC
+  /// addresses as fit are included.
   package var encoded: [UInt8] {
     var capabilities = capabilities
-    // A cut version may end within a character, and is for people only.
+    // Truncation may split a character, which is acceptable because the version is only displayed.
     let version = Self.text(Array(version.utf8.prefix(Self.longestVersion)))
     let names = interfaces.keys.sorted()
     var listed = [UInt8(truncatingIfNeeded: names.count)]
@@ -143,7 +143,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
 
   // MARK: Reading
 
-  /// Nil for other formats, as of other programs, and for no metadata.
+  /// Decodes metadata. Returns nil if it is empty, malformed or in another implementation's format.
   package init?(decoding bytes: [UInt8]) {
     var rest = bytes[...]
     guard rest.starts(with: Self.start) else { return nil }
@@ -179,7 +179,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
     var tenure = Tenure.settled
     if capabilities.contains(.balancedOwnership) {
       guard let byte = rest.popFirst() else { return nil }
-      // A later version may know more.
+      // Later versions may define more values.
       tenure = Tenure(rawValue: byte) ?? .settled
     }
     var links: [MACAddress] = []

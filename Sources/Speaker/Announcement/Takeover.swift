@@ -11,7 +11,7 @@ package struct Takeover: Sendable, Hashable {
   package var cause: MoveCause
   /// When this node began to announce it.
   package var time: Timestamp
-  /// The longest possible outage: from the last sign of life of the previous node on. Nil when there is no such sign.
+  /// An upper bound for the outage, measured from when the previous node was last seen. Nil if it was never seen.
   package var gap: Duration?
 
   package init(
@@ -26,11 +26,11 @@ package struct Takeover: Sendable, Hashable {
     self.gap = gap
   }
 
-  /// The end of a speaker that is no member any more.
+  /// Describes how a former member left.
   package struct Departure: Sendable, Hashable {
-    /// It said goodbye.
+    /// Whether the speaker left gracefully.
     package var isPolite: Bool
-    /// Nil for a speaker that was never heard.
+    /// When the speaker was last seen, or nil if it never was.
     package var lastSign: ContinuousClock.Instant?
 
     package init(isPolite: Bool = false, lastSign: ContinuousClock.Instant? = nil) {
@@ -56,15 +56,16 @@ extension Layer2Ownership.Change {
   }
 }
 
-/// The moves to this node: the last ones, and the last one of each Service that is announced here.
+/// The recent moves to this node, and the latest move of each Service that this node announces.
 package struct MoveMemory: Sendable {
   package static let limit = 128
 
   package let start: Timestamp
-  /// In order of time.
+  /// The recent moves, oldest first.
   package private(set) var moves: [Takeover] = []
   private var present: [NamespacedName: Takeover] = [:]
-  /// Services that this node announces since its start without knowing their previous owner, with the time.
+  /// The Services that this node has announced since startup and whose previous owner is unknown, with the time of the
+  /// first announcement.
   private var unexplained: [NamespacedName: Timestamp] = [:]
 
   package init(start: Timestamp) { self.start = start }
@@ -72,13 +73,13 @@ package struct MoveMemory: Sendable {
   /// The move that brought the Service here; nil when it had no previous owner, or is not announced here.
   package subscript(service: NamespacedName) -> Takeover? { present[service] }
 
-  /// Notes a decision about a Service.
+  /// Records a decision about a Service.
   ///
   /// - Parameters:
-  ///   - now: when this node began to announce it, if it did, on both clocks.
-  ///   - departure: how a node left; nil for a member.
-  ///   - isDrained: whether a member is being drained.
-  /// - Returns: the move, if it is one.
+  ///   - now: The monotonic and wall-clock time at which this node started announcing the Service, if it did.
+  ///   - departure: Returns how a node left, or nil if it is still a member.
+  ///   - isDrained: Returns whether a member is being drained.
+  /// - Returns: The move, or nil if the Service did not move to this node.
   package mutating func note(
     _ change: Layer2Ownership.Change, of service: NamespacedName,
     now: (instant: ContinuousClock.Instant, time: Timestamp),
@@ -110,9 +111,9 @@ package struct MoveMemory: Sendable {
     return move
   }
 
-  /// Notes which node announced a Service when this node started. Only the first call counts.
+  /// Records which node announced a Service when this node started. Only the first call has an effect.
   ///
-  /// - Returns: the move, if it is one.
+  /// - Returns: The move, or nil if the Service did not move to this node.
   package mutating func explain(
     _ service: NamespacedName, _ addresses: [IPAddress], previous: String?
   ) -> Takeover? {

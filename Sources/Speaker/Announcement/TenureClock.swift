@@ -1,8 +1,9 @@
-/// The tenure of this speaker, for the other ones: a node that restarts again and again must not get addresses each time.
+/// Tracks the tenure that this speaker publishes, so that a node in a restart loop does not receive addresses after
+/// every restart.
 package struct TenureClock: Sendable {
   /// The time after the start in which other speakers may still be starting, too.
   package static let start = Duration.seconds(10)
-  /// The time after which a speaker gets addresses like the others.
+  /// The time after which a speaker receives addresses like any other.
   package static let probation = Duration.seconds(60)
 
   private let begin: ContinuousClock.Instant
@@ -16,7 +17,7 @@ package struct TenureClock: Sendable {
     lastReturn = now
   }
 
-  /// Notes whether this node sees other members. A node that was cut off and finds them again counts as new.
+  /// Records whether this node sees other members. A node that rejoins after a partition counts as new.
   package mutating func note(hasCompany: Bool, now: ContinuousClock.Instant) {
     if hasCompany, wasAlone { lastReturn = now }
     wasAlone = !hasCompany && (hadCompany || wasAlone)
@@ -28,7 +29,7 @@ package struct TenureClock: Sendable {
     return now - lastReturn < Self.probation ? .new : .settled
   }
 
-  /// The time until the tenure changes. Nil when it stays.
+  /// Returns the time until the tenure changes, or nil if it is settled.
   package func timeToNext(now: ContinuousClock.Instant) -> Duration? {
     switch tenure(now: now) {
     case .starting: Self.start - (now - begin)

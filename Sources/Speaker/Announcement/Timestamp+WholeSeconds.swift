@@ -1,6 +1,7 @@
 package import KubernetesAPI
 
 extension Timestamp {
-  /// The precision of times in objects. A time has to be cut before it is compared with a written one.
+  /// The timestamp truncated to whole seconds, which is the precision stored in objects. Truncate a time before
+  /// comparing it with a stored one.
   package var inWholeSeconds: Timestamp { Timestamp(seconds: microseconds / 1_000_000) }
 }

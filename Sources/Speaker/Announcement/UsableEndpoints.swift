@@ -2,9 +2,9 @@ package import KubernetesAPI
 
 /// The nodes with endpoints that may take traffic of a Service.
 package struct UsableEndpoints: Sendable, Hashable {
-  /// Whether there is one anywhere.
+  /// Whether the Service has a usable endpoint anywhere.
   package var exist: Bool
-  /// The number of endpoints of each node, at least one.
+  /// The number of usable endpoints on each node. Nodes without any are omitted.
   private var counts: [String: Int]
 
   /// - Parameter nodes: the nodes that host one endpoint each.
@@ -28,7 +28,7 @@ package struct UsableEndpoints: Sendable, Hashable {
     counts = families.values.reduce(into: [:]) { $0.merge($1, uniquingKeysWith: max) }
   }
 
-  /// The nodes that host at least one. Inserted nodes count as hosting one.
+  /// The nodes that host at least one usable endpoint. A node that is inserted counts as hosting one.
   package var nodes: Set<String> {
     get { Set(counts.keys) }
     set { counts = Dictionary(uniqueKeysWithValues: newValue.map { ($0, counts[$0] ?? 1) }) }
@@ -40,7 +40,8 @@ package struct UsableEndpoints: Sendable, Hashable {
 }
 
 extension EndpointSlice.Endpoint {
-  /// Ready, or not known to be otherwise, or still serving while it terminates. `terminating` alone says nothing.
+  /// Whether the endpoint is ready, has unknown readiness, or is still serving while it terminates. The `terminating`
+  /// condition is not considered.
   package var isUsable: Bool {
     (conditions?.ready ?? true) || conditions?.serving == true
   }
