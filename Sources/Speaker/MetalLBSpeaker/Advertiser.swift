@@ -9,11 +9,11 @@ import MetalLBAPI
 import ServiceLifecycle
 import Timekeeping
 
-/// One protocol that announces the addresses of Services from this node.
+/// A protocol implementation that announces the addresses of Services from this node.
 ///
-/// The frame reads the cluster, decides what all protocols have in common, and has each advertiser reconcile each
-/// Service. An advertiser has a work queue and a worker of its own (``AdvertiserLane``), so no advertiser waits for
-/// another one.
+/// The speaker core watches the cluster, makes the decisions that are common to all protocols, and asks each advertiser
+/// to reconcile each Service. Every advertiser has its own work queue and worker (``AdvertiserLane``), so advertisers
+/// never block each other.
 ///
 /// ```
 /// waitUntilReady ─▶ follow, reconcile … ─▶ finishFirstPass ─▶ follow, reconcile … ─▶ leave ─▶ finish
@@ -22,17 +22,17 @@ protocol Advertiser: Sendable {
   /// The name of the protocol in log lines, events and metrics.
   var protocolName: String { get }
 
-  /// Links, sessions, writers of status objects. They start before Services are reconciled, and stop after
-  /// ``finish(within:because:)``, in reverse order.
+  /// The advertiser's background services, such as links, sessions and status writers. They start before any Service is
+  /// reconciled, and stop in reverse order after ``finish(within:because:)``.
   var services: [any ServiceLifecycle.Service] { get }
 
   /// Returns once Services can be reconciled; throws `CancellationError`.
   func waitUntilReady() async throws
 
-  /// Takes a new view. All Services are reconciled afterwards. Returns at once.
+  /// Applies a new view without blocking. All Services are reconciled afterward.
   func follow(_ view: SpeakerView)
 
-  /// Brings what is announced for one Service in line with the view.
+  /// Reconciles the announcement of one Service with the view.
   func reconcile(
     _ service: ServiceSituation, in view: SpeakerView
   ) async throws -> AdvertiserAnswer
@@ -40,35 +40,37 @@ protocol Advertiser: Sendable {
   /// Does less urgent work for a Service, some time after it or the view has changed.
   func review(_ service: ServiceSituation, in view: SpeakerView)
 
-  /// Every Service of the first complete list has been reconciled once: the announced Services are complete now.
+  /// Called once every Service in the initial list has been reconciled, so that the set of announced Services is
+  /// complete.
   func finishFirstPass()
 
-  /// The parts of the configuration that this node cannot fulfil.
+  /// Returns the parts of the configuration that this node cannot satisfy.
   ///
-  /// - Parameter labels: of this node.
+  /// - Parameter labels: This node's labels.
   func warnings(
     about configuration: ValidatedConfiguration, labels: [String: String]
   ) -> [ConfigurationWarning]
 
-  /// The parts of a valid configuration that are not in force on this node. ``AdvertiserContext/check`` reads them again.
+  /// The parts of a valid configuration that are not applied on this node. Schedule ``AdvertiserContext/check`` when
+  /// they change.
   var problems: [ConfigurationProblem] { get }
 
-  /// Adds the facts of this protocol to the answer for a user, and may send packets to find them.
+  /// Adds this protocol's information to the response to a user's query. This may send packets.
   ///
-  /// - Parameter subject: nil when the question is about no Service.
+  /// - Parameter subject: The Service in the query, or nil if the query is not about a Service.
   func answer(
     _ question: SpeakerQuestion, about subject: QuestionSubject?, in view: SpeakerView,
     into answer: inout SpeakerAnswer
   ) async
 
-  /// Stops announcing anything new, as the process ends and other speakers may take over. Returns at once.
+  /// Stops making new announcements because the process is shutting down. Does not block.
   ///
   /// - Parameters:
-  ///   - duration: the time for the other speakers; zero without any.
-  ///   - cause: why the process ends, which decides whether they take over.
+  ///   - duration: How long other speakers have to take over. Zero if there are none.
+  ///   - cause: Why the process is shutting down, which determines whether other speakers take over.
   func leave(within duration: Duration, because cause: SpeakerEnding.Cause)
 
-  /// Returns once other speakers have taken over, or the time is up. This advertiser announces nothing afterwards.
+  /// Waits until other speakers have taken over or the timeout expires. The advertiser announces nothing afterward.
   func finish(within duration: Duration, because cause: SpeakerEnding.Cause) async
 }
 
@@ -85,19 +87,19 @@ extension Advertiser {
 /// The result of an advertiser for a Service.
 enum AdvertiserAnswer: Sendable, Hashable {
   case announced
-  /// The reason is the word in log lines, from a closed list of the advertiser.
+  /// The Service is not announced. `reason` is one of the advertiser's fixed reason codes, as used in logs.
   case withheld(reason: String)
 }
 
-/// The parts of the frame from which an advertiser and its backend are built. They give each of their own parts only what it
-/// uses.
+/// The dependencies from which an advertiser and its backend are built. They pass on to each of their components only
+/// the dependencies that it uses.
 struct AdvertiserContext: Sendable {
   let options: SpeakerOptions
   let client: APIClient
   let informers: SpeakerInformers
   let gossip: SpeakerGossip
   let view: ViewFollower
-  /// Owns the status objects of this node.
+  /// The Pod that owns this node's status objects.
   let pod: OwnPod
   let recorder: EventRecorder
   let metrics: SpeakerMetrics
@@ -107,6 +109,6 @@ struct AdvertiserContext: Sendable {
   let changes: AnnouncementChanges
   /// The Services that this advertiser reconciles next.
   let queue: WorkQueue<NamespacedName>
-  /// Is scheduled when ``Advertiser/warnings(about:labels:)`` or ``Advertiser/problems`` may have changed.
+  /// The check to schedule when ``Advertiser/warnings(about:labels:)`` or ``Advertiser/problems`` may have changed.
   let check: ConfigurationCheck
 }

@@ -10,7 +10,7 @@ import Timekeeping
 /// The work queue and the worker of one advertiser.
 final class AdvertiserLane: Sendable {
   let advertiser: any Advertiser
-  /// Opens when the advertiser has answered for every Service of the first complete list.
+  /// Opens when the advertiser has reconciled every Service in the initial list.
   let isComplete = Gate()
   private let queue: WorkQueue<NamespacedName>
   private let informers: SpeakerInformers
@@ -23,7 +23,7 @@ final class AdvertiserLane: Sendable {
   private let state = Mutex(State())
 
   private struct State {
-    /// Whether the first pass over all Services has begun. Earlier changes need no place in the queue.
+    /// Whether the first pass over all Services has started. Changes before that do not need to be queued.
     var hasBegun = false
     var answers: [NamespacedName: AdvertiserAnswer] = [:]
     var handlers: [@Sendable (NamespacedName) -> Void] = []
@@ -51,15 +51,15 @@ final class AdvertiserLane: Sendable {
     proxy.onServed { queue.add($0) }
   }
 
-  /// True while Services wait.
+  /// Whether Services are waiting to be reconciled.
   var isBusy: Bool { queue.count > 0 || state.withLock(\.hasBegun) && !isComplete.isOpen }
 
-  /// The last answer of the advertiser about a Service. Nil for one that is gone or was not reconciled yet.
+  /// Returns the advertiser's last result for a Service, or nil if the Service was deleted or has not been reconciled.
   func answer(about service: NamespacedName) -> AdvertiserAnswer? {
     state.withLock { $0.answers[service] }
   }
 
-  /// Calls the handler with each Service about which the advertiser changes its answer.
+  /// Registers a handler that is called whenever the advertiser's result for a Service changes.
   func onAnswer(_ handler: @escaping @Sendable (NamespacedName) -> Void) {
     state.withLock { $0.handlers.append(handler) }
   }
@@ -85,7 +85,7 @@ final class AdvertiserLane: Sendable {
     try await controller.run()
   }
 
-  /// - Parameter isOld: whether the Service was there before this process.
+  /// - Parameter isOld: Whether the Service existed before this process started.
   private func reconcile(_ key: NamespacedName, isOld: Bool) async throws -> ReconcileResult {
     guard let view = view.current else { return .done }
     metrics.updates.increment()
@@ -102,7 +102,8 @@ final class AdvertiserLane: Sendable {
     return .done
   }
 
-  /// Reconciles every Service of the first complete list. The queue gets those that fail, and reports their errors.
+  /// Reconciles every Service in the initial list. Services that fail are added to the queue, whose worker reports
+  /// their errors.
   private func passOverAll() async throws {
     state.withLock { $0.hasBegun = true }
     for key in informers.services.store.keys {

@@ -6,15 +6,16 @@ import Logging
 import ServiceLifecycle
 import Timekeeping
 
-/// Runs all advertisers beside each other, and ends them in order.
+/// Runs all advertisers concurrently and coordinates their shutdown.
 ///
-/// At the end, every advertiser stops announcing anything new, then this speaker leaves the gossip, then each
-/// advertiser still answers until other nodes have taken over. An advertiser that hangs does not block the others.
+/// On shutdown, every advertiser first stops making new announcements. The speaker then leaves the gossip cluster, and
+/// each advertiser keeps answering until other nodes have taken over. An advertiser that hangs does not block the
+/// others.
 struct AdvertiserLanes: ServiceLifecycle.Service {
-  /// The time for which a graceful stop still announces while other nodes take over.
+  /// How long the speaker keeps announcing during a graceful shutdown while other nodes take over.
   private static let handover = Duration.seconds(2)
 
-  /// The time for which a Service that is being reconciled may delay the end.
+  /// How long a reconciliation in progress may delay shutdown.
   private static let reconcileTimeout = Duration.seconds(1)
 
   let lanes: [AdvertiserLane]
@@ -57,7 +58,7 @@ struct AdvertiserLanes: ServiceLifecycle.Service {
           try await cancelWhenGracefulShutdown { try await load() }
           isLoaded.open()
         } catch is CancellationError {
-          // The lanes end by themselves.
+          // The lanes stop on their own.
         }
         return .isLoaded
       }
@@ -83,7 +84,7 @@ struct AdvertiserLanes: ServiceLifecycle.Service {
     // Other speakers take over while this node still answers.
     let timeout = view.current?.hasOtherMembers == true ? Self.handover : .zero
     for lane in lanes { lane.advertiser.leave(within: timeout, because: cause) }
-    // Other speakers do not wait for one without hardware addresses.
+    // Clear the MAC addresses so that other speakers do not wait for this speaker to return.
     if cause != .departure(.comesBack) { gossip.tell { $0.links = LinkAddresses() } }
     await gossip.leave()
     await withDiscardingTaskGroup { group in

@@ -1,21 +1,25 @@
 import Synchronization
 import Timekeeping
 
-/// Notes when this node starts or stops announcing Services, so that backlogs of status objects and events can give way.
+/// Tracks when this node starts or stops announcing Services, so that backlogs of status writes and events can yield to
+/// those changes.
 ///
-/// Such changes come in series, as in a rollout or a drain. Each one has to pass the API server before it gets here.
+/// Such changes come in bursts, for example during a rollout or a drain, and each must pass through the API server
+/// before it reaches the speaker.
 final class AnnouncementChanges: Sendable {
-  /// The number of waiting writes above which they are a backlog.
+  /// The number of pending writes above which they count as a backlog.
   static let backlog = 32
-  /// The time for which backlogs wait after a change. The Pods of a rollout or a drain follow each other within about a second.
+  /// How long backlogs pause after a change. During a rollout or a drain, Pods change at intervals of about a second or
+  /// less.
   private static let quiet = Duration.seconds(1)
   /// The interval at which waiting backlogs check again.
   private static let pollInterval = Duration.milliseconds(100)
-  /// While changes go on, backlogs wait and proceed in turns of this length. So they take twice as long at most.
+  /// While changes continue, backlogs alternate between pausing and running for this long, so they take at most twice
+  /// as long.
   private static let turn = Duration.seconds(10)
 
   private let time: TimeSource
-  /// The changes without a pause of one turn between them.
+  /// The first and last change of the current burst. A gap of one `turn` ends a burst.
   private let series = Mutex<(first: ContinuousClock.Instant, last: ContinuousClock.Instant)?>(nil)
 
   init(time: TimeSource) { self.time = time }

@@ -4,10 +4,11 @@ import Logging
 import MetalLBAPI
 import NetworkAddresses
 
-/// Metrics, events and log lines about the Services that an advertiser announces from this node, in the same words for
-/// every advertiser.
+/// Reports the Services that an advertiser announces from this node in metrics, events and logs, using the same wording
+/// for every advertiser.
 struct AnnouncementNews: Sendable {
-  /// The reason of a withdrawal that another address of the Service replaces, at once or when kube-proxy serves it.
+  /// The withdrawal reason for an address that is replaced by another address of the Service, either immediately or
+  /// once kube-proxy has rules for the new address.
   static let addressChanged = "loadBalancerIPChanged"
 
   let protocolName: String
@@ -37,7 +38,7 @@ struct AnnouncementNews: Sendable {
       on: service)
   }
 
-  /// Reports entries of the status that belong to no pool, from other controllers.
+  /// Reports status entries from other controllers that belong to no pool.
   func tellIgnored(
     _ entries: [String], of key: NamespacedName, _ service: KubernetesAPI.Service?
   ) {
@@ -51,7 +52,9 @@ struct AnnouncementNews: Sendable {
       on: service)
   }
 
-  /// - Parameter addresses: the addresses that this node announced until now.
+  /// Logs a withdrawal.
+  ///
+  /// - Parameter addresses: The addresses that this node announced until now.
   func noteWithdrawal(_ key: NamespacedName, _ addresses: [IPAddress], reason: String) {
     // A Service that was never announced here matters only for debugging.
     logger.log(

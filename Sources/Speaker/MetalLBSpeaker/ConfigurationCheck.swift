@@ -7,9 +7,11 @@ import Logging
 import Synchronization
 import Timekeeping
 
-/// Reports the parts of the configuration that this node cannot fulfil, in the speaker's `ConfigurationState`. It adds an event
-/// when the node has no interface of an advertisement, or another program uses the port of a peer. A single missing interface
-/// is no fault, as nodes differ. The controller reports other likely mistakes, once for all nodes.
+/// Reports the parts of the configuration that this node cannot satisfy in the speaker's `ConfigurationState`.
+///
+/// It also emits an event if the node has none of an advertisement's interfaces, or if another process uses the port
+/// that a peer needs. A single missing interface is not an error, because nodes differ. The controller reports other
+/// likely mistakes once for all nodes.
 final class ConfigurationCheck: Sendable {
   let queue: WorkQueue<SingleKey>
   private let node: String
@@ -17,7 +19,7 @@ final class ConfigurationCheck: Sendable {
   private let recorder: EventRecorder
   private let time: TimeSource
   private let logger: Logger
-  /// Gets every assessment, with the findings of this node as its warnings.
+  /// Receives every assessment, with this node's findings as its warnings.
   private let stateWriter: ConfigurationStateWriter
   private let state = Mutex(State())
 
@@ -44,13 +46,15 @@ final class ConfigurationCheck: Sendable {
   /// Repeats the check after a change of this node's interfaces or ports.
   func schedule() { queue.add(SingleKey("configuration")) }
 
-  /// Takes a new assessment of the configuration.
+  /// Records a new assessment of the configuration and schedules a check.
   func note(_ assessment: ConfigurationAssessment) {
     state.withLock { $0.assessment = assessment }
     schedule()
   }
 
-  /// - Parameter others: warnings of other parts of the speaker, which have their own log lines.
+  /// Runs the check and reports the results.
+  ///
+  /// - Parameter others: Warnings from other components of the speaker, which log them separately.
   func reconcile(
     _ advertisers: [any Advertiser], and others: [ConfigurationWarning] = []
   ) -> ReconcileResult {
@@ -84,7 +88,7 @@ final class ConfigurationCheck: Sendable {
     return isWaiting ? .requeue(after: DelayedWarnings.delay) : .done
   }
 
-  /// Reports problems that only this node knows.
+  /// Reports problems that only this node can detect.
   private func tell(_ problems: [ConfigurationProblem]) {
     let news = state.withLock { state in
       defer { state.problems = problems }

@@ -8,10 +8,10 @@ import MetalLBAPI
 import ServiceLifecycle
 import Timekeeping
 
-/// Writes the nodes that this speaker takes for dead into its `ConfigurationState`, for `nodeFailure: Fast`.
+/// Writes the nodes that this speaker considers dead to its `ConfigurationState`, for `nodeFailure: Fast`.
 ///
-/// It writes only when they change, so a node that dies costs two writes of each speaker: one then, and one after its return.
-/// The controller counts the speakers that agree.
+/// The list is written only when it changes, so a node failure costs two writes per speaker: one when the node fails
+/// and one when it returns. The controller counts how many speakers agree.
 final class DeadNodeReport: ServiceLifecycle.Service {
   private let name: NamespacedName
   private let states: Informer<ConfigurationState>
@@ -37,7 +37,7 @@ final class DeadNodeReport: ServiceLifecycle.Service {
     )
     self.queue = queue
     gossip.onChange { queue.add(key) }
-    // The object may appear later, or still say what a speaker before this one saw.
+    // The object may be created later, or may still contain the previous speaker's list.
     states.enqueue(into: queue) { _ in key }
   }
 
@@ -55,7 +55,7 @@ final class DeadNodeReport: ServiceLifecycle.Service {
       return .done
     }
     do {
-      // With upstream's schema, the server drops the member.
+      // With upstream's schema, the API server prunes this field.
       _ = try await client.patch(
         ConfigurationState.resource, name.name, namespace: name.namespace,
         .merge([

@@ -1,10 +1,11 @@
 import Membership
 
-/// The keys of the gossip while the key files of the nodes are being replaced.
+/// Manages the gossip keys while the key files on the nodes are being rotated.
 ///
-/// Each kubelet updates the files of its node at another time, within a minute or two. So an unknown new key, as of a
-/// recreated Secret, decrypts at once and encrypts only later. A key that was present before as `secretkey.1` encrypts at
-/// once, as all nodes have it. Removed keys still decrypt for some minutes.
+/// Each kubelet updates its node's files at a different time, within a minute or two. A previously unknown key, such as
+/// one from a recreated Secret, is therefore used for decryption immediately but for encryption only later. A key that
+/// was already present as `secretkey.1` is used for encryption immediately, because all nodes have it. Removed keys are
+/// still accepted for a few minutes.
 ///
 /// ```
 ///  files   A A A A B B B B B B B B B B B B
@@ -21,17 +22,17 @@ struct GossipKeyring {
   private var files: [GossipKey]
   /// The key for encryption.
   private var sending: GossipKey?
-  /// The time at which the first key of the files replaces it.
+  /// The time at which the first key in the files replaces `sending`.
   private var change: ContinuousClock.Instant?
   private var retired: [(key: GossipKey, until: ContinuousClock.Instant)] = []
 
-  /// - Parameter files: the keys at the start, the one to encrypt with first.
+  /// - Parameter files: The initial keys, with the encryption key first.
   init(_ files: [GossipKey]) {
     self.files = files
     sending = files.first
   }
 
-  /// The keys in use: the first encrypts, each of them decrypts.
+  /// The keys in use. The first is used for encryption, and all are used for decryption.
   var keys: [GossipKey] {
     var keys: [GossipKey] = []
     for key in [sending].compactMap(\.self) + files + retired.map(\.key) where !keys.contains(key) {
@@ -40,7 +41,7 @@ struct GossipKeyring {
     return keys
   }
 
-  /// Call it regularly, with the keys in the files.
+  /// Updates the keyring with the keys currently in the files. Call this periodically.
   mutating func update(_ read: [GossipKey], now: ContinuousClock.Instant) {
     if read != files { take(read, now) }
     if let change, change <= now { switchOver() }
@@ -49,7 +50,7 @@ struct GossipKeyring {
 
   private mutating func take(_ read: [GossipKey], _ now: ContinuousClock.Instant) {
     let known = keys
-    // Keys that were retired before keep their time.
+    // Keys that are already retired keep their deadline.
     let used = ([sending].compactMap(\.self) + files).filter { !read.contains($0) }
     retired += used.map { ($0, now.advanced(by: Self.retirement)) }
     files = read

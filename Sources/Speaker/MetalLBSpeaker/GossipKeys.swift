@@ -1,13 +1,14 @@
 import FoundationEssentials
 import Membership
 
-/// The keys of the gossip, from the source in the options.
+/// Reads the gossip keys from the source given in the options.
 ///
-/// A directory has `secretkey`, with which this node encrypts, and optionally `secretkey.1` and so on, which only
-/// decrypt. So a key can be rotated without an interruption: first add the new one as `secretkey.1`, then swap the two,
-/// then remove the old one.
+/// A key directory contains `secretkey`, which this node uses for encryption, and optionally `secretkey.1` and so on,
+/// which are used only for decryption. To rotate a key without interruption, add the new key as `secretkey.1`, swap the
+/// two, and then remove the old key.
 ///
-/// The SHA-256 digest of each secret decrypts, too: later versions of MetalLB may encrypt with it.
+/// The SHA-256 digest of each secret is also accepted for decryption, because later versions of MetalLB may encrypt
+/// with it.
 enum GossipKeys {
   enum Source: Sendable, Hashable {
     case clear
@@ -27,8 +28,8 @@ enum GossipKeys {
 
   static let fileName = "secretkey"
 
-  /// The keys as they are now, the one to encrypt with first; empty for gossip in clear, nil when keys are configured but
-  /// missing.
+  /// Returns the current keys, with the encryption key first. The result is empty if gossip is unencrypted, and nil if
+  /// keys are configured but missing.
   static func read(_ source: Source) -> [GossipKey]? {
     switch source {
     case .clear: return []
@@ -51,7 +52,7 @@ enum GossipKeys {
     secrets.map { GossipKey(secret: $0) } + secrets.map { GossipKey(digestOf: $0) }
   }
 
-  /// The unchanged bytes of a file, from which the key is derived; nil without any.
+  /// Returns the raw bytes of a file, from which the key is derived, or nil if the file is missing or empty.
   private static func secret(_ folder: URL, _ name: String) -> [UInt8]? {
     guard let data = try? Data(contentsOf: folder.appending(path: name)), !data.isEmpty else {
       return nil

@@ -3,31 +3,33 @@ package import NetworkAddresses
 
 /// The gossip options of a speaker.
 package struct GossipOptions: Sendable, Hashable {
-  /// The speed of failure detection, and its price.
+  /// The trade-off between the speed and the cost of failure detection.
   package enum Profile: String, Sendable, Hashable, CaseIterable {
-    /// Memberlist's defaults, as upstream's speakers have them: about 6 s. For clusters that still have some of those.
+    /// Memberlist's defaults, as used by upstream speakers. Detection takes about 6 seconds. Intended for clusters that
+    /// still run upstream speakers.
     case upstream
-    /// Below a second on one switch, for some 7 small datagrams a second and node.
+    /// Detection takes less than a second on a single switch, and costs about 7 small datagrams per second per node.
     case fast
   }
 
   /// `--ml-bindaddr`, `METALLB_ML_BIND_ADDR`.
   package var bindAddress: IPAddress
-  /// `--ml-bindport`, `METALLB_ML_BIND_PORT`: for all speakers.
+  /// `--ml-bindport`, `METALLB_ML_BIND_PORT`: the gossip port, which must be the same for all speakers.
   package var bindPort = MembershipConfiguration.defaultPort
-  /// `--ml-secret-key-path`, `METALLB_ML_SECRET_KEY_PATH`: a directory with the file `secretkey`. Empty: the gossip is in
-  /// clear, unless there is a ``secret``.
+  /// `--ml-secret-key-path`, `METALLB_ML_SECRET_KEY_PATH`: a directory that contains the file `secretkey`. If empty,
+  /// gossip is unencrypted unless ``secret`` is set.
   package var secretDirectory = ""
-  /// `METALLB_ML_SECRET_KEY`: the secret itself, as in the ConfigMap era. Without effect where there is a directory.
+  /// `METALLB_ML_SECRET_KEY`: the secret itself, as used by legacy ConfigMap-based releases. Ignored if a directory is
+  /// set.
   package var secret = ""
   /// `--ml-profile`, `METALLB_ML_PROFILE`.
   package var profile = Profile.upstream
-  /// Whether this speaker asks the kernels of silent nodes whether they live, and answers for speakers that restart. It takes
-  /// effect once all speakers do.
+  /// Whether this speaker probes the kernels of silent nodes and answers on behalf of restarting speakers. This takes
+  /// effect once all speakers enable it.
   package var watchesNodes = false
-  /// `--ml-wan-config`: memberlist's profile for members far apart, in place of ``Profile/upstream``.
+  /// `--ml-wan-config`: use memberlist's WAN profile instead of ``Profile/upstream``.
   package var isWAN = false
-  /// Every parameter of memberlist; without effect where there is no such file.
+  /// The path of an optional file that sets all memberlist parameters.
   package var tuningPath = "/etc/metallb/memberlist/config.json"
 
   package init(bindAddress: IPAddress) {

@@ -1,18 +1,18 @@
 import FoundationEssentials
 import NetworkAddresses
 
-/// The TCP connections of all programs on this node, from `/proc/net/tcp` and `/proc/net/tcp6`.
+/// The TCP connections of all processes on this node, read from `/proc/net/tcp` and `/proc/net/tcp6`.
 ///
 /// ```
 ///   sl  local_address rem_address   st …
 ///    0: 010200C0:C35C 020200C0:00B3 01 …
 /// ```
 ///
-/// Addresses are words of 32 bits in the order of the machine, here the lowest byte first.
+/// Addresses are written as 32-bit words in host byte order, which is assumed to be little-endian.
 struct KernelConnections: Sendable, Hashable {
-  /// The other ends of established connections: ports by address.
+  /// The remote ports of established connections, keyed by remote address.
   private(set) var remotePorts: [IPAddress: Set<UInt16>] = [:]
-  /// The ports on which a program listens, at any address.
+  /// The ports on which a process listens, on any address.
   private(set) var listeningPorts: Set<UInt16> = []
 
   init(_ tables: String...) {
@@ -48,7 +48,7 @@ struct KernelConnections: Sendable, Hashable {
 }
 
 extension KernelConnections {
-  /// The present connections.
+  /// The current connections.
   static var present: Self {
     let tables = ["tcp", "tcp6"].map { name in
       (try? String(contentsOf: URL(filePath: "/proc/net/\(name)"), encoding: .utf8)) ?? ""

@@ -3,12 +3,12 @@ import AsyncHTTPClient
 import NIOCore
 import NIOHTTP1
 
-/// The servers of kube-proxy on this node.
+/// A client for kube-proxy's HTTP endpoints on this node.
 struct KubeProxy: Sendable {
   private static let timeout = TimeAmount.milliseconds(250)
   private static let limit = 4 << 20
-  /// The shared client would repeat a refused connection until the time-out, and new addresses would wait for that on every node
-  /// without kube-proxy.
+  /// A dedicated client that does not retry. The shared client retries a refused connection until the timeout, which
+  /// would delay new addresses on every node without kube-proxy.
   private static let http = {
     var options = HTTPClient.Configuration()
     options.connectionPool.retryConnectionEstablishment = false
@@ -19,7 +19,7 @@ struct KubeProxy: Sendable {
   var pages = ["http://127.0.0.1:10249/metrics", "http://[::1]:10249/metrics"]
   var health = "http://127.0.0.1:10256/healthz"
 
-  /// Nil when none of them answers as kube-proxy does.
+  /// Returns kube-proxy's sync state, or nil if no endpoint returns a valid kube-proxy response.
   @Sendable func report() async -> ProxyReport? {
     for page in pages {
       if let report = await Self.get(page).flatMap({ ProxyReport(metrics: $0) }) { return report }

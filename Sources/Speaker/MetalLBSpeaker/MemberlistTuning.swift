@@ -3,13 +3,13 @@ import FoundationEssentials
 import KubernetesAPI
 import Membership
 
-/// Memberlist's parameters from the optional file `config.json` of the ConfigMap `metallb-memberlist-config`, which replaces
-/// the profile entirely.
+/// Reads memberlist parameters from the optional file `config.json` in the ConfigMap `metallb-memberlist-config`, which
+/// overrides the profile.
 ///
-/// It is a JSON object under the names of memberlist's own fields. As upstream reads it: durations are texts such as `500ms`
-/// and none may be missing; a number or truth value that is missing counts as 0 or false.
+/// The file is a JSON object whose keys are memberlist's field names. As in upstream, durations are strings such as
+/// `500ms` and are required, and a missing number or Boolean is treated as 0 or false.
 enum MemberlistTuning {
-  /// A file that cannot be used.
+  /// The error thrown when the file cannot be read or is invalid.
   struct Invalid: Error, CustomStringConvertible {
     var path: String
     var reason: String
@@ -17,7 +17,7 @@ enum MemberlistTuning {
     var description: String { "\(path): \(reason)" }
   }
 
-  /// The parameters to use: of the file if there is one, else of the profile.
+  /// Returns the parameters from the file if it exists, and those of the profile otherwise.
   static func parameters(_ options: GossipOptions) throws(Invalid) -> MemberlistParameters {
     let profile: MemberlistParameters =
       switch (options.profile, options.isWAN) {
@@ -36,7 +36,7 @@ enum MemberlistTuning {
     }
   }
 
-  /// - Parameter base: the parameters for which memberlist has no field.
+  /// - Parameter base: Provides the parameters that have no corresponding memberlist field.
   static func parameters(
     json text: String, base: MemberlistParameters
   ) throws -> MemberlistParameters {

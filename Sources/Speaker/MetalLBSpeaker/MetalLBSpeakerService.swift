@@ -11,7 +11,7 @@ package import Logging
 import ServiceLifecycle
 package import Timekeeping
 
-/// The speaker process: announces the addresses of Services from its node.
+/// The speaker process, which announces the addresses of Services from its node.
 ///
 /// ```
 ///  pools, advertisements, ConfigMap ─┐
@@ -20,22 +20,23 @@ package import Timekeeping
 ///                                                       └─▶ one lane for each further Advertiser
 /// ```
 ///
-/// The frame knows no protocol: it reads the cluster, decides what all protocols have in common, and gives each
-/// ``Advertiser`` a lane of its own.
+/// The speaker core is protocol-independent. It watches the cluster, makes the decisions that are common to all
+/// protocols, and runs each ``Advertiser`` in its own lane.
 ///
-/// The parts are built from top to bottom and live as long as the process, so handlers may hold them.
+/// The components are built from top to bottom and live as long as the process, so handlers may hold strong references
+/// to them.
 ///
-/// Announcing starts once all needed objects have been read and the first attempt to join the other speakers has ended.
-/// Later, announcements stay unchanged while the API server does not answer.
+/// Announcements start once all required objects have been read and the first attempt to join the other speakers has
+/// finished. After that, announcements stay unchanged while the API server is unreachable.
 ///
-/// It ends in order: first it leaves the gossip, so that other speakers take over, or answer in its place while it restarts;
-/// then this node stops answering, removes its status objects and closes.
+/// On shutdown, the speaker first leaves the gossip cluster, so that other speakers take over or answer on its behalf
+/// while it restarts. It then stops answering, removes its status objects and exits.
 package struct MetalLBSpeakerService: ServiceLifecycle.Service {
   /// The conditions for readiness.
   package enum Check: String, Sendable, Hashable, CaseIterable {
     /// All needed objects have been read.
     case caches
-    /// A configuration is in force.
+    /// A configuration has been applied.
     case configuration
     /// The interfaces are known, and sockets are open on those that can be used.
     case sockets
@@ -53,9 +54,9 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
   private let onReady: @Sendable (Check) -> Void
   private let askProxy: @Sendable () async -> ProxyReport?
 
-  /// Throws when the file of excluded interfaces, or an expression in it, cannot be understood.
+  /// Creates the speaker. Throws if the excluded interfaces file or one of its regular expressions is invalid.
   ///
-  /// - Parameter onReady: called with each check once it is fulfilled, which it stays.
+  /// - Parameter onReady: Called when a readiness check passes. A check never fails again after it has passed.
   package init(
     options: SpeakerOptions, client: APIClient, metrics factory: any MetricsFactory,
     time: TimeSource = .system, logger: Logger,
@@ -102,8 +103,8 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     metrics = SpeakerMetrics(factory: factory, node: options.nodeName)
   }
 
-  /// Runs until graceful shutdown. Then it withdraws everything, removes this node's status objects, and closes. Throws
-  /// when packets cannot be sent from this node, or gossip cannot begin.
+  /// Runs until graceful shutdown, and then withdraws all announcements and removes this node's status objects. Throws
+  /// if this node cannot send packets or gossip cannot start.
   package func run() async throws {
     try await ServiceGroup(parts: try services(), logger: logger).run()
   }

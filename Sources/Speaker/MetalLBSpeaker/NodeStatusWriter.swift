@@ -7,19 +7,19 @@ import ServiceLifecycle
 import Synchronization
 import Timekeeping
 
-/// Decides about the status objects of one kind on this node, which a ``NodeStatusWriter`` writes.
+/// Provides the desired state of this node's status objects of one kind to a ``NodeStatusWriter``.
 protocol NodeStatusSource<Object>: Sendable {
   associatedtype Object: NodeStatusObject
 
   /// The subjects whose status may have changed.
   var statusQueue: WorkQueue<Object.Subject> { get }
-  /// The desired object about a subject.
+  /// Returns the desired object for a subject.
   func desired(_ subject: Object.Subject) -> NodeStatusWriter<Object>.Desired
   /// Whether one more object may exist. Called before each creation.
   func mayCreate() async throws -> Bool
-  /// Whether the object about a subject outlives the Pod of this process. Else it is deleted with the Pod.
+  /// Whether the object for a subject outlives this process's Pod. If not, it is deleted with the Pod.
   func outlivesPod(_ subject: Object.Subject) -> Bool
-  /// The fate of another node's object about a subject that this node has an object for.
+  /// Decides what to do with another node's object for a subject for which this node also has an object.
   func fate(of object: Object, about subject: Object.Subject) -> NodeStatusWriter<Object>.Fate
   /// Called when such objects cannot be read or written.
   func noteRefusal()
@@ -44,15 +44,16 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     case undecided
   }
 
-  /// The fate of another node's object.
+  /// What to do with another node's object.
   enum Fate: Sendable {
     case stays
     case goes
-    /// It is deleted later, if that node does not do it itself.
+    /// Check again later, and give the other node time to delete the object itself.
     case waits
   }
 
-  /// The writes that the informer has not delivered yet. Its handler holds them, and not the writer.
+  /// The writes that the informer has not delivered yet. This is a separate object so that the informer's handler does
+  /// not retain the writer.
   private final class Writes: Sendable {
     let pending = Mutex(PendingWrites<NamespacedName, Object>())
   }
@@ -64,7 +65,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   /// objects.
   private static var recreationDelay: Duration { .seconds(5) }
 
-  /// The interval of checks for an object that may have to go later.
+  /// The interval for rechecking an object that may have to be deleted later.
   private static var reflection: Duration { .seconds(30) }
 
   private let statuses: NodeStatuses<Object>
@@ -75,11 +76,11 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   private let logger: Logger
   private let writes = Writes()
   private let workers: StatusWorkers<Object.Subject>
-  /// Whether the server forbids such objects, or does not know them.
+  /// Whether the API server has denied access to this kind of object.
   private let isUnavailable = Mutex(false)
 
-  /// - Parameter firstPass: opens once every Service has been reconciled. Announcements come before status objects, as clients
-  ///   wait for them.
+  /// - Parameter firstPass: Opens once every Service has been reconciled. Announcements take priority over status
+  ///   objects because clients are waiting for them.
   init(
     _ statuses: NodeStatuses<Object>, source: any NodeStatusSource<Object>, after firstPass: Gate,
     _ context: AdvertiserContext
@@ -100,7 +101,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
         defer { pending.observe(change.key, change.new) }
         return pending.written(change.key)?.metadata.resourceVersion
       }
-      // The echo of our own write needs no reconcile.
+      // Do not reconcile in response to our own write.
       guard written == nil || written != change.new?.metadata.resourceVersion,
         let subject = change.new?.subject ?? change.old?.subject
       else { return }
@@ -180,7 +181,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     return result
   }
 
-  /// The owner of the object about a subject, with which it is deleted.
+  /// Returns the owner reference for a subject's object. The object is garbage-collected with its owner.
   private func owner(of subject: Object.Subject) async throws -> OwnerReference? {
     guard source.outlivesPod(subject), var controller = try await pod.controller()
     else { return try await pod.reference() }
@@ -217,12 +218,13 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     return object
   }
 
-  /// Nil after a conflict. The informer will deliver the newer version.
+  /// Updates the status. Returns nil if the object has changed or was deleted, in which case the informer will deliver
+  /// the change.
   private func update(_ object: Object) async throws -> Object? {
     let key = object.namespacedName
     writes.pending.withLock { $0.begin(key) }
     do {
-      // The server takes nothing else from a status write of a custom resource.
+      // A status update of a custom resource ignores all other fields.
       let identity = ObjectMeta(
         name: key.name, namespace: key.namespace, uid: object.metadata.uid,
         resourceVersion: object.metadata.resourceVersion)
@@ -257,7 +259,8 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
 }
 
 extension ObjectMeta {
-  /// Takes the copies that `other` has of equal values. Those that we sent share their strings among thousands of objects.
+  /// Replaces values with the equal values from `other` to save memory. The metadata that this process sends shares its
+  /// strings across thousands of objects.
   fileprivate mutating func shareStorage(with other: ObjectMeta) {
     if generateName == other.generateName { generateName = other.generateName }
     if labels == other.labels { labels = other.labels }

@@ -5,13 +5,13 @@ import KubernetesClient
 import Logging
 import Timekeeping
 
-/// The status objects of one kind, as the API server has them.
+/// A cache of the status objects of one kind.
 struct NodeStatuses<Object: NodeStatusObject>: Sendable {
   /// The nodes whose objects are read.
   enum Scope: Sendable {
-    /// This node: every node reports for itself.
+    /// Only this node's objects, for kinds in which every node reports independently.
     case ownNode
-    /// All nodes: only one node can be right about a subject.
+    /// The objects of all nodes, for kinds in which only one node should report on a subject.
     case allNodes
   }
 
@@ -41,7 +41,7 @@ struct NodeStatuses<Object: NodeStatusObject>: Sendable {
     informer.store.values(index: Self.index, key: "\(subject)")
   }
 
-  /// The other nodes with an object about a subject, the latest first.
+  /// Returns the other nodes that have an object for a subject, newest object first.
   func otherNodes(about subject: Object.Subject) -> [String] {
     objects(about: subject)
       .filter { !$0.speaks(for: node) && $0.metadata.deletionTimestamp == nil }

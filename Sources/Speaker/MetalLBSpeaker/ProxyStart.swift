@@ -2,19 +2,17 @@ import FoundationEssentials
 import Logging
 import Timekeeping
 
-/// Waits after a boot until kube-proxy runs on this node.
+/// Waits for kube-proxy to start on this node after a boot.
 ///
-/// Both start at the same time, and without kube-proxy's rules the node drops the packets of clients. A speaker that joins
-/// gets addresses from the others: so a node that comes back too early would lose every request until kube-proxy is ready.
+/// The speaker and kube-proxy start at the same time, and the node drops client packets until kube-proxy's rules exist.
+/// A speaker takes over addresses when it joins, so a node that rejoins too early would lose every request until
+/// kube-proxy is ready.
 ///
-/// | Time | Length |
-/// |---|---|
-/// | after a boot in which this applies | 5 min |
-/// | at most, as replacements of kube-proxy may not have its port | 30 s |
-/// | from the port to the rules | 2 s |
+/// The wait applies during the first 5 minutes after a boot. It times out after 30 seconds, because a replacement for
+/// kube-proxy may never open the port. Once the port is open, kube-proxy gets 2 more seconds to write its rules.
 struct ProxyStart: Sendable {
-  /// Of kube-proxy's health server (`--healthz-bind-address`), which also exists where K3s runs kube-proxy inside of another
-  /// program.
+  /// The port of kube-proxy's health server (`--healthz-bind-address`), which is also open when K3s embeds kube-proxy
+  /// in another process.
   static let port: UInt16 = 10256
   static let bootTime = Duration.seconds(300)
   static let timeout = Duration.seconds(30)

@@ -6,7 +6,8 @@ import NetworkAddresses
 import Synchronization
 import Timekeeping
 
-/// Asks kube-proxy on this node for its progress while new addresses wait for its rules: the shell of ``ProxyWaits``.
+/// Polls kube-proxy on this node while new addresses are waiting for its rules. This is the I/O layer around
+/// ``ProxyWaits``.
 final class ProxyWatch: Sendable {
   private static let interval = Duration.milliseconds(50)
   private static let key = SingleKey("kube-proxy")
@@ -34,14 +35,14 @@ final class ProxyWatch: Sendable {
     state = Mutex(State(waits: ProxyWaits(node: node)))
   }
 
-  /// Has the handler called with each Service whose addresses can be announced from now on.
+  /// Registers a handler that is called when a Service's addresses become ready to be announced.
   func onServed(_ handler: @escaping @Sendable (NamespacedName) -> Void) {
     state.withLock { $0.handlers.append(handler) }
   }
 
-  /// The addresses of a Service for which this node has no rules yet.
+  /// Returns the addresses of a Service for which this node has no rules yet.
   ///
-  /// - Parameter isOld: the Service was there before this process.
+  /// - Parameter isOld: Whether the Service existed before this process started.
   func unservedAddresses(of service: ServiceSituation, isOld: Bool) -> Set<IPAddress> {
     let (now, wall) = (time.now, time.sinceEpoch)
     let addresses = state.withLock {

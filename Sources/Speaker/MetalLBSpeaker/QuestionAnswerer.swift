@@ -7,12 +7,12 @@ import MetalLBAPI
 import Synchronization
 import Timekeeping
 
-/// Answers questions of users, which are annotations of this speaker's `ConfigurationState`, one at a time.
+/// Responds to user queries, one at a time. Queries arrive as annotations on this speaker's `ConfigurationState`.
 ///
-/// A question names a Service and no address. The Service, which is read anew for each question, limits the packets that
-/// may be sent, so questions are no tool for network scans.
+/// A query names a Service, never an address. The Service is read again for each query and limits which packets may be
+/// sent, so queries cannot be used to scan the network.
 final class QuestionAnswerer: Sendable {
-  /// The number of ports to try for one Service.
+  /// The maximum number of ports to probe for one Service.
   private static let portLimit = 8
 
   let queue: WorkQueue<SingleKey>
@@ -27,7 +27,7 @@ final class QuestionAnswerer: Sendable {
 
   private struct State {
     var gate = QuestionGate()
-    /// Whether the server forbids to write annotations.
+    /// Whether the API server has denied permission to write annotations.
     var isForbidden = false
   }
 
@@ -58,7 +58,7 @@ final class QuestionAnswerer: Sendable {
         "not permitted to respond to diagnostic queries", metadata: [LogKey.error: "\(error)"])
       return .done
     } catch let error as KubernetesError where error.isNotFound {
-      // The object was deleted, and its question with it.
+      // The object was deleted along with its query.
       return .done
     }
   }
@@ -83,7 +83,7 @@ final class QuestionAnswerer: Sendable {
       try await say(SpeakerAnswer(id: question.id, version: options.version, error: .busy), object)
     case .answer(let question):
       let last = annotations[SpeakerAnswer.annotation].flatMap { SpeakerAnswer(annotation: $0) }
-      // The previous process has answered it.
+      // The previous process has already responded.
       guard last?.id != question.id else { break }
       try await say(answer(question, view), object)
     }
@@ -113,7 +113,7 @@ final class QuestionAnswerer: Sendable {
     return answer
   }
 
-  /// Nil unless the Service exists and this MetalLB announces it.
+  /// Returns nil unless the Service exists and is eligible for announcement by this installation.
   private func subject(
     _ question: SpeakerQuestion, _ view: SpeakerView
   ) async throws -> QuestionSubject? {
@@ -139,7 +139,7 @@ final class QuestionAnswerer: Sendable {
   }
 }
 
-/// The Service that a question is about.
+/// The Service that a query refers to.
 struct QuestionSubject: Sendable {
   let service: EligibleService
   /// The TCP ports to try.

@@ -5,10 +5,10 @@ import KubernetesClient
 import Synchronization
 import Timekeeping
 
-/// Does the less urgent work for each Service, a moment after a change: it counts the Services of the whole cluster by state,
-/// reports those that no node announces, and has advertisers check the Services of other nodes.
+/// Does the low-priority work for each Service shortly after a change. It counts the cluster's Services by state,
+/// reports those that no node announces, and lets advertisers check the Services of other nodes.
 final class ServiceReview: Sendable {
-  /// The delay, in which the controller can assign an address, and nodes can take over.
+  /// The delay that gives the controller time to assign an address and other nodes time to take over.
   private static let delay = Duration.seconds(2)
 
   let queue: WorkQueue<NamespacedName>
@@ -22,7 +22,7 @@ final class ServiceReview: Sendable {
   private let memory = Mutex(ElectionMemory())
 
   private struct State {
-    /// The first view schedules all Services, whatever has changed before.
+    /// Whether a view has arrived. The first view schedules all Services, so earlier changes are not queued.
     var hasView = false
     var presences: [NamespacedName: ServicePresence] = [:]
     var counts: [ServicePresence: Int] = [:]

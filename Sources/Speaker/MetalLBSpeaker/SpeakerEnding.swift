@@ -4,15 +4,15 @@ import KubernetesAPI
 import KubernetesClient
 import Timekeeping
 
-/// Finds out why this speaker ends, which decides what becomes of its addresses.
+/// Determines why this speaker is shutting down, which decides what happens to its addresses.
 ///
-/// | Why the process ends | Routers | Other speakers, on layer 2 |
+/// | Cause | Routers | Other speakers (layer 2) |
 /// |---|---|---|
-/// | the DaemonSet is gone or being deleted | forget the routes at once | take the addresses over |
-/// | the node goes away or leaves, see ``NodeDeparture`` | use other nodes first, then forget the routes | take the addresses over |
-/// | anything else: an update, a crash of the container | keep the routes until the next process is there | answer in its place until then |
+/// | the DaemonSet is deleted or being deleted | drop the routes immediately | take over the addresses |
+/// | the node shuts down or leaves (``NodeDeparture``) | shift traffic, then drop the routes | take over the addresses |
+/// | anything else, such as an update or a crash | keep the routes until the restart | answer on its behalf until then |
 ///
-/// Without an answer or the right to ask, the deletion of the speaker's Pod counts as an update.
+/// If the DaemonSet cannot be read, the deletion of the speaker's Pod is treated as an update.
 struct SpeakerEnding: Sendable {
   enum Cause: Sendable, Hashable {
     case uninstalled
@@ -25,16 +25,16 @@ struct SpeakerEnding: Sendable {
     case found(DaemonSet)
   }
 
-  /// The time for an answer of the API server. Sessions and routes stay as they are meanwhile.
+  /// The timeout for the API requests. Sessions and routes stay unchanged in the meantime.
   private static let timeout = Duration.seconds(3)
-  /// The same on a host that may lose its network soon.
+  /// The timeout on a host that may soon lose its network.
   private static let shortTimeout = Duration.seconds(1)
 
   let client: APIClient
   let pod: OwnPod
   let podName: String
   let namespace: String
-  /// The Pods of all speakers; nil without the right to read them.
+  /// The Pods of all speakers, or nil if they are not tracked.
   let speakers: SpeakerPods?
   let time: TimeSource
 
@@ -57,7 +57,8 @@ struct SpeakerEnding: Sendable {
       NodeDeparture(of: node, isReplaced: own?.isReplaced(by: daemonSet, among: pods) ?? true))
   }
 
-  /// Whether the next speaker on this node gets a variable that this one has; true when that cannot be told.
+  /// Whether the next speaker on this node will have the given environment variable. Returns true if that cannot be
+  /// determined.
   func successorHas(variable name: String) async -> Bool {
     guard case .found(let daemonSet) = await owner(within: Self.timeout) else { return true }
     let containers = daemonSet.spec?.template.spec.containers ?? []

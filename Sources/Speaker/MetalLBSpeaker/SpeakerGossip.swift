@@ -10,26 +10,26 @@ import ServiceLifecycle
 import Synchronization
 import Timekeeping
 
-/// The gossip with other speakers: it finds those that are alive, and announces the end of this one.
+/// Gossips with the other speakers to track which are alive and to notify them when this speaker leaves.
 ///
 /// ```
 ///  speakers' Pods ─▶ addresses ─┐                    ┌─▶ live speakers, and their metadata
 ///  secret files ──▶ keys ───────┼─▶ MembershipNode ──┤
-///  interfaces ────▶ metadata ───┘                    └─▶ doubts about this node: announce again
+///  interfaces ────▶ metadata ───┘                    └─▶ this node was suspected: announce again
 /// ```
 ///
-/// The members are unknown until the first attempt to join has ended, so that a new speaker does not take itself for the only
-/// one. Without gossip, or while its key is missing, the readiness of Nodes and Pods decides. It also decides about speakers
-/// that gossip cannot reach, as their address is of the other IP family.
+/// Membership is unknown until the first join attempt has finished, so that a new speaker does not assume that it is
+/// alone. If gossip is disabled or its key is missing, membership follows the readiness of Nodes and Pods. Readiness is
+/// also used for speakers that gossip cannot reach because their address is in the other IP family.
 final class SpeakerGossip: ServiceLifecycle.Service {
   /// The source of members.
   enum Knowledge: Sendable {
-    /// The API server decides which speakers are alive.
+    /// Membership follows the readiness reported by the API server.
     case useReadiness
-    /// Unknown until the first attempt to join has ended: no decision changes before.
+    /// The first join attempt has not finished. No decisions change until it has.
     case joining
-    /// The metadata of each member, by node. The speakers of absentees will soon be back. The API server decides about the nodes
-    /// out of reach.
+    /// The metadata of each member, keyed by node name. The speakers of `absentees` are expected to return soon. For
+    /// the nodes in `outOfReach`, readiness is used instead of gossip.
     case members([String: [UInt8]], absentees: Set<String>, outOfReach: Set<String>)
   }
 
@@ -43,7 +43,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     var node: MembershipNode?
     /// The known gossip addresses of other nodes.
     var peers: [String: MemberAddress] = [:]
-    /// Members that left on purpose and have not come back.
+    /// Members that left gracefully and have not returned.
     var politelyGone: Set<String> = []
   }
 
@@ -81,7 +81,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     parameters = try gossip.map { try MemberlistTuning.parameters($0) } ?? .lan
     metrics = gossip.map { _ in MembershipMetrics(factory: factory) }
     var capabilities = SpeakerMetadata.Capabilities.known
-    // Tuned timing asks for slower decisions, which questions to kernels would override.
+    // Custom tuning implies that the user wants slower failure detection, which kernel probes would override.
     if gossip?.watchesNodes != true || gossip?.isTuned == true {
       capabilities.subtract([.nodeQuestions, .gracefulRestart])
     }
@@ -95,14 +95,15 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     handlers.withLock { $0.onChange.append(handler) }
   }
 
-  /// Calls the handler when other nodes may have taken this one for dead, and announced in its place.
+  /// Registers a handler that is called when other nodes may have considered this node dead and announced its
+  /// addresses.
   func onDoubt(_ handler: @escaping @Sendable () -> Void) {
     handlers.withLock { $0.onDoubt.append(handler) }
   }
 
   var knowledge: Knowledge {
     state.withLock { state in
-      // Without the right to read Pods, this speaker cannot find the others.
+      // Without permission to read Pods, this speaker cannot find the other speakers.
       guard options != nil, speakers?.all != nil else { return .useReadiness }
       guard let view = state.view else { return state.isJoining ? .joining : .useReadiness }
       return .members(
@@ -112,14 +113,14 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     }
   }
 
-  /// The nodes of lost speakers whose kernels are silent, with the last sign of life of each: see
+  /// The nodes whose speaker is lost and whose kernel does not respond, with the time at which each was last seen. See
   /// ``MembershipView/deadNodes``.
   var deadNodes: [String: ContinuousClock.Instant] { state.withLock { $0.view?.deadNodes ?? [:] } }
 
-  /// Sets whether all members ask the kernels of silent nodes.
+  /// Turns kernel probes of silent nodes on or off. Turn them on only if all members support them.
   func watchNodes(_ isOn: Bool) { state.withLock { $0.node }?.watchNodes(isOn) }
 
-  /// The end of a speaker that is no member any more.
+  /// Returns how a former member left.
   func departure(of node: String) -> Takeover.Departure {
     state.withLock { state in
       Takeover.Departure(
@@ -127,7 +128,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     }
   }
 
-  /// Returns once ``knowledge`` says something; throws `CancellationError`.
+  /// Waits until the source of membership in ``knowledge`` is determined. Throws `CancellationError`.
   func waitUntilKnown() async throws { try await known.wait() }
 
   /// Changes the metadata of this speaker.
@@ -139,7 +140,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     node?.setMetadata(metadata)
   }
 
-  /// Leaves the gossip, and returns when enough others know, or after a second.
+  /// Leaves the gossip cluster. Returns when enough members have been notified, or after one second.
   func leave() async {
     await state.withLock { $0.node }?.leave()
   }
@@ -154,7 +155,8 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     }
     let source = GossipKeys.Source(options)
     do {
-      // A speaker joins once it can announce, as members get addresses at once, even while the API server does not answer.
+      // Join only when ready to announce, because a member is assigned addresses immediately, even if it cannot reach
+      // the API server.
       try await cancelWhenGracefulShutdown { [informers, time, logger] in
         try await informers.waitForSync()
         try await ProxyStart(time: time, logger: logger).wait()
@@ -188,7 +190,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
         try await cancelWhenGracefulShutdown { try await self.followKeys(source, from: keys) }
       }
       group.addTask { try await cancelWhenGracefulShutdown { try await self.followPeers() } }
-      // An error of any task ends all of them.
+      // An error in any task cancels all tasks.
       while let result = await group.nextResult() {
         do {
           try result.get()
@@ -202,7 +204,8 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     }
   }
 
-  /// Waits for the keys; nil when the process ends before. Until then readiness counts, as the gossip must not be in clear.
+  /// Waits for the keys, and returns nil if the process shuts down first. Membership follows readiness in the meantime,
+  /// because gossip must not fall back to plaintext.
   private func firstKeys(_ source: GossipKeys.Source) async throws -> [GossipKey]? {
     if let keys = GossipKeys.read(source) { return keys }
     logger.warning(
@@ -247,7 +250,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     speakers?.onChange { change.yield() }
     try await speakers?.waitUntilKnown()
     readPeers()
-    // Without the right to read Pods, there is nothing to join, and readiness counts.
+    // Without permission to read Pods, there are no peers to join, so membership follows readiness.
     if speakers?.all == nil { known.open() }
     for await _ in changes { readPeers() }
   }
@@ -270,7 +273,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     node?.setPeers(Set(known.map(\.1)), names: names)
   }
 
-  // MARK: What happens
+  // MARK: Events
 
   private func note(_ view: MembershipView, _ events: [Memberlist.Event]) {
     guard view.isSettled else { return }
@@ -296,11 +299,11 @@ extension Pod {
 }
 
 extension Set<String> {
-  /// More names than a cluster has.
+  /// The maximum size of the set, which exceeds the number of nodes in any cluster.
   fileprivate static let limit = 10_000
 
-  /// Notes members that left on purpose. Returns whether other nodes may have announced in this node's place, as they
-  /// took it for dead or were cut off.
+  /// Tracks the members that left gracefully. Returns whether other nodes may have announced this node's addresses
+  /// because they considered it dead or were partitioned from it.
   fileprivate mutating func isDoubtful(_ event: Memberlist.Event) -> Bool {
     switch event {
     case .refuted, .paused: return true

@@ -17,10 +17,10 @@ struct SpeakerInformers: Sendable {
   let services: Informer<KubernetesAPI.Service>
   let endpointSlices: Informer<EndpointSlice>
   let nodes: Informer<Node>
-  /// The speakers' Pods; none where every Node counts as having one.
+  /// The speakers' Pods, or nil if every Node is assumed to have one.
   let speakers: SpeakerPods?
   let configuration: ConfigurationInformers
-  /// This speaker's own.
+  /// This speaker's own `ConfigurationState`.
   let states: Informer<ConfigurationState>
 
   init(
@@ -36,8 +36,8 @@ struct SpeakerInformers: Sendable {
       time: time, logger: logger
     ) { $0.dropUnread() }
     nodes = Informer(client: client, time: time, logger: logger) { $0.dropUnread() }
-    // With gossip, Pods only provide addresses to join, and are read as often as upstream does. Without it, they and the Nodes
-    // decide which speakers are alive.
+    // With gossip, Pods provide only the addresses to join, and are polled as often as upstream polls them. Without
+    // gossip, Pods and Nodes determine which speakers are alive.
     speakers =
       options.speakerLabels.isEmpty
       ? nil
@@ -84,9 +84,9 @@ extension SpeakerInformers {
     }
   }
 
-  /// The present facts of one Service.
+  /// Returns a snapshot of one Service.
   ///
-  /// - Parameter loadBalancerClass: the class of Services to handle; nil for those without a class.
+  /// - Parameter loadBalancerClass: The class of Services to handle, or nil for Services without a class.
   func situation(
     of key: NamespacedName, in view: SpeakerView, _ loadBalancerClass: String?
   ) -> ServiceSituation {
@@ -143,7 +143,7 @@ extension Node {
     keptSpec.taints = spec?.taints?.filter { $0.key == DrainTrigger.outOfServiceTaint }
     spec = keptSpec
     var kept = Status()
-    // Frames of the node may have any of these addresses.
+    // Frames from the node may use any of these addresses.
     kept.addresses = status?.addresses?.filter {
       $0.type == "InternalIP" || $0.type == "ExternalIP"
     }

@@ -13,16 +13,16 @@ final class SpeakerMetrics: Sendable {
     var address: IPAddress
   }
 
-  /// Reconciles: of Services, of the configuration, of the cluster.
+  /// Counts the reconciliations of Services, the configuration and the cluster view.
   let updates: Counter
-  /// Reconciles of the configuration that left out some objects.
+  /// Counts the configuration reconciliations that skipped some objects.
   private let updateErrors: Counter
   private let isLoaded: Gauge
   private let isStale: Gauge
   private let factory: any MetricsFactory
   private let node: String
   private let announced = Mutex<[Series: Gauge]>([:])
-  /// By state.
+  /// The number of Services in each state.
   private let services: [(state: ServicePresence, gauge: Gauge)]
 
   init(factory: any MetricsFactory, node: String) {
@@ -39,14 +39,14 @@ final class SpeakerMetrics: Sendable {
       gauge.record(0)
       return (state, gauge)
     }
-    // The counters are part of the page from the start.
+    // Export the counters from startup.
     updates.increment(by: 0)
     updateErrors.increment(by: 0)
     isLoaded.record(0)
     isStale.record(0)
   }
 
-  /// Notes that a configuration is in force. `isStale` is true when it lacks the latest version of some object.
+  /// Records that a configuration has been applied. `isStale` is true if it lacks the latest version of some object.
   func configured(isStale: Bool) {
     isLoaded.record(1)
     self.isStale.record(isStale ? 1 : 0)

@@ -1,7 +1,7 @@
 import LegacyConfiguration
 
-/// The options of `metallb speaker` from flags and environment (the names are in the command's help). Values have the
-/// defaults of the flags.
+/// The options of `metallb speaker`, from flags and environment variables (see the command's help). The defaults match
+/// those of the flags.
 package struct SpeakerOptions: Sendable, Hashable {
   /// The BGP implementation: `METALLB_BGP_TYPE`.
   package enum BGPType: String, Sendable, Hashable, CaseIterable {
@@ -14,38 +14,40 @@ package struct SpeakerOptions: Sendable, Hashable {
   package var namespace: String
   /// `--node-name`, `METALLB_NODE_NAME`: the Node that this process runs on.
   package var nodeName: String
-  /// `--pod-name`, `METALLB_POD_NAME`: the Pod that this process runs in. Empty: unknown.
+  /// `--pod-name`, `METALLB_POD_NAME`: the Pod that this process runs in, or empty if it is unknown.
   package var podName = ""
-  /// `--config`: the ConfigMap of the legacy era.
+  /// `--config`: the name of the legacy configuration ConfigMap.
   package var configMapName = LegacyDocument.configMapName
-  /// `--lb-class`: only Services of this class are handled. Empty: those without a class.
+  /// `--lb-class`: the class of Services to handle. If empty, Services without a class are handled.
   package var loadBalancerClass = ""
   /// `--ignore-exclude-lb`: announce from Nodes that are excluded from external load balancers, too.
   package var ignoresExclusionLabel = false
-  /// `--gratuitous-arp-interval`: how often gratuitous ARP is repeated for advertisements that do not say.
+  /// `--gratuitous-arp-interval`: the gratuitous ARP interval for advertisements that do not set one.
   package var gratuitousInterval: Duration?
-  /// `--ml-labels`, `METALLB_ML_LABELS`: selects the Pods of all speakers. Empty: every Node counts as having one.
+  /// `--ml-labels`, `METALLB_ML_LABELS`: the label selector for all speaker Pods. If empty, every Node is assumed to
+  /// have one.
   package var speakerLabels = ""
-  /// The gossip options. Nil, or no ``speakerLabels``: readiness counts instead.
+  /// The gossip options. If this is nil or ``speakerLabels`` is empty, membership follows readiness instead.
   package var gossip: GossipOptions?
-  /// Of this program, for the other speakers.
+  /// The version of this binary, which is published to the other speakers.
   package var version = ""
   package var bgpType = BGPType.native
-  /// `METALLB_BFD_SCHEDULING=realtime`: the thread of BFD runs before all ordinary ones, which needs SYS_NICE.
+  /// `METALLB_BFD_SCHEDULING=realtime`: run the BFD thread with real-time priority. Requires SYS_NICE.
   package var runsBFDInRealTime = false
-  /// `METALLB_NODE_FAILURE=fast`: tell the controller which nodes are dead.
+  /// `METALLB_NODE_FAILURE=fast`: report dead nodes to the controller.
   package var reportsDeadNodes = false
   package static let hostRulesVariable = "METALLB_HOST_RULES"
-  /// `METALLB_HOST_RULES=Enabled`: announced addresses answer ping and refuse closed ports, which needs NET_ADMIN.
+  /// `METALLB_HOST_RULES=Enabled`: announced addresses respond to ping and reject connections to closed ports. Requires
+  /// NET_ADMIN.
   package var hasHostRules = false
-  /// For the types `frr` and `frr-k8s`.
+  /// The settings for the `frr` and `frr-k8s` backends.
   package var frr = FRROptions()
-  /// `METALLB_BMP_COLLECTOR`: `ADDRESS:PORT` of a monitoring station for BGP (BMP). Empty: none.
+  /// `METALLB_BMP_COLLECTOR`: the `ADDRESS:PORT` of a BGP Monitoring Protocol (BMP) station. If empty, BMP is disabled.
   package var bmpCollector = ""
-  /// A file with regular expressions of interfaces to ignore. A missing file excludes none.
+  /// The path of a file with regular expressions for interfaces to ignore. If it is missing, no interface is excluded.
   package var excludedInterfacesPath = "/etc/metallb/excludel2.yaml"
 
-  /// ``loadBalancerClass`` as Services have it.
+  /// ``loadBalancerClass`` as it appears in a Service, where nil means no class.
   var handledClass: String? { loadBalancerClass.isEmpty ? nil : loadBalancerClass }
 
   package init(namespace: String, nodeName: String) {

@@ -6,7 +6,7 @@ import Logging
 import ServiceLifecycle
 import Synchronization
 
-/// The Pods of all speakers: watched, or listed regularly where a watch is forbidden, as with upstream's RBAC rules.
+/// Tracks the Pods of all speakers. They are watched if permitted, and polled otherwise, as with upstream's RBAC rules.
 final class SpeakerPods: ServiceLifecycle.Service {
   private struct State {
     /// The last list; nil while the watch works.
@@ -20,7 +20,7 @@ final class SpeakerPods: ServiceLifecycle.Service {
   private let client: APIClient
   private let namespace: String
   private let labels: String
-  /// The interval of lists where Pods cannot be watched.
+  /// The polling interval if Pods cannot be watched.
   private let interval: Duration
   private let time: TimeSource
   private let backoff: Backoff
@@ -43,7 +43,7 @@ final class SpeakerPods: ServiceLifecycle.Service {
     ) { $0.dropUnread() }
   }
 
-  /// Nil without the right to read them.
+  /// All speaker Pods, or nil if the speaker is not permitted to read them.
   var all: [Pod]? {
     guard informer.unavailable != nil else { return informer.store.values }
     return state.withLock { $0.isForbidden ? nil : $0.listed ?? informer.store.values }

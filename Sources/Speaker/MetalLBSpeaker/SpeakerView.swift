@@ -2,7 +2,7 @@ import Announcement
 import ClusterConfiguration
 import NetworkAddresses
 
-/// The common input of decisions about all Services at one moment.
+/// A snapshot of the inputs that the decisions about all Services share.
 struct SpeakerView: Sendable, Hashable {
   /// The node that this process runs on.
   var node: String

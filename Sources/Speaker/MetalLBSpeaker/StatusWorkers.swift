@@ -7,16 +7,17 @@ import Timekeeping
 
 /// The workers that write the status objects of one kind.
 ///
-/// A start or a failover queues thousands of subjects, which take the API server half a minute. They move to a backlog with
-/// workers of its own. So the status of a later change is written at once, and the backlog can give way to announcements.
+/// A startup or failover queues thousands of subjects, which take the API server half a minute to write. These are
+/// moved to a backlog with its own workers, so that later changes are written immediately and the backlog can yield to
+/// announcements.
 final class StatusWorkers<Subject: Hashable & Sendable>: Sendable {
-  /// For each of the two queues.
+  /// The number of workers for each of the two queues.
   private static var workers: Int { 4 }
   /// The delay for a subject that a worker of the other queue is writing.
   private static var retryDelay: Duration { .milliseconds(20) }
 
   private struct State {
-    /// From the moment at which the queue is too long until it is empty.
+    /// True from when the queue exceeds the backlog threshold until it is empty.
     var isDiverting = false
     var active: Set<Subject> = []
   }
@@ -34,7 +35,8 @@ final class StatusWorkers<Subject: Hashable & Sendable>: Sendable {
 
   var hasBacklog: Bool { backlog.count > 0 }
 
-  /// The controllers of both queues, with the parameters of `Controller`. No subject is reconciled twice at the same time.
+  /// Returns the controllers for both queues. The parameters are those of `Controller`. A subject is never reconciled
+  /// concurrently.
   func services(
     name: String, logger: Logger, ready: @escaping @Sendable () async throws -> Void,
     reconcile: @escaping @Sendable (Subject) async throws -> ReconcileResult
@@ -62,7 +64,7 @@ final class StatusWorkers<Subject: Hashable & Sendable>: Sendable {
     ]
   }
 
-  /// Moves a subject to the backlog if it is one of many, and returns whether it did.
+  /// Moves a subject to the backlog if the queue is long, and returns whether it did.
   private func divert(_ subject: Subject) -> Bool {
     let waiting = queue.count
     let isDiverting = state.withLock { state in

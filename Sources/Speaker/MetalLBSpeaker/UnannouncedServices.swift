@@ -6,10 +6,10 @@ import MetalLBAPI
 import Synchronization
 import Timekeeping
 
-/// Reports Services that no node announces, with the label, object or endpoint at fault.
+/// Reports Services that no node announces, naming the label, object or endpoint that is the cause.
 ///
-/// Only the first member in alphabetical order reports, for the whole cluster. It waits for a second check, because objects
-/// that belong together are rarely created in one moment. Events expire after an hour, so a lasting state is reported again.
+/// The first member in alphabetical order reports for the whole cluster. It waits for a second check, because related
+/// objects are rarely created at the same time. Events expire after an hour, so a persistent problem is reported again.
 final class UnannouncedServices: Sendable {
   static let reason = EventReason.notAnnounced.rawValue
   private static let delay = Duration.seconds(5)
@@ -24,7 +24,7 @@ final class UnannouncedServices: Sendable {
   private struct Telling {
     var obstacle: AnnouncementObstacle
     var since: ContinuousClock.Instant
-    /// Nil until the second check.
+    /// The time of the last report, or nil before the second check.
     var at: ContinuousClock.Instant?
   }
 
@@ -35,7 +35,7 @@ final class UnannouncedServices: Sendable {
     self.logger = logger
   }
 
-  /// Notes the reason why no node announces a Service; nil when one does. Returns the delay until the next check.
+  /// Records why no node announces a Service, or nil if a node does. Returns the delay until the next check.
   func note(_ obstacle: AnnouncementObstacle?, of key: NamespacedName) -> Duration? {
     let now = time.now
     let (isDue, next) = told.withLock { told -> (Bool, Duration?) in

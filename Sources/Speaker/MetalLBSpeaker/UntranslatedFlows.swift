@@ -2,15 +2,16 @@ import FoundationEssentials
 import MetalLBAPI
 import NetworkAddresses
 
-/// Finds UDP flows to addresses of Services that the kernel of this node does not translate, in its connection table
-/// (`/proc/net/nf_conntrack`, where the kernel has that file).
+/// Finds UDP flows to Service addresses that this node's kernel does not translate, by reading the conntrack table in
+/// `/proc/net/nf_conntrack` if that file exists.
 ///
 /// ```
 /// ipv4 2 udp 17 25 src=192.0.2.7 dst=192.0.2.200 sport=5000 dport=514 [UNREPLIED] src=192.0.2.200 dst=192.0.2.7 sport=514 …
 /// ```
 ///
-/// The second half describes the replies. With kube-proxy's rules, they come from a Pod. When they come from the address
-/// itself, the flow began before kube-proxy had rules, and each further packet of the sender keeps the entry.
+/// The second half of an entry describes the replies. With kube-proxy's rules, they come from a Pod. If they come from
+/// the Service address itself, the flow started before kube-proxy had rules, and every further packet from the sender
+/// keeps the entry alive.
 enum UntranslatedFlows {
   /// The number of flows to list.
   private static let count = 10

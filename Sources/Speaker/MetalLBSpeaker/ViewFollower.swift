@@ -11,10 +11,10 @@ import NetworkAddresses
 import Synchronization
 import Timekeeping
 
-/// Keeps the ``SpeakerView`` up to date with the stores and the gossip.
+/// Keeps the ``SpeakerView`` up to date with the stores and gossip.
 ///
-/// A change of its sources rebuilds a part of the view, one part at a time. When the view differs, every Service is
-/// reconciled again. While the API server does not answer, the stores stay unchanged, and so do all announcements.
+/// When a source changes, the affected part of the view is rebuilt, one part at a time. If the view has changed, every
+/// Service is reconciled again. While the API server is unreachable, the stores and all announcements stay unchanged.
 final class ViewFollower: Sendable {
   enum Part: Hashable, Sendable {
     case configuration
@@ -37,7 +37,7 @@ final class ViewFollower: Sendable {
   private let metrics: SpeakerMetrics
   private let time: TimeSource
   private let logger: Logger
-  /// Gets every assessment of the configuration.
+  /// Receives every assessment of the configuration.
   private let check: ConfigurationCheck
   private let state = Mutex(State())
 
@@ -80,9 +80,9 @@ final class ViewFollower: Sendable {
     }
   }
 
-  /// Notes that a speaker has written a status object.
+  /// Records that a speaker has written a status object.
   ///
-  /// - Parameter label: the label of its node.
+  /// - Parameter label: The value of the object's node label.
   func noteWrite(by label: String) {
     let now = time.now
     let isNews = state.withLock { state in
@@ -97,7 +97,9 @@ final class ViewFollower: Sendable {
     _ = reconcile(.cluster, tell: tell)
   }
 
-  /// - Parameter tell: gets the view if it is new.
+  /// Rebuilds one part of the view.
+  ///
+  /// - Parameter tell: Called with the view if it has changed.
   func reconcile(_ part: Part, tell: (SpeakerView) -> Void) -> ReconcileResult {
     metrics.updates.increment()
     let (isNew, isWaiting) =
@@ -119,7 +121,7 @@ final class ViewFollower: Sendable {
       // The documentation of MetalLB mentions this text.
       logger.error(
         "failed to parse the configuration", metadata: [LogKey.problem: "\(problem)"])
-      // The controller reads no passwords.
+      // The controller does not read passwords, so the speaker reports problems with Secrets.
       guard [.secretNotFound, .invalidSecret].contains(problem.fault.reason) else { continue }
       recorder.record(
         .warning, reason: problem.fault.reason.rawValue, "\(problem)", on: problem.object.reference)
@@ -157,7 +159,7 @@ final class ViewFollower: Sendable {
         view = ClusterView(
           nodes: facts, members: SpeakerMembership.members(nodes: nodes, speakers: speakers))
       case .members(var metadata, let absentees, let outOfReach):
-        // Speakers out of reach have no metadata, like upstream's.
+        // Treat unreachable speakers like upstream speakers, which have no metadata.
         let running = SpeakerMembership.members(nodes: nodes, speakers: speakers)
         for name in running
         where outOfReach.contains(name) && metadata[name] == nil {
@@ -173,7 +175,7 @@ final class ViewFollower: Sendable {
         view.cutOff = state.lost.proven(now: now).subtracting([node])
       }
       view.nodeAddresses = nodeAddresses
-      // Without `ownership: Balanced`, tenures decide nothing, and must not cause a new view.
+      // Without `ownership: Balanced`, tenures have no effect and must not trigger a new view.
       if !balancesOwners { view.tenures = [:] }
       (state.cluster, state.addresses) = (view, addresses)
       let isNew = oldView != view || oldMemory != state.memory || oldAddresses != addresses
@@ -201,7 +203,7 @@ final class ViewFollower: Sendable {
 }
 
 extension ValidatedConfiguration {
-  /// Whether any advertisement wants `ownership: Balanced`.
+  /// Whether any advertisement sets `ownership: Balanced`.
   fileprivate var balancesOwners: Bool {
     pools.contains { $0.l2Advertisements.contains(where: \.isBalanced) }
   }

@@ -5,7 +5,7 @@ import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
 
-/// Answers about the sessions of this node and the routes of its routers.
+/// Responds to queries about this node's sessions and the routes advertised to its peers.
 extension BGPAdvertiser {
   func answer(
     _ question: SpeakerQuestion, about subject: QuestionSubject?, in view: SpeakerView,
@@ -30,7 +30,7 @@ extension SpeakerAnswer.Route {
 }
 
 extension SpeakerAnswer.SessionError {
-  /// Nil while nothing has failed.
+  /// Returns nil if the session has no failure to report.
   init?(_ status: PeerStatus) {
     guard let failure = status.explainingFailure else { return nil }
     switch failure {
@@ -48,7 +48,7 @@ extension SpeakerAnswer.SessionError {
   private init(_ notification: NotificationMessage) {
     let text: String
     switch (notification.code, notification.subcode) {
-    // RFC 4486 §4: address family, subsequent family and the limit.
+    // RFC 4486 §4: the data contains the AFI, the SAFI and the prefix limit.
     case (6, 1) where notification.data.count >= 7:
       let limit = notification.data[3..<7].reduce(0) { $0 << 8 | UInt32($1) }
       text = "\(limit)"

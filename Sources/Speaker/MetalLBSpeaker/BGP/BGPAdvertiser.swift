@@ -12,17 +12,17 @@ import Timekeeping
 /// Announces addresses to routers over BGP.
 ///
 /// ```
-///  frame ──▶ BGPServiceAnnouncer, BGPSessions ──▶ RouteAnnouncing ──▶ routers
+///  core  ──▶ BGPServiceAnnouncer, BGPSessions ──▶ RouteAnnouncing ──▶ routers
 ///                                                       │ reports, states
 ///        events, metrics, BGPSessionState  ◀── BGPSessionReporter
 ///                         ServiceBGPStatus ◀── BGPReachFollower
 /// ```
 ///
-/// Nothing here waits for a router: pending routes of a slow one stay in the engine.
+/// Nothing here blocks on a router. Routes that are pending for a slow router stay in the engine.
 struct BGPAdvertiser: Advertiser {
-  /// The time-out for the end of all sessions, with time for routers to move to other nodes.
+  /// The timeout for closing all sessions, including the time that routers need to shift traffic to other nodes.
   private static let endingTime = Duration.seconds(3)
-  /// The part of it for routers to move to other nodes.
+  /// The part of `endingTime` in which routers shift traffic to other nodes.
   private static let drainTime = Duration.milliseconds(2500)
 
   let protocolName = "bgp"
@@ -38,10 +38,12 @@ struct BGPAdvertiser: Advertiser {
   private let time: TimeSource
   private let firstPass = Gate()
 
+  /// Creates the advertiser and its components.
+  ///
   /// - Parameters:
-  ///   - paths: watches the paths to peers; nil without BFD.
-  ///   - connections: reads the TCP connections of this node.
-  ///   - networks: reads the networks of this node's links.
+  ///   - paths: The BFD daemon that monitors the paths to peers, or nil if BFD is not used.
+  ///   - connections: Returns this node's TCP connections.
+  ///   - networks: Returns the networks on this node's links.
   init(
     _ context: AdvertiserContext, speaker: any RouteAnnouncing, paths: BFDDaemon? = nil,
     connections: @escaping @Sendable () -> KernelConnections = { .present },
@@ -95,7 +97,7 @@ struct BGPAdvertiser: Advertiser {
     self.time = time
   }
 
-  /// Returns at once, as routes wait in the engine until there are sessions.
+  /// Returns immediately, because the engine holds routes until sessions are established.
   func waitUntilReady() {}
 
   func follow(_ view: SpeakerView) {
@@ -148,7 +150,8 @@ struct BGPAdvertiser: Advertiser {
     announcer.finish()
   }
 
-  /// Decides how sessions end. When only this node's own routes are to stay, the shared ones are withdrawn first.
+  /// Decides how to close the sessions. If only the routes unique to this node should remain, first withdraws the
+  /// routes that other nodes also announce.
   private func ending(_ cause: SpeakerEnding.Cause) async -> BGPShutdown {
     switch cause {
     case .uninstalled: return .goodbye

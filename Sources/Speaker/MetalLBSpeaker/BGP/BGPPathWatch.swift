@@ -6,12 +6,12 @@ import NetworkAddresses
 import ServiceLifecycle
 import Synchronization
 
-/// Watches the paths to peers with a BFD profile, and informs BGP when one breaks.
+/// Monitors the paths to peers that have a BFD profile, and notifies BGP when a path fails.
 ///
-/// BGP and BFD start at once and never wait for each other: some routers start BFD only with a BGP session, others start
-/// BGP only with a BFD session.
+/// BGP and BFD both start immediately and never wait for each other, because some routers start BFD only after the BGP
+/// session is up, and others do the opposite.
 final class BGPPathWatch: ServiceLifecycle.Service {
-  /// An element follows when a path came up or went down, or cannot be watched. For one consumer.
+  /// Yields an element when a path comes up, goes down or cannot be monitored. Supports a single consumer.
   let changes: AsyncStream<Void>
   private let change: AsyncStream<Void>.Continuation
   private let paths: BFDDaemon
@@ -32,7 +32,8 @@ final class BGPPathWatch: ServiceLifecycle.Service {
     (changes, change) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
   }
 
-  /// Watches the paths to the present peers. The address of an unnumbered peer is known once BGP has found it.
+  /// Updates the BFD sessions to match the current peers. An unnumbered peer is added once BGP has discovered its
+  /// address.
   func refresh() {
     let addresses = Dictionary(speaker.peers.map { ($0.name, $0.address) }) { first, _ in first }
     let watched = sessions.peers.compactMap { peer in
@@ -53,9 +54,9 @@ final class BGPPathWatch: ServiceLifecycle.Service {
     return paths.states.first { $0.key == key }?.state == .up ? "up" : "down"
   }
 
-  /// The local reason why this node cannot watch the path. Nil when it can, or need not.
+  /// Returns the local problem that prevents this node from monitoring the path to a peer, if any.
   ///
-  /// - Parameter isLasting: whether to leave out temporary reasons, such as an interface that is down.
+  /// - Parameter isLasting: Whether to ignore transient problems, such as an interface that is down.
   func problem(of peer: String, isLasting: Bool = false) -> String? {
     guard let key = key(of: peer), let state = paths.states.first(where: { $0.key == key }),
       !isLasting || state.takenPort != nil
@@ -67,8 +68,8 @@ final class BGPPathWatch: ServiceLifecycle.Service {
     state.withLock { $0.peers.first { $0.value.contains(peer) }?.key }
   }
 
-  /// Ends all BFD sessions with AdminDown. The BGP sessions must have ended before: otherwise, some routers drop the routes
-  /// that they keep for a restart.
+  /// Closes all BFD sessions with AdminDown. Close the BGP sessions first, or some routers will drop the routes that
+  /// they retain for graceful restart.
   func end() async { await paths.end(.adminDown) }
 
   func run() async throws {
@@ -88,7 +89,7 @@ final class BGPPathWatch: ServiceLifecycle.Service {
     for peer in state.withLock({ $0.peers[report.key] ?? [] }) {
       switch report.event {
       case .up: speaker.bfdChanged(peer: peer, to: .up)
-      // The other side disabled BFD, which is no fault of the path (RFC 5882 §4.2).
+      // The peer disabled BFD, which is not a path failure (RFC 5882 §4.2).
       case .down(.neighborAdministrativelyDown): break
       case .down(.detectionTimeExpired), .down(.echoFailed), .down(.neighborSignaledDown):
         speaker.bfdChanged(peer: peer, to: .down)
@@ -100,9 +101,9 @@ final class BGPPathWatch: ServiceLifecycle.Service {
 }
 
 extension SessionSettings {
-  /// Nil for a peer without a profile, and while its address is unknown.
+  /// Returns nil if the peer has no BFD profile or its address is not known yet.
   ///
-  /// - Parameter address: the address of an unnumbered peer.
+  /// - Parameter address: The discovered address of an unnumbered peer.
   init?(_ peer: ConfiguredPeer, address: IPAddress?) {
     guard let profile = peer.bfdProfile else { return nil }
     var interface: String?

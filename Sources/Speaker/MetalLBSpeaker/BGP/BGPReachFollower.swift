@@ -6,7 +6,8 @@ import MetalLBAPI
 import Synchronization
 import Timekeeping
 
-/// Computes the `ServiceBGPStatus` objects of this node: the peers that really have the routes of each Service.
+/// Computes this node's `ServiceBGPStatus` objects, which list the peers that have actually been sent the routes of
+/// each Service.
 final class BGPReachFollower: NodeStatusSource {
   /// The debounce interval for changes of many Services.
   private static let delay = Duration.milliseconds(100)
@@ -22,12 +23,12 @@ final class BGPReachFollower: NodeStatusSource {
   private let reach: Mutex<BGPReach>
   private let news = Mutex(News())
 
-  /// The Services to check next. A check of thousands would delay the sessions too much for each change.
+  /// The pending checks. Checking thousands of Services after every change would delay the sessions too much.
   private struct News {
     var services: Set<NamespacedName> = []
     /// The time of each change that may not have reached all routers yet.
     var changes: [NamespacedName: ContinuousClock.Instant] = [:]
-    /// Whether a router has caught up since the last check, which each one does after every batch of UPDATEs.
+    /// Whether a router has caught up since the last check. This happens after every batch of UPDATE messages.
     var hasRouterCaughtUp = false
     /// The time at which to check all Services, after a change of a session.
     var allDue: ContinuousClock.Instant?
@@ -47,7 +48,7 @@ final class BGPReachFollower: NodeStatusSource {
     reach = Mutex(BGPReach(start: time.now))
   }
 
-  /// Schedules a check after a session has changed, or a router has all changes.
+  /// Schedules a check after a session has changed state or a router has received all pending changes.
   func schedule(after event: PeerReport.Event) {
     let now = time.now
     news.withLock { news in
@@ -70,7 +71,8 @@ final class BGPReachFollower: NodeStatusSource {
     queue.add(Self.key, after: Self.delay)
   }
 
-  /// The time in which a router should have a change. A slower one is noticed with the next check of all Services.
+  /// The time within which a change is expected to reach a router. A slower router is picked up by the next check of
+  /// all Services.
   private static let slowness = Duration.seconds(5)
 
   private static let key = SingleKey("routes")
@@ -105,7 +107,7 @@ final class BGPReachFollower: NodeStatusSource {
       return (reach.update(found, of: services, now: now), reach.isWaiting(now: now))
     }
     for service in changed { statusQueue.add(service) }
-    // Routes that have just reached every peer need no check with each later change.
+    // Routes that have reached every peer do not need to be checked again after each later change.
     let arrived = changed.filter { present[RouteSource($0)]?.count == peers.count }
     news.withLock { news in
       for service in arrived where news.changes[service, default: now] < start {

@@ -10,12 +10,13 @@ import NetworkAddresses
 import Synchronization
 import Timekeeping
 
-/// Brings the routes of this node in line with the cluster, one Service at a time: the shell of ``BGPAnnouncements``.
+/// Reconciles this node's routes with the cluster, one Service at a time. This is the I/O layer around
+/// ``BGPAnnouncements``.
 final class BGPServiceAnnouncer: Sendable {
   private struct State {
     var announcements: BGPAnnouncements
     var isStopped = false
-    /// At the end of this process: the announced Services that other nodes announce, too.
+    /// The announced Services that other nodes also announce. Set during shutdown.
     var shared: Set<NamespacedName> = []
   }
 
@@ -49,10 +50,10 @@ final class BGPServiceAnnouncer: Sendable {
     state = Mutex(State(announcements: BGPAnnouncements(rules: rules)))
   }
 
-  /// The Services with routes, in no order.
+  /// The Services that have routes, in no particular order.
   var announced: [NamespacedName] { state.withLock { $0.announcements.announced } }
 
-  /// Nil before the first decision, and once the end has begun.
+  /// Whether this node announces the Service. Nil before the first decision and once shutdown has started.
   func isAnnounced(_ service: NamespacedName) -> Bool? {
     let (outcome, isStopped) = state.withLock { ($0.announcements[service], $0.isStopped) }
     guard !isStopped else { return nil }
@@ -60,7 +61,7 @@ final class BGPServiceAnnouncer: Sendable {
     return outcome.announcement != nil
   }
 
-  /// Takes a new view. The networks of links matter only with aggregates.
+  /// Applies a new view. The link networks are read only if the configuration has aggregates.
   func follow(_ view: SpeakerView) {
     guard view.configuration.hasAggregates else { return }
     let (own, networks) = (view.addresses[view.node] ?? [], networks())
@@ -77,7 +78,7 @@ final class BGPServiceAnnouncer: Sendable {
     let change = state.withLock { state -> BGPAnnouncements.Change? in
       guard !state.isStopped else { return nil }
       let change = state.announcements.reconcile(situation, cluster: cluster, now: now)
-      // This is done under the lock, so that no route is announced after the end has begun.
+      // Hold the lock so that no route is announced after shutdown has started.
       if change.isRouteChange {
         speaker.setRoutes(change.routes, of: RouteSource(situation.key))
       }
@@ -97,11 +98,11 @@ final class BGPServiceAnnouncer: Sendable {
     }
   }
 
-  // MARK: The end
+  // MARK: Shutdown
 
-  /// Announces nothing new. Existing routes stay until the sessions end.
+  /// Stops making new announcements. Existing routes remain until the sessions close.
   ///
-  /// - Parameter view: the last view that has this node as a member.
+  /// - Parameter view: The last view in which this node is a member.
   func leave(_ view: SpeakerView?) {
     state.withLock { $0.isStopped = true }
     guard let view,
@@ -115,7 +116,7 @@ final class BGPServiceAnnouncer: Sendable {
     state.withLock { $0.shared = Set(shared) }
   }
 
-  /// The Services whose routes may be withdrawn at the end, as other nodes announce them, too.
+  /// The Services whose routes may be withdrawn on shutdown because other nodes also announce them.
   var shared: Set<NamespacedName> { state.withLock(\.shared) }
 
   /// Asks routers to prefer other nodes for some Services.
@@ -131,7 +132,7 @@ final class BGPServiceAnnouncer: Sendable {
     for service in services { speaker.setRoutes([], of: RouteSource(service)) }
   }
 
-  /// Resets the metrics after the end of all sessions.
+  /// Resets the metrics after all sessions have closed.
   func finish() {
     for service in announced {
       let addresses = state.withLock { $0.announcements[service]?.announcement?.addresses ?? [] }
@@ -139,7 +140,7 @@ final class BGPServiceAnnouncer: Sendable {
     }
   }
 
-  /// Reports aggregates that are replaced by single addresses.
+  /// Reports aggregates that were replaced by host routes.
   private func tellDeclined(
     _ change: BGPAnnouncements.Change, _ situation: ServiceSituation, _ cluster: ClusterView
   ) {

@@ -12,7 +12,8 @@ import Timekeeping
 
 /// Reports the sessions of this node to users: in events on the BGPPeers, and in `BGPSessionState` objects.
 final class BGPSessionReporter: ServiceLifecycle.Service, NodeStatusSource {
-  /// A moment on both clocks, so that every conversion has the same result.
+  /// A point in time on both the monotonic and the wall clock, cached so that repeated conversions give the same
+  /// result.
   private struct Moment {
     var instant: ContinuousClock.Instant
     var timestamp: Timestamp
@@ -67,7 +68,7 @@ final class BGPSessionReporter: ServiceLifecycle.Service, NodeStatusSource {
     }
   }
 
-  /// Checks all sessions, as some may be new or gone.
+  /// Queues all sessions for a status update, including those that were added or removed.
   func refresh() {
     paths?.refresh()
     let subjects = Set(sessions.peers.map(\.subject))
@@ -100,7 +101,7 @@ final class BGPSessionReporter: ServiceLifecycle.Service, NodeStatusSource {
       (type, reason) = (.warning, .noNextHop)
       message =
         "node \"\(node)\" cannot advertise \(family) addresses to \(peer.seriesName): \(family.noNextHop)"
-    // ``ConfigurationCheck`` reports the second one.
+    // ``ConfigurationCheck`` reports `cannotAccept`.
     case .synchronized, .cannotAccept: return
     }
     recorder.record(type, reason: reason.rawValue, message, on: peer.source.reference)
@@ -128,7 +129,8 @@ final class BGPSessionReporter: ServiceLifecycle.Service, NodeStatusSource {
     return .contents(contents)
   }
 
-  /// All that users learn of a session. Its object has a part of it. For a new field, see ``SessionDetail``.
+  /// Returns the complete user-visible state of a session. The status object contains a subset. To add a field, see
+  /// ``SessionDetail``.
   func session(
     _ status: PeerStatus, _ routes: [AnnouncedRoute] = []
   ) -> SpeakerAnswer.Session {
@@ -164,14 +166,15 @@ final class BGPSessionReporter: ServiceLifecycle.Service, NodeStatusSource {
 }
 
 extension AddressFamily {
-  /// Why routes of the family are not announced, with the fix.
+  /// A message that explains why routes of this family are not advertised and how to fix it.
   var noNextHop: String {
     "the node has no \(self) address to use as the next hop: add an \(self) address to the interface that connects to the router"
   }
 }
 
 extension SessionState {
-  /// The state changes every second between attempts. One word for all of them avoids writes to the API server.
+  /// Whether a connection attempt is in progress. These states can change every second, so they are reported as one
+  /// state to avoid writes to the API server.
   fileprivate var isConnecting: Bool {
     switch self {
     case .connect, .active, .openSent, .openConfirm: true
@@ -196,7 +199,7 @@ extension ConfiguredPeer {
     }
   }
 
-  /// The label `peer` of metrics: `ADDRESS:PORT`, or the name of an interface.
+  /// The value of the `peer` metric label: `ADDRESS:PORT`, or the name of an interface.
   var seriesName: String {
     switch endpoint {
     case .address(.v4(let address)): "\(address):\(port)"

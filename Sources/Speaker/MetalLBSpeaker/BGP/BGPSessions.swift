@@ -5,11 +5,11 @@ import NetworkAddresses
 import Synchronization
 import Timekeeping
 
-/// Selects the peers of this node: those of the configuration whose selectors match its labels.
+/// Selects the configured peers whose node selectors match this node's labels.
 final class BGPSessions: Sendable {
   private struct State {
     var peers: [ConfiguredPeer] = []
-    /// It is chosen once, as another one would end every session.
+    /// The BGP identifier. It is chosen only once, because changing it would reset every session.
     var identifier: IPv4Address?
     /// Whether sessions may begin.
     var isOpen = false
@@ -27,7 +27,7 @@ final class BGPSessions: Sendable {
   var peers: [ConfiguredPeer] { state.withLock(\.peers) }
 
   func follow(_ view: SpeakerView) {
-    // Without a Node, no Service is announced. Sessions for all nodes stay.
+    // If the Node does not exist, no Service is announced, but sessions with peers that select all nodes remain.
     let labels = view.cluster.nodes[view.node]?.labels ?? [:]
     let peers = view.configuration.peers.filter { $0.selectsNode(labels: labels) }
     speaker.setAddressMobility(
@@ -44,10 +44,10 @@ final class BGPSessions: Sendable {
     hasView.open()
   }
 
-  /// Returns once ``peers`` are those of a view.
+  /// Waits until ``peers`` has been set from a view.
   func waitForView() async throws { try await hasView.wait() }
 
-  /// Starts the sessions, once no other program has sessions for this node.
+  /// Starts the sessions. Call this once no other process has sessions for this node.
   func open() {
     state.withLock { state in
       state.isOpen = true
@@ -55,7 +55,7 @@ final class BGPSessions: Sendable {
     }
   }
 
-  /// Called under the lock, so that the last call has the newest state.
+  /// Passes the peers to the backend. Call this with the lock held, so that the last call has the latest state.
   private func tell(_ state: State) {
     guard state.isOpen, let identifier = state.identifier else { return }
     speaker.setPeers(state.peers, identifier: identifier)

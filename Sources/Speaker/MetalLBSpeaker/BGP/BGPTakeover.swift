@@ -10,15 +10,16 @@ import NetworkAddresses
 import ServiceLifecycle
 import Timekeeping
 
-/// Ends the announcements of frr-k8s for this node, left over from another speaker, before this one has sessions of its own.
+/// Removes the frr-k8s announcements that a previous speaker left for this node, before this speaker opens its own
+/// sessions.
 ///
-/// Routers take two programs with one address for one that restarts again and again. Each speaker does this only for its own
-/// node, so the other nodes announce meanwhile.
+/// To a router, two processes with the same address look like one peer that restarts constantly. Each speaker does this
+/// only for its own node, so the other nodes keep announcing in the meantime.
 struct BGPTakeover: ServiceLifecycle.Service {
-  /// The time-out for frr-k8s, which takes 3 to 5 s to follow its objects.
+  /// How long to wait for frr-k8s, which takes 3 to 5 seconds to apply changes to its objects.
   private static let timeout = Duration.seconds(20)
   private static let pollInterval = Duration.milliseconds(100)
-  /// The time for an answer of the API server. A longer delay of the sessions would be worse than two speakers.
+  /// The timeout for the API requests. Delaying the sessions any longer would be worse than having two speakers.
   private static let answerTime = Duration.seconds(5)
 
   let node: String
@@ -69,7 +70,7 @@ struct BGPTakeover: ServiceLifecycle.Service {
     }
   }
 
-  /// Returns once no program of this node has a connection to a peer.
+  /// Waits until no process on this node has a connection to a peer, or until the timeout expires.
   private func waitForSilence() async throws {
     try await sessions.waitForView()
     let end = time.now + Self.timeout

@@ -1,9 +1,9 @@
 import LinuxNetwork
 import NetworkAddresses
 
-/// The networks of this node's links, as the kernel has them now.
+/// Reads the current networks on this node's links from the kernel.
 enum LinkNetworks {
-  /// Empty when they cannot be read.
+  /// The current networks, or an empty array if they cannot be read.
   static var present: [CIDRBlock] {
     ((try? NetworkInterface.all()) ?? []).flatMap(\.addresses)
       .compactMap { CIDRBlock($0.address, prefixLength: $0.prefixLength) }

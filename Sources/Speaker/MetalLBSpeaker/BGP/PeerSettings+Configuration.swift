@@ -4,9 +4,9 @@ import ClusterConfiguration
 import NetworkAddresses
 
 extension PeerSettings {
-  /// The peer as a node sees it.
+  /// Creates the settings that a node uses for a configured peer.
   ///
-  /// - Parameter identifier: of the node, for peers that name none.
+  /// - Parameter identifier: The node's BGP identifier, used if the peer does not configure one.
   init(_ peer: ConfiguredPeer, identifier: IPv4Address) {
     let endpoint: Endpoint =
       switch peer.endpoint {

@@ -4,31 +4,31 @@ import ClusterConfiguration
 import NetworkAddresses
 import ServiceLifecycle
 
-/// The BGP implementation of this node: the speaker itself, or FRR. Calls that do not wait for an answer return at once.
+/// The BGP backend of this node, which is either the native implementation or FRR. Synchronous methods do not block.
 protocol RouteAnnouncing: ServiceLifecycle.Service {
-  /// The events of peers. For one consumer.
+  /// The peer events. Supports a single consumer.
   var reports: AsyncStream<PeerReport> { get }
-  /// All peers as they are now.
+  /// The current status of all peers.
   var peers: [PeerStatus] { get }
   /// Replaces all peers of this node.
   ///
-  /// - Parameter identifier: of the node, for peers that name none.
+  /// - Parameter identifier: The node's BGP identifier, used for peers that do not configure one.
   func setPeers(_ peers: [ConfiguredPeer], identifier: IPv4Address)
   /// Sets which addresses belong to this node and which may move, for the choice of next hops.
   func setAddressMobility(_ mobility: AddressMobility)
   /// Replaces all routes of a Service.
   func setRoutes(_ announcements: [RouteAnnouncement], of source: RouteSource)
-  /// The path to a peer broke, or carries packets again.
+  /// Reports that the path to a peer has failed or recovered.
   func bfdChanged(peer: String, to change: PathChange)
-  /// Notes that the routes of every Service are known.
+  /// Signals that the routes of every Service have been set.
   func completeInitialRoutes()
   /// The peers that have at least one route of each Service.
   func peers(announcing sources: [RouteSource]) async -> [RouteSource: Set<String>]
-  /// The routes that each peer has, by its name.
+  /// Returns the routes advertised to each peer, keyed by peer name.
   func announcedRoutes() async -> [String: [AnnouncedRoute]]
-  /// Returns when all sessions have ended, or the time is up.
+  /// Closes all sessions, and returns when they have closed or the timeout expires.
   func end(_ ending: BGPShutdown, within duration: Duration) async
-  /// The parts of a valid configuration that are not in force here.
+  /// The parts of a valid configuration that are not applied on this node.
   var problems: [ConfigurationProblem] { get }
   /// Whether frr-k8s writes the `BGPSessionState` objects of this node.
   var hasSessionStates: Bool { get }

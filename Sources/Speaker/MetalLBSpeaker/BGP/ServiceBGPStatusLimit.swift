@@ -10,7 +10,7 @@ import Timekeeping
 final class ServiceBGPStatusLimit: Sendable {
   static let limit = 20_000
 
-  /// The time for which a count is valid. Objects that this speaker creates meanwhile are added.
+  /// How long a count is cached. Objects that this speaker creates in the meantime are added to it.
   private static let life = Duration.seconds(10)
 
   private struct State {
@@ -32,7 +32,7 @@ final class ServiceBGPStatusLimit: Sendable {
     self.logger = logger
   }
 
-  /// Reads one object, and the number of remaining ones.
+  /// Counts the objects by listing one and reading `remainingItemCount`.
   private func count() async throws -> Int {
     var request = APIRequest(.get, ServiceBGPStatus.resource.path(namespace: namespace))
     request.addQuery("limit", "1")
@@ -41,7 +41,7 @@ final class ServiceBGPStatusLimit: Sendable {
       + Int(page["metadata"]?["remainingItemCount"]?.integerValue ?? 0)
   }
 
-  /// Whether one more object may be created. If so, it counts from now on.
+  /// Returns whether one more object may be created and, if so, counts it.
   func takesOneMore() async throws -> Bool {
     let now = time.now
     if state.withLock({ state in state.end.map { now >= $0 } ?? true }) {

@@ -3,8 +3,8 @@ import ClusterConfiguration
 import NetworkAddresses
 import Synchronization
 
-/// The passwords of present sessions. A session keeps its password when the Secret changes, as the router may get the new one
-/// at another time.
+/// Tracks the passwords of established sessions. A session keeps its password when the Secret changes, because the
+/// router may be updated at a different time.
 final class SessionPasswords: Sendable {
   private struct Beginning {
     var time: ContinuousClock.Instant
@@ -13,8 +13,8 @@ final class SessionPasswords: Sendable {
 
   private let beginnings = Mutex<[String: Beginning]>([:])
 
-  /// `["password"]` while a session still has an older password; else nil. The first call has to come when the session is
-  /// established.
+  /// Returns `["password"]` while a session still uses an older password, and nil otherwise. The first call must be
+  /// made when the session is established.
   func pending(_ status: PeerStatus, _ peer: ConfiguredPeer) -> [String]? {
     beginnings.withLock { beginnings in
       guard status.state == .established else {

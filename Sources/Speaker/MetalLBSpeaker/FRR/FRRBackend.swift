@@ -11,7 +11,7 @@ import ServiceLifecycle
 import Synchronization
 import Timekeeping
 
-/// Speaks BGP through FRR: collects peers and routes, and applies them as one configuration.
+/// A BGP backend that collects peers and routes and applies them to FRR as one configuration.
 ///
 /// ```
 /// peers, routes, extras ──▶ IntegratedConfiguration ──▶ FRRHost ──▶ FRR ──▶ routers
@@ -19,21 +19,21 @@ import Timekeeping
 ///                   reports, peers ◀── FRRSessionBook ◀──────┘ sessions
 /// ```
 ///
-/// FRR keeps its configuration while there is no speaker. So a new speaker waits until its first configuration is complete, and
-/// sessions stay.
+/// FRR keeps its configuration while no speaker is running. A new speaker therefore waits until its first configuration
+/// is complete before applying it, so that sessions stay up.
 final class FRRBackend: RouteAnnouncing {
-  /// The interval at which a refused configuration is tried again, as another object may have been at fault.
+  /// The retry interval for a rejected configuration. The rejection may have been caused by another object.
   private static let refusalDelay = Duration.seconds(30)
-  /// The interval at which FRR is tried again when it does not answer.
+  /// The retry interval when FRR does not respond.
   private static let silenceDelay = Duration.seconds(1)
-  /// The same after a long time without an answer, as each attempt starts a program.
+  /// The retry interval when FRR has not responded for a long time. It is longer because each attempt starts a process.
   private static let longSilenceDelay = Duration.seconds(10)
-  /// The time in which FRR may start before its silence is reported.
+  /// How long FRR may take to start before its failure to respond is reported.
   private static let startTimeout = Duration.seconds(30)
 
   private struct State {
     var peers: [ConfiguredPeer] = []
-    /// Whether the peers are known. Without them, FRR would end its sessions.
+    /// Whether the peers have been set. A configuration without them would make FRR close its sessions.
     var hasPeers = false
     var identifier: IPv4Address?
     var routes: [RouteSource: [RouteAnnouncement]] = [:]
@@ -44,7 +44,7 @@ final class FRRBackend: RouteAnnouncing {
     var held = HeldRoutes()
     var book = FRRSessionBook()
     var problems: [ConfigurationProblem] = []
-    /// The time of the last configuration.
+    /// The time of the last attempt to apply a configuration.
     var lastTime: ContinuousClock.Instant?
     var silentSince: ContinuousClock.Instant?
   }
@@ -57,7 +57,7 @@ final class FRRBackend: RouteAnnouncing {
   private let informers: ConfigurationInformers
   private let extrasObject: ConfigurationObject
   private let news: FRRNews
-  /// Reads the problems again after a change.
+  /// The check to schedule when the problems change.
   private let check: ConfigurationCheck
   private let time: TimeSource
   private let logger: Logger
@@ -95,7 +95,7 @@ final class FRRBackend: RouteAnnouncing {
   func setPeers(_ peers: [ConfiguredPeer], identifier: IPv4Address) {
     state.withLock { state in
       (state.peers, state.hasPeers) = (peers, true)
-      // Another object may set an identifier, too, and frr-k8s refuses all objects when two differ.
+      // Another object may also set an identifier, and frr-k8s rejects all objects if two identifiers differ.
       state.identifier = host.keeper == .frr ? identifier : nil
     }
     lookAtSessions()
@@ -112,7 +112,7 @@ final class FRRBackend: RouteAnnouncing {
     schedule()
   }
 
-  /// FRR watches the paths itself.
+  /// Does nothing, because FRR runs BFD itself.
   func bfdChanged(peer: String, to change: PathChange) {}
 
   /// The configured routes, without next hops, which FRR chooses.
@@ -143,7 +143,7 @@ final class FRRBackend: RouteAnnouncing {
     let state = state.withLock { $0 }
     let established = Set(
       state.book.peers.filter { $0.state == .established }.map(\.name))
-    // While the sessions are unknown, all peers count that should have the routes.
+    // While the session states are unknown, include every peer that should have the routes.
     let peers =
       host.sessions == nil ? state.peers : state.peers.filter { established.contains($0.name) }
     return Dictionary(
@@ -156,7 +156,7 @@ final class FRRBackend: RouteAnnouncing {
   }
 
   func end(_ ending: BGPShutdown, within duration: Duration) async {
-    // FRR keeps announcing, and the next speaker adopts it.
+    // On a restart, FRR keeps announcing and the next speaker takes over its configuration.
     guard ending != .restart else { return }
     state.withLock { $0.ending = ending }
     queue.add(Self.key)
@@ -278,7 +278,7 @@ final class FRRBackend: RouteAnnouncing {
   }
 
   private func problem(_ text: String, extras: String) -> ConfigurationProblem {
-    // Only the extras come from a user.
+    // The extras are the only part of the configuration that a user writes directly.
     let isTheirs = host.keeper == .frr && extras.contains { !$0.isWhitespace }
     return ConfigurationProblem(
       object: isTheirs ? extrasObject : host.subject,

@@ -8,7 +8,7 @@ import Timekeeping
 
 /// FRR in the speaker's Pod, with a reloader that shares a directory with the speaker.
 final class FRRContainer: FRRHost {
-  /// The interval at which the reloader's report is read. inotify would need a thread.
+  /// The polling interval for the reloader's report. Using inotify would require a thread.
   private static let interval = Duration.milliseconds(500)
 
   let keeper = IntegratedConfiguration.Keeper.frr
@@ -31,7 +31,7 @@ final class FRRContainer: FRRHost {
 
   var sessions: [FRRSessionState]? { report.withLock { $0 } }
 
-  /// Returns at once. FRR may start later than the speaker: then the first configurations fail, and are repeated.
+  /// Returns immediately. If FRR starts later than the speaker, the first configurations fail and are retried.
   func waitUntilReady() {}
 
   func run(_ changes: AsyncStream<FRRChange>.Continuation) async throws {

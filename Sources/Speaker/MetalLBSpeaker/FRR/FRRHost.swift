@@ -2,24 +2,24 @@ import ClusterConfiguration
 import FRR
 import FRRControl
 
-/// The FRR of this node, and the way to configure it.
+/// An interface for configuring the FRR instance on this node.
 protocol FRRHost: Sendable {
   typealias Outcome = FRRHandover.Outcome
 
   var keeper: IntegratedConfiguration.Keeper { get }
-  /// The shortest time between two configurations. Changes meanwhile are collected.
+  /// The minimum interval between two configurations. Changes in between are batched.
   var pace: Duration { get }
-  /// The time in which an accepted configuration may still be refused.
+  /// How long after being accepted a configuration may still be rejected.
   var judgementTime: Duration { get }
-  /// The object to name in problems that no other object causes.
+  /// The object to report problems against if no other object caused them.
   var subject: ConfigurationObject { get }
   /// The state of the sessions. Nil where it is unknown.
   var sessions: [FRRSessionState]? { get }
 
-  /// Returns once a configuration can be taken.
+  /// Waits until a configuration can be applied.
   func waitUntilReady() async throws
 
-  /// Follows FRR until graceful shutdown, and reports its changes.
+  /// Monitors FRR and reports its changes until graceful shutdown.
   func run(_ changes: AsyncStream<FRRChange>.Continuation) async throws
 
   /// Applies a configuration. Returns once the outcome is known.
@@ -33,6 +33,6 @@ protocol FRRHost: Sendable {
 enum FRRChange: Sendable {
   /// ``FRRHost/sessions`` may have changed.
   case sessions
-  /// FRR may have lost the last configuration, or changed its verdict about it.
+  /// FRR may have lost the last configuration, or may have accepted or rejected it since.
   case configuration
 }

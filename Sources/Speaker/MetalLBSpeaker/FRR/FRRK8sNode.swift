@@ -11,7 +11,8 @@ import ServiceLifecycle
 import Synchronization
 import Timekeeping
 
-/// frr-k8s on this node, which takes its configuration from `FRRConfiguration` objects. One of them is the speaker's.
+/// The frr-k8s instance on this node, which is configured through `FRRConfiguration` objects. The speaker writes one of
+/// these objects.
 ///
 /// ```
 /// IntegratedConfiguration ──▶ FRRConfiguration metallb-NODE ──▶ frr-k8s ──▶ FRR
@@ -19,20 +20,20 @@ import Timekeeping
 ///                    sessions ◀── BGPSessionState ◀────────────────┘
 /// ```
 ///
-/// frr-k8s merges all objects for a node, and accepts none of them while one has a fault. So a refusal may be about an object
-/// of another author.
+/// frr-k8s merges all objects for a node and rejects all of them if one is invalid. A rejection may therefore be caused
+/// by an object that the speaker did not write.
 final class FRRK8sNode: FRRHost {
-  /// The written object, and the server's version of it: the server adds defaults, and drops fields that its schema
-  /// lacks.
+  /// The spec as it was written and as the API server stored it. The server adds defaults and prunes fields that are
+  /// not in its schema.
   private struct Written {
     var wanted: FRRConfiguration.Spec
     var stored: FRRConfiguration.Spec?
   }
 
   let keeper = IntegratedConfiguration.Keeper.frrK8s
-  /// frr-k8s itself collects changes for 3 s, so more frequent writes are useless.
+  /// frr-k8s batches changes for 3 seconds, so writing more often would have no effect.
   let pace = Duration.seconds(1)
-  /// frr-k8s reads an object after up to 3 s, and reports a fault within 3 s more.
+  /// frr-k8s takes up to 3 seconds to read an object, and up to 3 more seconds to report an error.
   let judgementTime = Duration.seconds(6)
   let subject: ConfigurationObject
   private let name: NamespacedName
@@ -113,7 +114,7 @@ final class FRRK8sNode: FRRHost {
       hostname: labels?["kubernetes.io/hostname"] ?? node, passwords: passwords)
     let live = configurations.store[name]
     let held = live.flatMap { self.held(by: $0) }
-    // The complaint may still be about the previous content. Then another one follows.
+    // The error may still refer to the previous content, in which case another update will follow.
     let complaint = nodeStates.store.values.first?.complaint
     let choice = choice.withLock {
       $0.choose(spec, held: held, complaint: complaint, now: time.now)
@@ -134,12 +135,12 @@ final class FRRK8sNode: FRRHost {
     }
   }
 
-  /// The written specification, if the live object is the server's version of it.
+  /// Returns the spec as it was written if the live object is the stored form of it, and the live spec otherwise.
   private func held(by live: FRRConfiguration) -> FRRConfiguration.Spec? {
     written.withLock { $0.flatMap { $0.stored == live.spec ? $0.wanted : nil } } ?? live.spec
   }
 
-  /// Adopts an existing object of this name.
+  /// Creates the object, or updates an existing object with the same name.
   private func write(_ spec: FRRConfiguration.Spec, over live: FRRConfiguration?) async throws {
     // The operator finds the object by this label.
     let labels = [StatusLabel.node: StatusLabel.value(ofNode: node)]
@@ -157,7 +158,7 @@ final class FRRK8sNode: FRRHost {
     written.withLock { $0 = Written(wanted: spec, stored: stored.spec) }
   }
 
-  /// The last object that was accepted stays where it is.
+  /// Converts a failed write to an outcome. The last accepted object remains in place.
   static func outcome(of error: KubernetesError, namespace: String) throws -> Outcome {
     switch error.failure {
     case .forbidden, .invalid, .badRequest:
@@ -174,7 +175,7 @@ final class FRRK8sNode: FRRHost {
 }
 
 extension FRRNodeState {
-  /// The complaint of frr-k8s about the objects for its node. Nil when it takes them.
+  /// The error that frr-k8s reports for this node's objects, or nil if it accepted them.
   fileprivate var complaint: String? {
     if let conversion = status?.lastConversionResult, !conversion.isEmpty, conversion != "success" {
       return conversion.replacing("failed: ", with: "")

@@ -6,13 +6,13 @@ import Synchronization
 
 /// Reports in events on Services why FRR does not announce their routes.
 final class FRRNews: Sendable {
-  /// The number of Services that get an event for the same reason.
+  /// The maximum number of Services that get an event with the same message.
   private static let limit = 20
 
   private let node: String
   private let recorder: EventRecorder
   private let services: Store<KubernetesAPI.Service>
-  /// The last message, and the Services that have it.
+  /// The last message and the Services for which it was reported.
   private let told = Mutex<(message: String, services: Set<RouteSource>)>(("", []))
 
   init(node: String, services: Store<KubernetesAPI.Service>, recorder: EventRecorder) {

@@ -1,12 +1,12 @@
 import BGP
 
-/// The routes that FRR announces. FRR may refuse a configuration some time after it was written, and then keeps the previous
-/// one.
+/// Tracks the routes that FRR announces. FRR may reject a configuration some time after it was written, in which case
+/// it keeps the previous one.
 struct HeldRoutes: Sendable {
   typealias Routes = [RouteSource: [RouteAnnouncement]]
 
   private(set) var routes: Routes = [:]
-  /// The last routes that FRR has not refused in time.
+  /// The last routes that FRR did not reject before their deadline.
   private var proven: Routes = [:]
   /// The time at which ``routes`` count as accepted.
   private var judgement: ContinuousClock.Instant?
@@ -18,7 +18,7 @@ struct HeldRoutes: Sendable {
     judgement = now + judgementTime
   }
 
-  /// Returns to the last accepted routes after a refusal.
+  /// Reverts to the last accepted routes after a rejection.
   mutating func refuse(now: ContinuousClock.Instant) {
     settle(now)
     routes = proven

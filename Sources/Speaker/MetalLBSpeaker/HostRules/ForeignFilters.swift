@@ -3,13 +3,14 @@ import LinuxNetwork
 import MetalLBAPI
 import NetworkAddresses
 
-/// Finds what other programs on this node have in nftables, also by way of iptables, that may drop packets to a Service: Docker, for
-/// one, forwards only what it knows.
+/// Finds nftables rules from other software on this node, including rules added through iptables, that may drop packets
+/// to a Service. Docker, for example, forwards only its own traffic.
 enum ForeignFilters {
   /// The number of chains to list.
   private static let limit = 5
 
-  /// Nil if there are none, or the speaker may not look: that takes NET_ADMIN.
+  /// Returns the filters that may affect the addresses. Returns nil if there are none or the speaker lacks the
+  /// NET_ADMIN capability.
   static func present(on addresses: [IPAddress]) async -> [SpeakerAnswer.Filter]? {
     let chains = try? await NetworkThread.run(name: "nftables") {
       try NetfilterSocket().droppingChains()
@@ -18,7 +19,8 @@ enum ForeignFilters {
     return filters.isEmpty ? nil : Array(filters.prefix(limit))
   }
 
-  /// Lines for a support case: all chains that drop packets, then the contents of our own table.
+  /// Returns diagnostic output that lists all chains that drop packets, followed by the contents of MetalLB's own
+  /// table.
   static func allRules() async -> [String] {
     do {
       return try await NetworkThread.run(name: "nftables") {
@@ -50,7 +52,8 @@ enum ForeignFilters {
     return filters
   }
 
-  /// kube-proxy drops what `loadBalancerSourceRanges` exclude.
+  /// Whether the chain belongs to MetalLB or kube-proxy. kube-proxy drops the traffic that `loadBalancerSourceRanges`
+  /// excludes.
   private static func isKnown(_ chain: DroppingChain) -> Bool {
     [HostTable.name, "kube-proxy"].contains(chain.table) || chain.name.hasPrefix("KUBE-")
   }

@@ -11,18 +11,21 @@ import ServiceLifecycle
 import Synchronization
 import Timekeeping
 
-/// Keeps this node's nftables table in line with the Services that the node announces: the shell of ``HostRules``.
+/// Reconciles this node's nftables table with the Services that the node announces. This is the I/O layer around
+/// ``HostRules``.
 ///
-/// Twice a second, it also looks whether the table is still there, and renews some elements. The kernel tells of changes, too,
-/// but only together with all that kube-proxy writes.
+/// Twice a second, it also checks that the table still exists and refreshes some elements. The kernel can send change
+/// notifications, but they would include everything that kube-proxy writes.
 final class HostRulesKeeper: ServiceLifecycle.Service {
   private static let key = SingleKey("hostRules")
-  /// The interval at which kube-proxy is asked for its mode, which changes with a restart.
+  /// The polling interval for kube-proxy's mode, which can change when kube-proxy restarts.
   private static let modeInterval = Duration.seconds(10)
-  /// The time for a first answer of kube-proxy, which starts together with the speaker after a boot.
+  /// How long to wait for the first response from kube-proxy, which starts at the same time as the speaker after a
+  /// boot.
   private static let modeTimeout = Duration.seconds(30)
   private static let retryInterval = Duration.seconds(10)
-  /// The time in which advertisers answer for all Services. One that hangs does not keep the rules of the others back.
+  /// How long to wait for the advertisers' first pass, so that an advertiser that hangs does not delay the rules for
+  /// the others.
   private static let firstPassTimeout = Duration.seconds(20)
 
   private let node: String
@@ -34,9 +37,9 @@ final class HostRulesKeeper: ServiceLifecycle.Service {
   private let recorder: EventRecorder
   private let time: TimeSource
   private let logger: Logger
-  /// The network namespace of the node; nil for that of the process.
+  /// The node's network namespace, or nil to use the namespace of the process.
   private let namespace: NetworkNamespace?
-  /// Asks kube-proxy for its mode.
+  /// Queries kube-proxy for its mode.
   private let askMode: @Sendable () async -> String?
   private let ending: SpeakerEnding
   private let queue: WorkQueue<SingleKey>
@@ -47,11 +50,11 @@ final class HostRulesKeeper: ServiceLifecycle.Service {
     var table = HostTable()
     /// The generation of nftables after the last transaction of this process. Nil before the first one.
     var generation: UInt32?
-    /// This process or the one before it may have left a table.
+    /// Whether this process or its predecessor may have created a table.
     var hasTable = true
     var obstacle: HostRulesObstacle?
     var mode: String?
-    /// When kube-proxy is asked next, and until when its silence means nothing.
+    /// The time of the next query to kube-proxy. Until `modeDeadline`, a missing response is not an error.
     var nextQuestion: ContinuousClock.Instant
     var modeDeadline: ContinuousClock.Instant
   }
@@ -80,7 +83,7 @@ final class HostRulesKeeper: ServiceLifecycle.Service {
     for lane in lanes { lane.onAnswer { [self] in note($0) } }
   }
 
-  /// What `hostRules` promise and this node lacks.
+  /// Warnings about the `hostRules` features that are unavailable on this node.
   var warnings: [ConfigurationWarning] {
     guard let obstacle = state.withLock(\.obstacle) else { return [] }
     let object = ObjectReference(apiVersion: "metallb.io/v1beta1", kind: "MetalLB", name: "metallb")
@@ -91,8 +94,8 @@ final class HostRulesKeeper: ServiceLifecycle.Service {
     ]
   }
 
-  /// Works until graceful shutdown. The table stays for the next speaker; one that leaves for good, or whose
-  /// successor has no host rules, removes it.
+  /// Runs until graceful shutdown. The table is left in place for the next speaker, unless this speaker is shutting
+  /// down permanently or its successor has host rules disabled.
   func run() async throws {
     let controller = Controller(
       name: "hostRules", queue: queue, logger: logger,
@@ -150,7 +153,8 @@ final class HostRulesKeeper: ServiceLifecycle.Service {
     case wait
   }
 
-  /// Whether kube-proxy works together with the rules. Once it has answered, its silence means nothing.
+  /// Determines whether kube-proxy's mode is compatible with the rules. If kube-proxy stops responding, the last known
+  /// mode is used.
   private func proxyVerdict() async -> ProxyVerdict {
     if state.withLock({ time.now >= $0.nextQuestion }) {
       let mode = await askMode()
@@ -168,7 +172,8 @@ final class HostRulesKeeper: ServiceLifecycle.Service {
     }
   }
 
-  /// Runs on a thread that may block: the first transaction may have tens of thousands of elements.
+  /// Updates the kernel's table. Call this on a thread that may block, because the first transaction can have tens of
+  /// thousands of elements.
   private func bringInLine() throws(LinuxError) {
     let socket = try NetfilterSocket()
     let generation = try socket.generation()
@@ -185,12 +190,13 @@ final class HostRulesKeeper: ServiceLifecycle.Service {
     }
     let change = state.withLock { $0.rules.change(now: time.now) }
     if !change.isEmpty { try socket.commit(table.transaction(change)) }
-    // Another program may have written between the two, which the next look finds out.
+    // If another process wrote between reading the generation and committing, the next check detects it.
     state.withLock { $0.generation = change.isEmpty ? generation : generation &+ 1 }
     forgetUnanswered(socket)
   }
 
-  /// Without this, clients that began before the rules, and send on, would stay without an answer.
+  /// Deletes stale conntrack entries. Otherwise, clients that started before the rules existed and keep sending would
+  /// never get a reply.
   private func forgetUnanswered(_ socket: borrowing NetfilterSocket) {
     guard state.withLock({ $0.rules.isSearchDue(now: time.now) }) else { return }
     do {
@@ -215,7 +221,7 @@ final class HostRulesKeeper: ServiceLifecycle.Service {
       }
       return (state.generation == nil, state.table.refuses)
     }
-    // An element may have gone before its renewal. Then the whole table is written.
+    // An element may have expired before it was refreshed, in which case the whole table is rewritten.
     if !isFirst || error.isUnsupported && refuses { return .requeue(after: .zero) }
     note(HostRulesObstacle(error))
     return .requeue(after: Self.retryInterval)
@@ -234,7 +240,7 @@ final class HostRulesKeeper: ServiceLifecycle.Service {
     try await NetworkThread.run(name: "nftables", in: namespace, body)
   }
 
-  // MARK: News
+  // MARK: Reporting
 
   private func note(_ obstacle: HostRulesObstacle?) {
     let isNew = state.withLock { state in
@@ -267,7 +273,7 @@ final class HostRulesKeeper: ServiceLifecycle.Service {
 }
 
 extension HostRuleElement {
-  /// What would answer a connection.
+  /// Creates the element that would allow a reply to the connection.
   init?(_ connection: UnansweredConnection) {
     guard let address = IPAddress(bytes: connection.destination) else { return nil }
     if connection.isEcho {

@@ -1,13 +1,14 @@
 import LinuxNetwork
 
-/// Why this node has no host rules, or not all of them.
+/// The reason why host rules are inactive or only partially active on this node.
 enum HostRulesObstacle: Sendable, Hashable {
-  /// kube-proxy translates connections only behind the place of these rules, which would refuse them all.
+  /// In IPVS mode, kube-proxy translates connections only after these rules have run, so the rules would reject all of
+  /// them.
   case ipvs
-  /// Another program does kube-proxy's work, and it is unknown when.
+  /// Another implementation replaces kube-proxy, and it is unknown at which hook it translates connections.
   case unknownProxy
   case noRight
-  /// The kernel cannot refuse packets before they are routed.
+  /// The kernel cannot reject packets before routing.
   case pingOnly
   case kernel(LinuxError)
 

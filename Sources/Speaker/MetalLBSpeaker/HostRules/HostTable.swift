@@ -9,25 +9,25 @@ import NetworkAddresses
 ///             -150  echo      drops echo requests to announced addresses without a working Service
 ///             -105  answer    translates the others to this node, which answers them
 ///             -100  kube-proxy translates connections to Services
-///              -95  refuse    refuses new connections that still have an announced address, and a port that no Service has
+///              -95  refuse    rejects new connections that still have an announced address and a port that no Service has
 /// ```
 ///
-/// The same chains exist for packets of the node's own processes. So a connection that kube-proxy has translated is never
-/// refused, whatever the sets say, nor is one that is open already. An address that the kernel itself has, as with kube-proxy
-/// in IPVS mode, is left alone.
+/// The same chains exist for locally generated packets. A connection that kube-proxy has translated or that is already
+/// established is never rejected, regardless of the contents of the sets. Addresses that are assigned to the node
+/// itself, as with kube-proxy in IPVS mode, are ignored.
 package struct HostTable: Sendable {
   package static let name = "metallb"
 
-  /// Kernels before 5.9 cannot refuse packets before they are routed. Then the table only answers ping, and not where a Service
-  /// restricts its clients.
+  /// Whether the table rejects connections to closed ports. Kernels before 5.9 cannot reject packets before routing. On
+  /// those kernels the table only answers ping, and only for Services that do not restrict their clients.
   var refuses = true
 
   package init() {}
 
-  /// The number of rules in the kernel while the table is whole.
+  /// The number of rules in the kernel when the table is intact.
   var ruleCount: Int { rules.count }
 
-  /// Brings the kernel's table in line.
+  /// Returns the transaction that applies a change to the kernel's table.
   package func transaction(_ change: HostRuleChange) -> NetfilterTransaction {
     var transaction = NetfilterTransaction(table: Self.name)
     if change.isWhole {
@@ -85,7 +85,7 @@ package struct HostTable: Sendable {
   // MARK: Sets
 
   private enum SetKind: String, CaseIterable {
-    /// Exceptions come first in a transaction, and live longer.
+    /// Exceptions come first in a transaction and have a longer timeout.
     case ports, restricted, sources, echo, addresses
 
     func name(_ family: AddressFamily) -> String { rawValue + (family == .ipv4 ? "4" : "6") }
@@ -221,7 +221,7 @@ package struct HostTable: Sendable {
     return rules + silence + (refuses ? refusal : [])
   }
 
-  /// Drops echo requests that are to stay without an answer.
+  /// The rules that drop echo requests that must not be answered.
   private var silence: [Rule] {
     let chain = Chain.silence.rawValue
     return [(chain, NetfilterExpression.isLocal + [.verdict(.leave)])]
@@ -245,7 +245,7 @@ package struct HostTable: Sendable {
       ]
   }
 
-  /// The destination is in a set, or is not.
+  /// Matches packets whose destination is in a set, or is not in it if `isContained` is false.
   private func contains(
     _ kind: SetKind, _ family: AddressFamily, _ isContained: Bool = true
   ) -> [NetfilterExpression] {
@@ -254,7 +254,7 @@ package struct HostTable: Sendable {
     ]
   }
 
-  /// No Service at the destination takes connections of the source.
+  /// Matches packets whose source is not allowed by any Service at the destination.
   private func isExcluded(_ family: AddressFamily) -> [NetfilterExpression] {
     contains(.restricted, family)
       + (refuses
@@ -278,18 +278,18 @@ extension NetfilterExpression {
     ]
   }
 
-  /// Connection tracking has the state "new" as bit 3 (NF_CT_STATE_BIT).
+  /// Matches the conntrack state "new", which is bit 3 (NF_CT_STATE_BIT).
   fileprivate static var isNewConnection: [Self] {
     [.load(.connectionState), .mask(hostOrder(8)), .compare(hostOrder(0), isEqual: false)]
   }
 
-  /// The kernel itself has the destination (RTN_LOCAL).
+  /// Matches packets whose destination is a local address (RTN_LOCAL).
   fileprivate static var isLocal: [Self] {
     [.load(.destinationKind), .compare(hostOrder(2))]
   }
 
-  /// A TCP packet with SYN and without ACK, RST and FIN. Connection tracking also takes later packets for new ones, when it
-  /// does not know their connection.
+  /// Matches TCP packets that have SYN set and ACK, RST and FIN clear. The conntrack state is not sufficient, because
+  /// conntrack also classifies mid-stream packets of untracked connections as new.
   fileprivate static var isSYN: [Self] {
     [
       .load(.transportProtocol), .compare([6]), .load(.transport(offset: 13, length: 1)),

@@ -4,11 +4,11 @@ import KubernetesAPI
 import NetworkAddresses
 
 extension HostedService {
-  /// Nil for a Service that clients from outside cannot use.
+  /// Returns nil for a Service that is not reachable by external clients.
   ///
   /// - Parameters:
-  ///   - isAnnounced: whether this node announces it.
-  ///   - node: this node.
+  ///   - isAnnounced: Whether this node announces the Service.
+  ///   - node: The name of this node.
   init?(
     _ service: KubernetesAPI.Service, _ situation: ServiceSituation, isAnnounced: Bool, node: String
   ) {
@@ -22,7 +22,7 @@ extension HostedService {
       }
     }
     let ranges = (spec.loadBalancerSourceRanges ?? []).map { CIDRBlock($0.trimmed) }
-    // A range that cannot be read admits no client.
+    // A range that cannot be parsed allows no clients.
     let sources = Set(ranges.map { $0 ?? Self.nobody })
     let endpoints = situation.endpoints
     self.init(

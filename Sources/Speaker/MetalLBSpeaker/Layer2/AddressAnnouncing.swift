@@ -3,36 +3,36 @@ import Layer2
 import Layer2Transport
 import NetworkAddresses
 
-/// The announcer of addresses. Calls return at once.
+/// An interface for announcing addresses on the links. Synchronous methods do not block.
 protocol AddressAnnouncing: Sendable {
-  /// The interfaces: once when they have been read, and after each change. For one consumer.
+  /// Yields the interfaces once they have been read and after each change. Supports a single consumer.
   var interfaceChanges: AsyncStream<[InterfaceStatus]> { get }
-  /// The interfaces as they are now; empty before they have been read.
+  /// The current interfaces, or an empty array if they have not been read yet.
   var interfaces: [InterfaceStatus] { get }
-  /// The addresses that this node's kernel has, at most a minute old.
+  /// The addresses assigned to this node, as read from the kernel within the last minute.
   var kernelAddresses: KernelAddresses { get }
-  /// The events of addresses that come from the links or from timers. For one consumer.
+  /// Address events caused by received frames or timers. Supports a single consumer.
   var reports: AsyncStream<AddressReport> { get }
   func announce(_ address: IPAddress, interfaces: NameSelection, options: AnnouncementOptions)
   /// Stops answering for the address. When this returns, no further answer is sent.
   func withdraw(_ address: IPAddress)
-  /// Still answers until the next owner announces the address, or the time is up.
+  /// Keeps answering until the next owner announces the address or the timeout expires.
   func handOver(_ address: IPAddress, within duration: Duration)
-  /// Stops answering, and regularly reports the owner.
+  /// Stops answering for the address and periodically reports its owner.
   func watch(_ address: IPAddress, interfaces: NameSelection)
   /// Repeats the gratuitous frames of an announced address.
   func defend(_ address: IPAddress)
-  /// Answers in the place of a node whose speaker is away for a moment, with that node's hardware addresses.
+  /// Answers on behalf of a node whose speaker is temporarily down, using that node's MAC addresses.
   func assist(_ address: IPAddress, interfaces: NameSelection, as owner: LinkAddresses)
-  /// Ends that once the owner announces the address, or the time is up.
+  /// Stops assisting when the owner announces the address or the timeout expires.
   func endAssistance(_ address: IPAddress, within duration: Duration)
   /// Sets the other nodes, which may legitimately answer for the same addresses.
   func setPeers(_ peers: Peers)
-  /// Finds the hosts that answer for addresses on the links, and checks whether ports open there.
+  /// Finds the hosts that answer for addresses on the links, and checks whether their ports accept connections.
   func inquire(_ question: LinkQuestion) async -> LinkTestimony
-  /// The frames about some addresses that were sent since the start.
+  /// Returns the number of frames sent for the addresses since startup.
   func sentFrames(about addresses: [IPAddress]) -> SentFrameCount
-  /// The frames around the last move of addresses to this node.
+  /// Returns the frames recorded around the last move of the addresses to this node.
   func recordedFrames(about addresses: [IPAddress]) -> [LinkFrame]
   /// Announces until it is cancelled or stopped.
   func run() async throws
@@ -42,7 +42,7 @@ protocol AddressAnnouncing: Sendable {
 extension Layer2Announcer: AddressAnnouncing {}
 
 extension AddressAnnouncing {
-  /// The names of the interfaces with a carrier on which it announces any of the addresses.
+  /// Returns the names of the interfaces that have carrier and support the family of at least one of the addresses.
   func usableInterfaces(for addresses: [IPAddress]) -> Set<String> {
     let families = Set(addresses.map(\.family))
     let usable = interfaces.compactMap(\.responderInterface)
@@ -64,7 +64,7 @@ extension LocalInterfaces {
 }
 
 extension SpeakerMetadata {
-  /// Sets the hardware addresses of this node, and the interfaces with a carrier.
+  /// Sets this node's MAC addresses and the interfaces that have carrier.
   mutating func tell(_ statuses: [InterfaceStatus]) {
     let usable = statuses.compactMap(\.responderInterface)
     interfaces = Dictionary(usable.filter(\.hasCarrier).map { ($0.name, $0.families) }) {

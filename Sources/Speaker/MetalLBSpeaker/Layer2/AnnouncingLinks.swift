@@ -1,7 +1,7 @@
 import ServiceLifecycle
 import Timekeeping
 
-/// Runs the announcer, and passes on its interfaces and reports.
+/// Runs the announcer and forwards its interface changes and reports.
 struct AnnouncingLinks: ServiceLifecycle.Service {
   let announcer: any AddressAnnouncing
   let serviceAnnouncer: ServiceAnnouncer

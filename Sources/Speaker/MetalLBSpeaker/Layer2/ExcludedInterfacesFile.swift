@@ -3,10 +3,12 @@ import FoundationEssentials
 import KubernetesAPI
 import KubernetesYAML
 
-/// The file with the interfaces to ignore, mounted from the ConfigMap `metallb-excludel2`: `announcedInterfacesToExclude`
-/// with a list of regular expressions. The usual ones are in the ConfigMap: without the file, no interface is excluded.
+/// The file that lists the interfaces to ignore, mounted from the ConfigMap `metallb-excludel2`.
+///
+/// The key `announcedInterfacesToExclude` holds a list of regular expressions. The defaults are in the ConfigMap, so no
+/// interface is excluded if the file is missing.
 struct ExcludedInterfacesFile: Hashable {
-  /// A file that cannot be understood.
+  /// The error thrown when the file cannot be read or parsed.
   struct Invalid: Error, CustomStringConvertible {
     var path: String
     var reason: String
@@ -18,7 +20,7 @@ struct ExcludedInterfacesFile: Hashable {
 
   /// The regular expressions, not compiled yet.
   var patterns: [String] = []
-  /// Why an existing file has no list.
+  /// The reason why the file contains no list, if it exists but has none.
   var doubt: String?
 
   init(path: String) throws(Invalid) {

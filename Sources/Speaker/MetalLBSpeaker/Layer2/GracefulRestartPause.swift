@@ -1,18 +1,19 @@
 import ControllerRuntime
 import Timekeeping
 
-/// Switches graceful restart off for a while after the answers of an assisting node did not arrive.
+/// Temporarily disables graceful restart after the replies of an assisting node failed to arrive.
 ///
-/// Switches that inspect ARP drop such answers every time. A node that was overloaded for a moment looks the same, and must not
-/// cost the cluster its graceful restarts for good.
+/// Switches that inspect ARP always drop such replies. A briefly overloaded node has the same symptom, however, and
+/// must not disable graceful restart permanently.
 struct GracefulRestartPause: Sendable {
   static let duration = Duration.seconds(600)
 
-  /// Asks for ``end()``.
+  /// The queue that triggers ``end()``.
   let queue: WorkQueue<SingleKey>
   private let offer: @Sendable (Bool) -> Void
 
-  /// - Parameter offer: tells other speakers whether this one takes part. They need the capability of every member.
+  /// - Parameter offer: Publishes whether this speaker supports graceful restart. The feature is active only if every
+  ///   member supports it.
   init(time: TimeSource, offer: @escaping @Sendable (Bool) -> Void) {
     queue = WorkQueue(time: time)
     self.offer = offer

@@ -6,7 +6,7 @@ import MetalLBAPI
 import NetworkAddresses
 import Timekeeping
 
-/// Answers about the links of this node.
+/// Responds to queries about this node's links.
 extension Layer2Advertiser {
   func answer(
     _ question: SpeakerQuestion, about subject: QuestionSubject?, in view: SpeakerView,
@@ -59,7 +59,7 @@ extension Layer2Advertiser {
     return state
   }
 
-  /// The hosts that answered. Without an answer, an entry shows that the link was asked.
+  /// Returns the hosts that replied. A link that was probed without a reply gets an entry with no host.
   private func neighbors(
     _ addresses: [IPAddress], _ testimony: LinkTestimony
   ) -> [SpeakerAnswer.Neighbor] {

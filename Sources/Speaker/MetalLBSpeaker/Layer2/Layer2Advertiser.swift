@@ -11,21 +11,21 @@ import Timekeeping
 /// Announces addresses with ARP and NDP.
 ///
 /// ```
-///  frame ──▶ ServiceAnnouncer ──▶ AddressAnnouncing ──▶ links
+///  core  ──▶ ServiceAnnouncer ──▶ AddressAnnouncing ──▶ links
 ///               │  │    ▲              │ interfaces, reports
 ///               │  │    └──────────────┘ AnnouncingLinks
 ///               │  └─ queue ──▶ NodeStatusWriter ──▶ NodeStatuses
 ///               └─▶ MoveRecorder, Layer2News
 /// ```
 struct Layer2Advertiser: Advertiser {
-  /// The debounce interval after a member has come back, in which members agree on owners. Then this node announces its
-  /// addresses again.
+  /// How long members get to agree on owners after a member has returned. This node then announces its addresses again.
   private static let debounceInterval = Duration.seconds(1)
 
-  /// The time for other speakers to answer in the place of this one before it stops. Both answer the same.
+  /// How long other speakers get to start answering on this speaker's behalf before it stops. The overlap is harmless
+  /// because the replies are identical.
   private static let overlap = Duration.milliseconds(300)
 
-  /// The time for removing status objects at the end.
+  /// The timeout for removing status objects on shutdown.
   private static let farewell = Duration.seconds(2)
 
   let protocolName = "layer2"
@@ -74,7 +74,7 @@ struct Layer2Advertiser: Advertiser {
       announcer: announcer, recorder: context.recorder, time: time, logger: logger)
     let doubts = WorkQueue<SingleKey>(time: time)
 
-    // The frame queues a changed Service after this handler.
+    // This handler runs before the speaker core queues the changed Service.
     informers.services.onChange { serviceAnnouncer.noteAddresses($0) }
     statuses.informer.onChange { change in
       if let service = change.new?.subject ?? change.old?.subject {
@@ -139,7 +139,7 @@ struct Layer2Advertiser: Advertiser {
 
   func follow(_ view: SpeakerView) {
     tenure.note(hasCompany: view.hasOtherMembers)
-    // This comes before Services are reconciled, so that each is reconciled once.
+    // Settle the owners before Services are reconciled, so that each Service is reconciled only once.
     serviceAnnouncer.settleOwners(view.cluster)
     announcer.setPeers(view.memory.peers(of: view.node, nodes: view.addresses))
   }

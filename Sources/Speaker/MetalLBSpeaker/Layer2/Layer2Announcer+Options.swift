@@ -3,7 +3,7 @@ import Layer2Transport
 import Logging
 
 extension Layer2Announcer {
-  /// Throws when the file of excluded interfaces, or an expression in it, cannot be understood.
+  /// Throws if the excluded interfaces file or one of its regular expressions is invalid.
   convenience init(
     options: SpeakerOptions, metrics: any MetricsFactory, logger: Logger
   ) throws {

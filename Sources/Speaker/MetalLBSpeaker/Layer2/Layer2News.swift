@@ -16,7 +16,8 @@ final class Layer2News: Sendable {
   private let services: Store<KubernetesAPI.Service>
   private let factory: any MetricsFactory
   private let time: TimeSource
-  /// The Services that are left to a node that gossip has lost: since when, and whether an event has reported it.
+  /// The Services that were yielded to a node that is missing from gossip, with the start time and whether an event has
+  /// been emitted.
   private let yielded = Mutex<[NamespacedName: (since: ContinuousClock.Instant, isTold: Bool)]>([:])
 
   init(
@@ -89,8 +90,8 @@ final class Layer2News: Sendable {
     }
   }
 
-  /// Reports that gossip has lost a live node. A node that comes back answers on the link a moment before gossip finds it. So
-  /// the event follows only if the state lasts.
+  /// Reports that a live node is missing from gossip. A returning node answers on the link shortly before it rejoins
+  /// gossip, so the event is emitted only if the state persists.
   private func tellYielded(_ outcome: Layer2Ownership.Outcome, of key: NamespacedName) {
     guard case .yielded(_, let leader) = outcome else {
       return yielded.withLock { $0[key] = nil }
@@ -132,7 +133,7 @@ final class Layer2News: Sendable {
 
   // MARK: The link
 
-  /// Reports another host with an address, and the end of a hand-over.
+  /// Reports an address conflict or the completion of a handover.
   func tell(_ report: AddressReport, _ consequence: Layer2Ownership.Consequence) {
     switch report {
     case .claimed(let claim):
@@ -182,7 +183,7 @@ final class Layer2News: Sendable {
     for key in keys { news.record(.warning, reason, message, on: services[key]) }
   }
 
-  // MARK: The end
+  // MARK: Shutdown
 
   /// Logs that other speakers take over a number of addresses.
   func tellLeaving(_ count: Int) {

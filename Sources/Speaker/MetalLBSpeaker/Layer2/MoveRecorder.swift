@@ -7,7 +7,7 @@ import NetworkAddresses
 import Synchronization
 import Timekeeping
 
-/// Remembers how Services came to this node: for status objects, metrics and users.
+/// Records how Services moved to this node, for status objects, metrics and user queries.
 final class MoveRecorder: Sendable {
   private let rules: Layer2Rules
   private let statuses: NodeStatuses<ServiceL2Status>
@@ -17,7 +17,7 @@ final class MoveRecorder: Sendable {
   private let failover: Metrics.Timer
   private let memory: Mutex<MoveMemory>
 
-  /// - Parameter statuses: of all nodes, which name previous owners.
+  /// - Parameter statuses: The status objects of all nodes, which identify previous owners.
   init(
     rules: Layer2Rules, statuses: NodeStatuses<ServiceL2Status>, gossip: SpeakerGossip,
     metrics factory: any MetricsFactory, time: TimeSource
@@ -31,7 +31,7 @@ final class MoveRecorder: Sendable {
     memory = Mutex(MoveMemory(start: time.wall))
   }
 
-  /// Notes a decision about a Service, after the links have the change.
+  /// Records a decision about a Service. Call this after the change has been applied to the links.
   func note(
     _ change: Layer2Ownership.Change, of situation: ServiceSituation, in cluster: ClusterView
   ) {
@@ -40,7 +40,7 @@ final class MoveRecorder: Sendable {
       memory.note(
         change, of: situation.key, now: now,
         departure: { [gossip] node in
-          // A member may be away and leave its addresses to others: see `onRestart`.
+          // A member that is temporarily down may hand its addresses to other nodes. See `onRestart`.
           cluster.members.contains(node) && cluster.away[node] == nil
             ? nil : gossip.departure(of: node)
         },
@@ -52,9 +52,10 @@ final class MoveRecorder: Sendable {
     if let move { count(move) }
   }
 
-  /// The previous owner for the status object of a Service that is announced here. The first call fixes it.
+  /// Returns the previous owner for the status object of a Service that this node announces. The first call determines
+  /// the result.
   func previous(of service: NamespacedName, _ addresses: [IPAddress]) -> ServiceL2Status.Previous? {
-    // This is outside of the lock, as it reads a store.
+    // Read the store before taking the lock.
     let predecessor = statuses.otherNodes(about: service).first
     let (move, isNew) = memory.withLock { memory in
       let new = memory.explain(service, addresses, previous: predecessor)
@@ -67,7 +68,7 @@ final class MoveRecorder: Sendable {
       gapMilliseconds: move.gap?.milliseconds)
   }
 
-  /// - Parameter service: nil for all.
+  /// Returns the recorded moves of a Service, or of all Services if `service` is nil.
   func recollection(of service: NamespacedName?) -> SpeakerAnswer.Recollection {
     let memory = memory.withLock { $0 }
     return SpeakerAnswer.Recollection(

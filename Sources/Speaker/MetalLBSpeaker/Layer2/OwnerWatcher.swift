@@ -8,10 +8,10 @@ import NetworkAddresses
 import Synchronization
 import Timekeeping
 
-/// Checks on the link the addresses for which this node is next in the election, and counts those without an answer: the shell
-/// of ``OwnerWatch``.
+/// Probes the addresses for which this node is next in the election order, and counts those that get no reply. This is
+/// the I/O layer around ``OwnerWatch``.
 final class OwnerWatcher: Sendable {
-  /// The number of addresses in one inquiry.
+  /// The approximate maximum number of addresses in one batch of probes.
   private static let batch = 32
 
   let queue: WorkQueue<SingleKey>

@@ -7,15 +7,16 @@ import NetworkAddresses
 import Synchronization
 import Timekeeping
 
-/// Brings what this node announces in line with the cluster, one Service at a time: the shell of ``Layer2Ownership``.
+/// Reconciles this node's layer 2 announcements with the cluster, one Service at a time. This is the I/O layer around
+/// ``Layer2Ownership``.
 ///
-/// Nothing here waits: a decision reads only the stores, an announcement changes a table that the packet thread reads,
-/// and writes to the API server go through a queue. So a slow API server delays no failover.
+/// Nothing here blocks. Decisions read only the stores, announcements update a table that the packet thread reads, and
+/// API writes go through a queue. A slow API server therefore does not delay failover.
 ///
-/// The moves of Services are kept in ``MoveRecorder``, and users read of all this from ``Layer2News``.
+/// ``MoveRecorder`` records the moves of Services, and ``Layer2News`` reports to users.
 final class ServiceAnnouncer: Sendable {
   let statusQueue: WorkQueue<NamespacedName>
-  /// Asks for ``settleOwners(_:)``.
+  /// The queue that triggers ``settleOwners(_:)``.
   let ownersQueue: WorkQueue<SingleKey>
   let pause: GracefulRestartPause
   private let queue: WorkQueue<NamespacedName>
@@ -36,8 +37,8 @@ final class ServiceAnnouncer: Sendable {
   private static let debounceInterval = Duration.milliseconds(20)
 
   /// - Parameters:
-  ///   - queue: the Services to reconcile next.
-  ///   - statuses: of all nodes, with the recorded owners.
+  ///   - queue: The Services to reconcile next.
+  ///   - statuses: The status objects of all nodes, which contain the recorded owners.
   init(
     rules: Layer2Rules, loadBalancerClass: String?, announcer: any AddressAnnouncing,
     queue: WorkQueue<NamespacedName>, informers: SpeakerInformers,
@@ -65,7 +66,7 @@ final class ServiceAnnouncer: Sendable {
     ownership = Mutex(Layer2Ownership(rules: rules))
   }
 
-  /// Notes the old and new addresses of a changed Service, before it is reconciled.
+  /// Records the old and new addresses of a changed Service before it is reconciled.
   func noteAddresses(_ change: Change<KubernetesAPI.Service>) {
     // Another load balancer may use the same addresses, for example on another network.
     let addresses = { [loadBalancerClass] (service: KubernetesAPI.Service?) in
@@ -92,7 +93,7 @@ final class ServiceAnnouncer: Sendable {
       let isRecordNews = ownership.note(records, about: key)
       let change = ownership.reconcile(
         situation, cluster: cluster, interfaces: interfaces, now: now)
-      // This is done under the lock, so that no address is announced after ``stop()``.
+      // Hold the lock so that no address is announced after ``stop()``.
       perform(change?.commands ?? [])
       return (change, ownership.owners.isStale, isRecordNews)
     }
@@ -102,7 +103,7 @@ final class ServiceAnnouncer: Sendable {
     guard let change else { return .withheld(reason: "speakerStopped") }
     moves.note(change, of: situation, in: cluster)
     news.tell(change, of: key)
-    // The first decision also settles the objects that are there already. Most Services have none.
+    // The first decision also updates any existing status objects. Most Services have none.
     if change.before?.announcement != change.outcome.announcement
       || change.addressesBefore != change.addresses || change.changesMemory
       || change.before == nil && !statuses.objects(about: key).isEmpty
@@ -118,11 +119,11 @@ final class ServiceAnnouncer: Sendable {
     return change.outcome.reason.map { AdvertiserAnswer.withheld(reason: $0.word) } ?? .announced
   }
 
-  // MARK: Owners that are remembered
+  // MARK: Recorded owners
 
   private static let ownersKey = SingleKey("owners")
 
-  /// Notes that every Service has been reconciled once.
+  /// Records that every Service has been reconciled at least once.
   func noteCompleteness() {
     ownership.withLock { $0.noteCompleteness() }
     ownersQueue.add(Self.ownersKey)
@@ -198,12 +199,14 @@ final class ServiceAnnouncer: Sendable {
     news.tell(report, consequence)
   }
 
-  // MARK: The end
+  // MARK: Shutdown
 
-  /// Announces nothing new. This node still answers for each address until its next owner announces it, or the time is
-  /// up. ``untilHandedOver(within:)`` waits for that, and ``stop(isLast:)`` has to follow.
+  /// Stops announcing new addresses and starts handing over the current ones.
   ///
-  /// - Parameter isComingBack: whether other speakers answer in its place, so that most addresses stay.
+  /// This node keeps answering for each address until its next owner announces it or the timeout expires. Wait for that
+  /// with ``untilHandedOver(within:)``, and then call ``stop(isLast:)``.
+  ///
+  /// - Parameter isComingBack: Whether other speakers will answer on this node's behalf, so that most addresses stay.
   func leave(within duration: Duration, isComingBack: Bool) {
     let count = ownership.withLock { ownership in
       let commands = ownership.leave(within: duration, isComingBack: isComingBack)
@@ -214,7 +217,7 @@ final class ServiceAnnouncer: Sendable {
     if count > 0 { news.tellLeaving(count) }
   }
 
-  /// Returns once every address has its next owner, or the time is up.
+  /// Waits until every address has been handed over or the timeout expires.
   func untilHandedOver(within duration: Duration) async {
     _ = try? await time.limit(duration) { [departure] in try await departure.wait() }
   }
@@ -232,7 +235,7 @@ final class ServiceAnnouncer: Sendable {
     return announced.keys.sorted()
   }
 
-  /// Nil for a Service without a decision, or that is gone.
+  /// Returns the last outcome, or nil if the Service was deleted or has not been reconciled.
   func outcome(of service: NamespacedName) -> Layer2Ownership.Outcome? {
     ownership.withLock { $0[service] }
   }
@@ -288,7 +291,7 @@ extension ServiceAnnouncer: NodeStatusSource {
     }
     guard let isOutdated else { return .goes }
     guard isOutdated else { return .stays }
-    // A live node removes its own object. A node that is only cut off needs its record when it comes back.
+    // A live node removes its own object. A node that is merely partitioned needs its record when it returns.
     let node = nodes[NamespacedName(namespace: "", name: record.node)]
     return node?.isReady == true ? .waits : .goes
   }

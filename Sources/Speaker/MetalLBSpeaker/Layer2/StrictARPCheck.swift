@@ -7,8 +7,8 @@ import MetalLBAPI
 import NetworkAddresses
 import Timekeeping
 
-/// Reports, once, when this node's kernel answers ARP requests for addresses of Services, in addition to the announcing
-/// node: then clients reach the node that answers first. The check changes nothing.
+/// Reports once if this node's kernel answers ARP requests for Service addresses in addition to the announcing node, in
+/// which case clients reach whichever node replies first. The check does not change any settings.
 final class StrictARPCheck: Sendable {
   /// The interval at which the announcer reads the kernel's addresses.
   private static let interval = Duration.seconds(60)

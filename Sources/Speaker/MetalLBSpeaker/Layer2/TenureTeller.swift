@@ -3,7 +3,7 @@ import ControllerRuntime
 import Synchronization
 import Timekeeping
 
-/// Announces the tenure of this speaker to the other ones.
+/// Publishes this speaker's tenure to the other speakers.
 final class TenureTeller: Sendable {
   private static let key = SingleKey("tenure")
 
@@ -21,7 +21,7 @@ final class TenureTeller: Sendable {
     queue.add(Self.key)
   }
 
-  /// Notes whether there are other speakers.
+  /// Records whether there are other speakers.
   func note(hasCompany: Bool) {
     let now = time.now
     clock.withLock { $0.note(hasCompany: hasCompany, now: now) }
