@@ -13,14 +13,15 @@ package import NetworkAddresses
 ///  members, Nodes, configuration ──────┘               └─▶ an address without an owner goes to the node with the fewest
 /// ```
 ///
-/// The owner of an address records it in its `ServiceL2Status`, with a term that increases with each new owner. Of all nodes that may
-/// announce an address, the one with the highest term owns it. All speakers read the same objects and follow the same rules, so
-/// they agree without a message. While one of them is behind, two speakers may announce, until both have read the higher term.
-/// The objects survive a restart of all speakers.
+/// The owner of an address records it in its `ServiceL2Status`, with a term that increases with each new owner. Among
+/// the nodes that may announce an address, the node with the highest term owns it. All speakers read the same objects
+/// and follow the same rules, so they agree without exchanging messages. If a speaker lags behind, two speakers may
+/// announce an address until both have read the higher term. The objects survive a restart of all speakers.
 ///
-/// An owner changes for these reasons only:
-/// - the node is no longer a candidate: its speaker is gone, it is being drained, it lost its interface or its last endpoint;
-/// - two addresses of one Service are on one node, and a settled node has none of them;
+/// The owner changes only if:
+/// - the node is no longer a candidate, because its speaker is gone, it is being drained, or it lost its interface or
+///   its last endpoint;
+/// - two addresses of one Service are on the same node, and a settled node has none of them;
 /// - a user ran `metallb rebalance`, which annotates the owner's object.
 package struct AddressOwners: Sendable {
   /// One node's ownership record for a Service.

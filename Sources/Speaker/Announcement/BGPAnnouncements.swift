@@ -12,7 +12,7 @@ package import KubernetesAPI
 ///            └──────────────────────────────────────────┘
 /// ```
 ///
-/// A node that leaves first asks routers to prefer other nodes, so that no packet reaches it after the withdrawal.
+/// A node that is leaving first asks routers to prefer other nodes, so that no packets reach it after the withdrawal.
 package struct BGPAnnouncements: Sendable {
   /// The result of the last decision about a Service.
   package enum Outcome: Hashable, Sendable {

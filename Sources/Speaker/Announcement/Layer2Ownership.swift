@@ -16,8 +16,8 @@ package import NetworkAddresses
 ///                                interfaces, conflicts: report ───┘
 /// ```
 ///
-/// This type performs no I/O: it takes facts, reports and the time, and returns link commands and events. The speaker runs one,
-/// the simulator many.
+/// This type performs no I/O. It takes facts, reports and the time as input, and returns link commands and user-facing
+/// events. A speaker has one instance, and the simulator has one per node.
 package struct Layer2Ownership: Sendable {
   /// The result of the last decision about a Service.
   package enum Outcome: Hashable, Sendable {

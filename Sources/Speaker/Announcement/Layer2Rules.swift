@@ -10,8 +10,8 @@ import NetworkAddresses
 /// Nodes, membership ───────────────────────▶ ClusterView ──────┘
 /// ```
 ///
-/// The decision depends on the inputs alone, not on the present owner, so all speakers that see the same cluster agree.
-/// Recorded owners are an input, too (``AddressOwners``).
+/// The decision depends only on the inputs and not on the current owner, so all speakers with the same view of the
+/// cluster agree. Recorded owners (``AddressOwners``) are one of the inputs.
 package struct Layer2Rules: Sendable, Hashable {
   /// The name of the node that the decisions apply to.
   package var node: String
