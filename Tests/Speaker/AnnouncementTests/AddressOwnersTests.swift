@@ -6,7 +6,8 @@ import MetalLBAPI
 import NetworkAddresses
 import Testing
 
-/// Node 1 of three, where owners are remembered. By upstream's order, node 3 leads the first address.
+/// Tests node 1 of a three-node cluster with recorded owners. In upstream's order, node 3 is the leader for the first
+/// address.
 @Suite struct AddressOwnersTests {
   private let now = ContinuousClock.now
   private let key = NamespacedName(namespace: "ns", name: "web")
@@ -61,7 +62,7 @@ import Testing
       node: node, terms: Dictionary(uniqueKeysWithValues: zip(addresses, terms)))
   }
 
-  @Test func `Whoever has the highest term has the address, as long as it may announce`() throws {
+  @Test func `The eligible node with the highest term owns the address`() throws {
     var cluster = Cluster()
     let one = [addresses[0]]
     let records = [record("node1", [3]), record("node2", [2])]
@@ -72,11 +73,11 @@ import Testing
     let other = try cluster.look(at: key, one, records: outbid, now: now)
     #expect(other.outcome == .withheld(.otherNodeLeads("node2")))
     #expect(other.commands == [.handOver(addresses[0], within: Layer2Ownership.handover)])
-    // What this node wrote is of no use any more, and it removes that.
+    // This node's record is outdated, so the node removes it.
     #expect(cluster.ownership.statusWish(of: key, exists: true, now: now) == .absent)
   }
 
-  @Test func `A speaker that remembers nothing has all follow upstream's order`() throws {
+  @Test func `All speakers follow upstream's order if one does not record owners`() throws {
     var cluster = Cluster()
     cluster.view.extensions.remove(.balancedOwnership)
     _ = cluster.ownership.settleOwners(cluster.view)
@@ -86,7 +87,7 @@ import Testing
     #expect(cluster.ownership.statusWish(of: key, exists: true, now: now) == .absent)
   }
 
-  @Test func `Of two advertisements that disagree, upstream's order counts`() throws {
+  @Test func `Upstream's order applies when two advertisements disagree on ownership`() throws {
     var cluster = Cluster()
     cluster.others = [.everywhere]
     let change = try cluster.look(
@@ -120,7 +121,7 @@ import Testing
       cluster.ownership.statusWish(of: key, exists: true, now: now) == .kept([addresses[0]: 3]))
   }
 
-  @Test func `What is remembered outlives the process`() throws {
+  @Test func `Recorded owners outlive the process`() throws {
     var cluster = Cluster()
     _ = try cluster.look(at: key, [addresses[0]], records: [record("node1", [3])], now: now)
     _ = cluster.ownership.leave(within: .zero)
@@ -129,14 +130,14 @@ import Testing
     #expect(cluster.ownership.statusWish(of: key, exists: false, now: now) == .absent)
   }
 
-  @Test func `Several addresses of one Service are on as many nodes`() throws {
+  @Test func `The addresses of one Service are placed on different nodes`() throws {
     var cluster = Cluster()
     cluster.advertisement.isBalanced = false
     let change = try cluster.look(at: key, addresses, several: true, now: now)
     let announcement = try #require(change.outcome.announcement)
     #expect(announcement.addresses.count == 1)
     #expect(Set(announcement.elsewhere.values) == ["node2", "node3"])
-    // Node 3 is lost: its address goes to one of the others, and nothing else moves.
+    // When node 3 is lost, its address moves to another node and nothing else moves.
     let lost = try #require(announcement.elsewhere.first { $0.value == "node3" }?.key)
     let records = [
       AddressOwners.Record(node: "node1", terms: [announcement.addresses[0]: 1]),
@@ -156,7 +157,7 @@ import Testing
     #expect(own.addresses.contains(lost) || own.elsewhere[lost] == "node2")
   }
 
-  @Test func `Both families of a part have one owner`() throws {
+  @Test func `The IPv4 and IPv6 addresses of a group have the same owner`() throws {
     var cluster = Cluster()
     let sixes = ["fd98::1", "fd98::2", "fd98::3"].compactMap { IPAddress($0) }
     let change = try cluster.look(at: key, addresses + sixes, several: true, now: now)
@@ -166,9 +167,9 @@ import Testing
     #expect(announcement.addresses[1] == sixes[index])
   }
 
-  // MARK: Evening out
+  // MARK: Rebalancing
 
-  @Test func `Somebody may ask for another owner, which the next one then writes down`() throws {
+  @Test func `A requested successor takes over the address and records the next term`() throws {
     var cluster = Cluster()
     let records = [
       AddressOwners.Record(
@@ -179,7 +180,7 @@ import Testing
     #expect(cluster.ownership.owners.terms(of: key) == [addresses[0]: 6])
   }
 
-  @Test func `An even share takes the fewest moves, and says where from and where to`() throws {
+  @Test func `Rebalancing makes the fewest moves and reports both nodes`() throws {
     var cluster = Cluster()
     for (index, address) in addresses.enumerated() {
       let records = [AddressOwners.Record(node: "node1", terms: [address: 1])]
@@ -191,7 +192,7 @@ import Testing
     #expect(moves.count == 2)
     #expect(moves.allSatisfy { $0.from == "node1" })
     #expect(Set(moves.map(\.to)) == ["node2", "node3"])
-    // A node that came a moment ago gets its share as well: somebody asked for it.
+    // A recently joined node also gets its share, because the user requested the rebalance.
     cluster.view.tenures = ["node3": .new]
     #expect(
       cluster.ownership.owners.evening(cluster.view, rules: cluster.ownership.rules) == moves)

@@ -5,7 +5,8 @@ import KubernetesAPI
 import NetworkAddresses
 import Testing
 
-/// One cluster in which no node announces a Service, and the reason for users. Starts from a Service that nodes announce.
+/// A cluster in which no node announces a Service, with the expected explanation. Each case modifies a baseline in
+/// which the Service is announced.
 struct Obstacle: CustomTestStringConvertible {
   var testDescription: String
   /// What the description must contain, or nil if there is no obstacle.
@@ -67,7 +68,7 @@ struct Obstacle: CustomTestStringConvertible {
 }
 
 @Suite struct AnnouncementObstacleTests {
-  @Test(arguments: Obstacle.rows) func `Names what keeps every node from announcing`(row: Obstacle)
+  @Test(arguments: Obstacle.rows) func `Explains why the Service has no announcement`(row: Obstacle)
   {
     if let expected = row.expected {
       #expect(obstacle(row)?.description.contains(expected) == true)

@@ -5,7 +5,7 @@ import Layer2
 import NetworkAddresses
 import Testing
 
-/// Node 1, second in the order of an address that node 3 leads. The speaker of node 3 restarts.
+/// Tests an address whose leader, node 3, has a restarting speaker. Node 1 is second in the election order.
 @Suite struct AssistanceTests {
   private let start = ContinuousClock.now
   private let key = NamespacedName(namespace: "default", name: "web")
@@ -55,8 +55,8 @@ import Testing
         == [.endAssistance(address, within: Layer2Ownership.assistanceOverlap)])
   }
 
-  @Test func `A third node asks whether the answers arrive`() throws {
-    // The next node answers as itself when its speaker has started after the owner's went away.
+  @Test func `A third node verifies that the assisting node's replies arrive`() throws {
+    // The next node replies with its own MAC address if its speaker started after the owner's speaker went down.
     for peer in ["node3", "node1", nil] {
       let isAnswered = peer != nil
       var ownership = ownership("node2")
@@ -79,7 +79,7 @@ import Testing
     }
   }
 
-  @Test func `A third node that has to assist itself stops asking, and goes on answering`() throws {
+  @Test func `A third node that starts assisting stops probing and keeps answering`() throws {
     var ownership = ownership("node2")
     _ = try look(&ownership, away: ["node3": links])
     let away = ["node3": links, "node1": links]
@@ -89,7 +89,7 @@ import Testing
     #expect(!end.missesAnswers)
   }
 
-  @Test func `It takes over when the owner dies`() throws {
+  @Test func `The assisting node takes over when the owner fails`() throws {
     var ownership = ownership()
     _ = try look(&ownership, away: ["node3": links])
     #expect(
@@ -98,13 +98,13 @@ import Testing
       ])
   }
 
-  @Test func `Two speakers are away at once, and the third node answers`() throws {
+  @Test func `The third node answers when two speakers are down at the same time`() throws {
     var ownership = ownership("node2")
     let away = ["node3": links, "node1": LinkAddresses(["eth0": .broadcast])]
     #expect(try look(&ownership, away: away).commands == [.assist(address, .all, as: links)])
   }
 
-  @Test func `An advertisement may want the address to move`() throws {
+  @Test func `The address moves on restart if the advertisement requests it`() throws {
     var ownership = ownership()
     var advertisement = ConfiguredL2Advertisement.everywhere
     advertisement.staysOnRestart = false
@@ -112,15 +112,15 @@ import Testing
     #expect(change.commands == [.announce(address, .all, .init())])
   }
 
-  @Test func `Without the owner's hardware address on its own link, the node takes over`() throws {
+  @Test func `The node takes over if the owner's MAC address on its link is unknown`() throws {
     var ownership = ownership()
     let unknown = LinkAddresses(["eth1": .broadcast, "eth2": .zero])
     let change = try look(&ownership, away: ["node3": unknown])
     #expect(change.commands == [.announce(address, .all, .init())])
   }
 
-  /// The absent node never had it.
-  @Test func `A node keeps what would go to an absent one`() throws {
+  /// The absent node never owned the address.
+  @Test func `A node keeps an address that would move to an absent node`() throws {
     var ownership = ownership()
     _ = try look(&ownership, members: ["node1", "node2"])
     let change = try look(&ownership, away: ["node3": links])
@@ -130,7 +130,7 @@ import Testing
       try look(&ownership).commands == [.handOver(address, within: Layer2Ownership.handover)])
   }
 
-  @Test func `A speaker that comes back hands nothing over, unless an advertisement wants it`()
+  @Test func `A restarting speaker hands over addresses only if an advertisement requests it`()
     throws
   {
     for stays in [true, false] {
@@ -145,13 +145,13 @@ import Testing
     }
   }
 
-  @Test func `Nothing is left of it when the process ends`() throws {
+  @Test func `Assistance is withdrawn when the process stops`() throws {
     var ownership = ownership()
     _ = try look(&ownership, away: ["node3": links])
     #expect(ownership.stop().commands == [.withdraw(address)])
   }
 
-  @Test func `Members without hardware addresses, and those that shut down, are missed at once`() {
+  @Test func `Absent members without MAC addresses or shutting down are removed`() {
     var metadata = SpeakerMetadata(
       version: "1", capabilities: .known, interfaces: ["eth0": [.ipv4]])
     let silent = metadata.encoded
@@ -166,7 +166,7 @@ import Testing
     #expect(view.away == ["a": links])
   }
 
-  @Test func `Beside a speaker that knows less, everything is as before`() {
+  @Test func `Absent members are removed if any speaker lacks graceful restart`() {
     var metadata = SpeakerMetadata(
       version: "1", capabilities: .known, interfaces: ["eth0": [.ipv4]])
     metadata.links = links

@@ -32,13 +32,13 @@ import Testing
     change.routes.map(\.attributes.isDraining)
   }
 
-  @Test func `A drained node asks routers to use others, and withdraws later`() {
+  @Test func `A drained node asks routers to prefer other nodes and withdraws its routes later`() {
     var announcements = BGPAnnouncements(rules: BGPRules(node: "node1"))
     #expect(draining(look(&announcements, after: .zero)) == [false])
     let begin = look(&announcements, after: .seconds(1), isDrained: true)
     #expect(draining(begin) == [true])
     #expect(begin.isRouteChange)
-    // Looking again does not begin anew.
+    // Reconciling again does not restart the drain timer.
     let middle = look(&announcements, after: .seconds(5), isDrained: true)
     #expect(draining(middle) == [true])
     #expect(!middle.isRouteChange)
@@ -49,7 +49,7 @@ import Testing
     #expect(draining(look(&announcements, after: .seconds(7))) == [false])
   }
 
-  @Test func `A drained node that is left alone announces again`() {
+  @Test func `A drained node announces again when it is the only member`() {
     var announcements = BGPAnnouncements(rules: BGPRules(node: "node1"))
     _ = look(&announcements, after: .zero)
     _ = look(&announcements, after: .seconds(1), isDrained: true)
@@ -64,7 +64,7 @@ import Testing
     #expect(!first.isRouteChange)
   }
 
-  @Test func `A Service that is gone is withdrawn and forgotten`() {
+  @Test func `A deleted Service is withdrawn and its state is discarded`() {
     var announcements = BGPAnnouncements(rules: BGPRules(node: "node1"))
     _ = look(&announcements, after: .zero)
     #expect(announcements.announced == [ServiceFacts.web.key])

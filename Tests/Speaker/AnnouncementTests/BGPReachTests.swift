@@ -6,7 +6,7 @@ import Testing
   private let start = ContinuousClock.now
   private let web = NamespacedName(namespace: "ns", name: "web")
 
-  /// What is known after a time, with these peers having the routes of the Service.
+  /// Updates `reach` at `time` seconds, with these peers having the Service's routes, and returns the changed Services.
   private func look(
     _ reach: inout BGPReach, after time: Int, _ peers: Set<String>
   ) -> [NamespacedName] {
@@ -15,7 +15,7 @@ import Testing
     return reach.update([web: peers], now: now)
   }
 
-  @Test func `A peer that is away for a moment changes nothing`() {
+  @Test func `A brief session outage does not change the status`() {
     var reach = BGPReach(start: start)
     #expect(look(&reach, after: 1, ["a", "b"]) == [web])
     #expect(reach[web] == ["a", "b"])
@@ -27,7 +27,7 @@ import Testing
     #expect(reach[web] == ["a"])
   }
 
-  @Test func `Nothing is said about a Service before sessions had time to begin`() {
+  @Test func `A Service without peers is not reported until sessions have had time to start`() {
     var reach = BGPReach(start: start)
     #expect(look(&reach, after: 1, []) == [])
     #expect(reach[web] == nil)
@@ -37,7 +37,7 @@ import Testing
     #expect(!reach.isWaiting(now: start + .seconds(31)))
   }
 
-  @Test func `A look at one Service says nothing about the others`() {
+  @Test func `Updating one Service does not affect other Services`() {
     var reach = BGPReach(start: start)
     let other = NamespacedName(namespace: "ns", name: "other")
     #expect(reach.update([web: ["a"], other: ["a"]], now: start) == [other, web])
@@ -46,7 +46,7 @@ import Testing
     #expect(reach[web] == nil && reach[other] == ["a"])
   }
 
-  @Test func `A Service that is not announced any more is nobody's at once`() {
+  @Test func `A withdrawn Service is removed immediately`() {
     var reach = BGPReach(start: start)
     _ = look(&reach, after: 1, ["a"])
     #expect(reach.update([:], now: start + .seconds(2)) == [web])

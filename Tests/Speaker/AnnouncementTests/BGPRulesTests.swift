@@ -5,9 +5,10 @@ import KubernetesAPI
 import NetworkAddresses
 import Testing
 
-/// One situation and what this node decides in it. Starts from a Service that this node announces.
+/// A test case with the decision expected from this node. Each case modifies a baseline in which this node announces
+/// the Service.
 struct BGPSituation: CustomTestStringConvertible {
-  /// A decision without what the routes say, which has tests of its own.
+  /// A decision without the route attributes, which are tested separately.
   enum Verdict: Hashable {
     case announce([String])
     case leave(BGPWithholdReason)
@@ -59,7 +60,7 @@ struct BGPSituation: CustomTestStringConvertible {
 }
 
 extension BGPSituation {
-  /// Gives the second node an address, which is down. This node has the first one of a network.
+  /// Assigns an address to the second node and marks that node as down. This node gets the first address of `network`.
   fileprivate mutating func placeNodes(_ address: String, on network: String?) {
     cluster.members = ["node1", "node3"]
     cluster.nodes["node2"]?.addresses = [address].compactMap { IPAddress($0) }
@@ -246,17 +247,17 @@ extension ConfiguredBGPAdvertisement {
     },
   ]
 
-  @Test(arguments: situations) func `Decides`(situation: BGPSituation) {
+  @Test(arguments: situations) func `Makes the expected decision`(situation: BGPSituation) {
     #expect(situation.verdict == situation.expected)
   }
 
-  /// Layer 2 leaves the address to node3, then node1, then node2.
+  /// The layer 2 election order for the address is node3, node1, node2.
   @Test(
     arguments: [
       (1, ["node3"]), (2, ["node3", "node1"]), (3, ["node3", "node1", "node2"]),
       (9, ["node3", "node1", "node2"]),
     ])
-  func `The first nodes in layer 2's order announce, whoever looks`(
+  func `All speakers agree that the first nodes in the layer 2 order announce`(
     count: Int, announcing: [String]
   ) {
     for node in ["node1", "node2", "node3"] {
@@ -287,7 +288,7 @@ extension ConfiguredBGPAdvertisement {
     #expect(announcing == ["node1"])
   }
 
-  @Test func `A route says what its advertisement asks for`() throws {
+  @Test func `A route carries the attributes of its advertisement`() throws {
     let standard = try BGPCommunity("65000:1")
     let extended = try BGPExtendedCommunity("rt:65000:2")
     let situation = BGPSituation("", .announce([])) {
@@ -322,7 +323,7 @@ extension ConfiguredBGPAdvertisement {
         })
   }
 
-  @Test func `An aggregate that is not announced is named, with the reason`() throws {
+  @Test func `A declined aggregate is reported with its reason`() throws {
     let situation = BGPSituation("", .announce([])) {
       $0.service?.isLocal = true
       $0.advertisements = [.length(26)]
@@ -341,7 +342,7 @@ extension ConfiguredBGPAdvertisement {
   }
 
   @Test
-  func `A Service that another node announces has other ways, and one on this node alone has none`()
+  func `Detects whether a Service is announced by another node as well or only by the local node`()
   {
     var situation = BGPSituation("", .announce([]))
     #expect(situation.isAnnouncedElsewhere)
@@ -354,7 +355,7 @@ extension ConfiguredBGPAdvertisement {
     #expect(!situation.isAnnouncedElsewhere)
   }
 
-  @Test func `Only Services with local traffic are weighed`() {
+  @Test func `Link bandwidth is set only for Services with the Local traffic policy`() {
     let situation = BGPSituation("", .announce([])) {
       $0.advertisements = [.with { $0.attributes.linkBandwidth = .endpoints }]
     }

@@ -32,9 +32,9 @@ import Testing
       l2Advertisements: [.everywhere])
   ])
 
-  /// What is remembered must never show: the rules without memory say the same, whatever happened before.
+  /// The cache must be transparent: the uncached rules give the same result after any sequence of changes.
   @Test(arguments: 0..<40 as Range<UInt64>)
-  func `Says what an election among all says (long)`(seed: UInt64) throws {
+  func `The cached result matches a full election (long)`(seed: UInt64) throws {
     var generator = SeededGenerator(seed: seed)
     let names = (0..<12).map { "node\($0)" }
     let advertisements = [
@@ -69,7 +69,7 @@ import Testing
       case 2: cluster.nodes[name]?.conditions.formSymmetricDifference(["NetworkUnavailable"])
       default: break
       }
-      // Not all are looked at before the next change.
+      // Only some Services are reconciled before the next change.
       for index in 0..<20 where Bool.random(using: &generator) {
         let situation = situation(index, configuration, local: local[index])
         guard let service = try? situation.eligibility.get() else { continue }
@@ -90,8 +90,8 @@ import Testing
     }
   }
 
-  /// Without memory it would take a second and more for each thousand of nodes.
-  @Test func `One death in a large cluster leaves few nodes to compare`() throws {
+  /// Without the cache, this would take more than a second per thousand nodes.
+  @Test func `One node failure in a large cluster requires few comparisons`() throws {
     let names = (0..<60).map { "worker-\($0)" }
     let configuration = Self.plainConfiguration
     var cluster = ClusterView(
@@ -113,9 +113,9 @@ import Testing
     #expect(memory.comparisonCount < 100 * 60 + 600)
   }
 
-  /// Nodes come and go while Services are looked at in haste, and after that without.
+  /// Nodes join and leave while Services are reconciled, first with provisional leaders and then with exact ones.
   @Test(arguments: 0..<3 as Range<UInt64>)
-  func `A large cluster knows at once what is its own, and later whose the rest is (long)`(
+  func `A large cluster finds its own addresses first and other owners later (long)`(
     seed: UInt64
   ) throws {
     var generator = SeededGenerator(seed: seed)

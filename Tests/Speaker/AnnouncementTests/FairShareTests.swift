@@ -26,7 +26,7 @@ import Testing
       ([:], 1, 0, 1), ([:], 7, 2, 3), (["a": 5], 4, 2, 5), (["a": 5, "b": 5], 1, 1, 5),
       (["a": 1, "b": 1, "c": 1], 3, 2, 2), (["a": 3, "b": 2, "c": 0], 2, 2, 3),
     ] as [([String: Int], Int, Int, Int)])
-  func `The nodes with the fewest get the next ones`(
+  func `New addresses go to the nodes with the fewest addresses`(
     loads: [String: Int], count: Int, fewest: Int, most: Int
   ) {
     let nodes: Set = ["a", "b", "c"]
@@ -35,9 +35,9 @@ import Testing
     #expect(nodes.map { after[$0, default: 0] }.max() == most)
   }
 
-  /// Each node writes down what it took when it gets to it, and others deal the rest in between.
+  /// Each node records its addresses at its own pace, and other nodes recompute the remainder in between.
   @Test(arguments: 1...40)
-  func `What is left is dealt as before, whatever part is taken already`(count: Int) {
+  func `The remaining assignments are stable after some are recorded`(count: Int) {
     let nodes: Set = ["a", "b", "c", "d"]
     let loads = ["a": count % 7, "b": count % 3, "c": 2]
     let addresses = Self.addresses(count)
@@ -51,7 +51,7 @@ import Testing
     }
   }
 
-  @Test func `A node that is avoided gets an address only where there is no other`() {
+  @Test func `An avoided node gets an address only if there is no other node`() {
     var share = FairShare(3, to: ["a", "b"], loads: ["b": 9])
     let address = IPAddress.v4(IPv4Address(rawValue: 0x0a63_0001))
     #expect(share.take(address, avoiding: ["a"]) == "b")
@@ -60,7 +60,7 @@ import Testing
     #expect(nobody.take(address) == nil)
   }
 
-  /// Speakers of all versions have to come to the same answer.
+  /// Speakers of all versions must compute the same order.
   @Test func `The order of nodes never changes`() {
     let address = IPAddress("192.168.1.241") ?? .v4(.unspecified)
     let order = ["node1", "node2", "node3"].sorted {

@@ -49,7 +49,7 @@ import Testing
     #expect(table.set(announcement(five, six), for: web) == [announce(five)])
   }
 
-  @Test mutating func `A shared address stays until the last Service leaves it`() {
+  @Test mutating func `A shared address is announced until its last Service is withdrawn`() {
     _ = table.set(announcement(five, on: .named(["eth0"])), for: web)
     #expect(
       table.set(announcement(five, on: .named(["eth1"])), for: dns)
@@ -62,7 +62,7 @@ import Testing
     #expect(table.set(nil, for: dns) == [.withdraw(five)])
   }
 
-  @Test mutating func `Services that share an address have it refreshed as often as any wants`() {
+  @Test mutating func `A shared address uses the shortest refresh interval of its Services`() {
     _ = table.set(announcement(five, every: .seconds(60)), for: web)
     #expect(
       table.set(announcement(five, every: .seconds(30)), for: dns)
@@ -72,7 +72,7 @@ import Testing
     #expect(table.set(announcement(five), for: web) == [announce(five)])
   }
 
-  @Test mutating func `A shared address is probed only when no Service objects`() {
+  @Test mutating func `A shared address is probed only if all its Services enable probing`() {
     _ = table.set(announcement(five), for: web)
     #expect(
       table.set(announcement(five, detectsDuplicates: false), for: dns)
@@ -80,7 +80,7 @@ import Testing
     #expect(table.set(announcement(five), for: dns) == [announce(five)])
   }
 
-  @Test mutating func `Lets everything go at once`() {
+  @Test mutating func `Removing all announcements withdraws every address`() {
     _ = table.set(announcement(six), for: web)
     _ = table.set(announcement(five, six), for: dns)
     #expect(Set(table.services) == [web, dns])

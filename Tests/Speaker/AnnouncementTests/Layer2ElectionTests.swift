@@ -14,7 +14,7 @@ import Testing
     ("node2", "fc00:f853:ccd:e799::1", "327be4efad44dcc1"),
     ("node3", "fc00:f853:ccd:e799::1", "7dd7be3c085dde8b"),
   ])
-  func `Reference digests`(node: String, address: String, leading: String) throws {
+  func `Digests match the reference values`(node: String, address: String, leading: String) throws {
     let address = try #require(IPAddress(address))
     let digest = SHA256Digest(of: Array("\(node)#\(address)".utf8)).bytes
     let hex = digest.prefix(8).map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
@@ -33,7 +33,7 @@ import Testing
     #expect(Layer2Election.leader(of: address, among: Self.nodes.reversed()) == expected.first)
   }
 
-  @Test func `The higher score comes first, whatever the digest`() throws {
+  @Test func `A higher score takes precedence over the digest`() throws {
     let address = try #require(IPAddress("192.168.1.240"))
     let candidates = [
       Layer2Election.Candidate(node: "node1", score: 10),
@@ -44,12 +44,12 @@ import Testing
     #expect(Layer2Election.leader(of: address, among: candidates) == "node1")
   }
 
-  @Test func `Nobody leads where nobody stands`() throws {
+  @Test func `There is no leader without candidates`() throws {
     let address = try #require(IPAddress("192.168.1.240"))
     #expect(Layer2Election.leader(of: address, among: []) == nil)
   }
 
-  @Test func `Losing a node moves only what it led`() throws {
+  @Test func `Losing a node moves only that node's addresses`() throws {
     let nodes = (1...7).map { Layer2Election.Candidate(node: "node\($0)") }
     var moved = 0
     for number in 0..<500 as Range<UInt128> {

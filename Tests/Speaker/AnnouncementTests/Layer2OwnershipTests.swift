@@ -5,7 +5,7 @@ import Layer2
 import NetworkAddresses
 import Testing
 
-/// Node 1, second in the order of an address that node 3 leads.
+/// Tests node 1, which is second in the election order for an address whose leader is node 3.
 @Suite struct Layer2OwnershipTests {
   private let start = ContinuousClock.now
   private let key = NamespacedName(namespace: "default", name: "web")
@@ -18,7 +18,7 @@ import Testing
     Layer2Ownership(rules: Layer2Rules(node: "node1"))
   }
 
-  /// What follows when these nodes are members.
+  /// Reconciles the Service with the given members and returns the change.
   private func look(
     _ ownership: inout Layer2Ownership, members: Set<String>, after time: Duration,
     service: ServiceFacts? = nil, advertisement: ConfiguredL2Advertisement = .everywhere,
@@ -53,7 +53,7 @@ import Testing
           stage: .announcing)), now: start + time)
   }
 
-  @Test func `Yields to a node that is heard before it is known to live`() throws {
+  @Test func `Yields to a partitioned node while it answers on the link`() throws {
     var ownership = ownership()
     let alone = try #require(look(&ownership, members: ["node1"], after: .zero))
     #expect(alone.commands == [.announce(address, .all, .init())])
@@ -64,12 +64,12 @@ import Testing
     #expect(silence.commands == [.announce(address, .all, .init())])
   }
 
-  @Test func `Yields to nobody who is only heard`() throws {
+  @Test func `Does not yield to a node that is seen on the link but not proven alive`() throws {
     var ownership = ownership()
     _ = look(&ownership, members: ["node1"], after: .zero)
     for second in 1...60 {
       let consequence = hear(&ownership, after: .seconds(second))
-      // Users are told once.
+      // The split brain is reported only once.
       #expect((consequence.news != nil) == (second == 3))
       let change = try #require(
         look(&ownership, members: ["node1"], after: .seconds(second), cutOff: []))
@@ -77,7 +77,7 @@ import Testing
     }
   }
 
-  @Test func `Takes over at once from a member that goes, though it was heard a moment ago`() throws
+  @Test func `Takes over immediately from a member that leaves just after its latest reply`() throws
   {
     var ownership = ownership()
     _ = look(&ownership, members: ["node1"], after: .zero)
@@ -87,14 +87,14 @@ import Testing
     hear(&ownership, after: .seconds(2))
     let left = try #require(look(&ownership, members: ["node1"], after: .seconds(2)))
     #expect(left.commands == [.announce(address, .all, .init())])
-    // It answers all the same: it was only cut off.
+    // The node still answers, so it was only partitioned.
     hear(&ownership, after: .seconds(3))
     let back = try #require(look(&ownership, members: ["node1"], after: .seconds(3)))
     #expect(back.commands == [.watch(address, .all)])
   }
 
-  /// A report reaches it late, and may speak of an earlier turn of the next owner.
-  @Test func `Leaves it to the link whether the next owner has told the network`() throws {
+  /// A report may be delayed and refer to an earlier period in which the next owner had the address.
+  @Test func `Lets the responder decide whether the next owner has announced the address`() throws {
     var ownership = ownership()
     let members: Set = ["node1", "node3"]
     for turn in 0..<2 {
@@ -108,11 +108,11 @@ import Testing
     }
   }
 
-  @Test func `Has left when every address that it leaves has another owner, and not before`() throws
+  @Test func `Finishes leaving only after all its addresses are handed over to new owners`() throws
   {
     var ownership = ownership()
     _ = look(&ownership, members: ["node1"], after: .zero)
-    // An address of earlier days found its next owner.
+    // The handover of an address that this node owned earlier completes.
     _ = ownership.handle(.handedOver(other, to: hardware), now: start)
     #expect(!ownership.hasLeft)
     let commands = ownership.leave(within: .seconds(2))
@@ -123,7 +123,7 @@ import Testing
     #expect(look(&ownership, members: ["node1"], after: .seconds(1)) == nil)
   }
 
-  @Test func `Hands over when no advertisement selects the node any more, and another one leads`()
+  @Test func `Hands over when the node is no longer selected and another node is the leader`()
     throws
   {
     var ownership = ownership()
@@ -140,9 +140,9 @@ import Testing
     #expect(silenced.commands == [.withdraw(address)])
   }
 
-  // MARK: Edits of what is announced
+  // MARK: Changes to existing announcements
 
-  @Test func `Another interval reaches an address that is announced, and is the shortest wanted`()
+  @Test func `A changed refresh interval is applied and the shortest interval wins`()
     throws
   {
     var ownership = ownership()
@@ -154,7 +154,7 @@ import Testing
     #expect(
       edited.commands == [.announce(address, .all, .init(refreshInterval: .seconds(60)))])
     #expect(edited.addresses == [address])
-    // A second Service shares the address; the first looks again with another interval.
+    // A second Service shares the address, and the first is then reconciled with the new interval.
     advertisement.refreshInterval = .seconds(30)
     let second = ServiceFacts(
       key: NamespacedName(namespace: "default", name: "zweb"), addresses: [address])
@@ -169,7 +169,7 @@ import Testing
     #expect(same.commands.isEmpty)
   }
 
-  @Test func `An announced address that a second Service gets is not probed`() throws {
+  @Test func `An announced address is not probed when a second Service starts sharing it`() throws {
     var ownership = ownership()
     ownership.noteAddresses(from: nil, to: [address], now: start)
     _ = try #require(look(&ownership, members: ["node1"], after: .zero))
@@ -183,13 +183,13 @@ import Testing
     #expect(edited.addresses == [address])
   }
 
-  @Test func `Who no longer wants an address to be probed has it announced at once`() throws {
+  @Test func `Disabling duplicate detection announces a probed address immediately`() throws {
     var ownership = ownership()
     ownership.noteAddresses(from: [], to: [address], now: start)
     let probing = try #require(look(&ownership, members: ["node1"], after: .zero))
     #expect(probing.commands == [.announce(address, .all, .init(probesFirst: true))])
     #expect(probing.addresses.isEmpty)
-    // Another edit does not end it.
+    // An unrelated edit does not stop the probing.
     var advertisement = ConfiguredL2Advertisement.everywhere
     advertisement.refreshInterval = .seconds(60)
     let slower = try #require(
@@ -225,7 +225,7 @@ import Testing
       ),
       (["tun0": .answers([.ipv6])], [.lacksFamily("tun0", .ipv4)]),
     ] as [([String: LocalInterfaces.Ability], [InterfaceObstacle])])
-  func `Does not claim to announce where no interface can answer`(
+  func `Does not report an announcement when no interface is usable`(
     abilities: [String: LocalInterfaces.Ability], obstacles: [InterfaceObstacle]
   ) throws {
     var ownership = ownership()
@@ -246,7 +246,7 @@ import Testing
     #expect(lost.commands == [.withdraw(address)])
   }
 
-  @Test func `Announces the addresses of the family that it can answer for, and says the rest`()
+  @Test func `Announces the addresses of supported families and reports the others`()
     throws
   {
     var ownership = ownership()
@@ -258,7 +258,7 @@ import Testing
     let shortage = try #require(change.outcome.announcement?.shortage)
     #expect(shortage.addresses == [six])
     #expect(shortage.obstacles == [.lacksFamily("eth0", .ipv6)])
-    // It gets one.
+    // The interface gains IPv6 support.
     let both = try #require(
       look(
         &ownership, members: ["node1"], after: .zero, service: service,
@@ -281,7 +281,7 @@ import Testing
       ),
       (["tun0"], [.lacksFamily("tun0", .ipv4)]),
     ] as [([String], [InterfaceObstacle])])
-  func `Says of each interface that is named why it is not used`(
+  func `Reports why each listed interface is not used`(
     names: [String], obstacles: [InterfaceObstacle]
   )
     throws

@@ -5,7 +5,8 @@ import Layer2
 import NetworkAddresses
 import Testing
 
-/// One situation and what this node decides in it. Starts from a Service that this node announces.
+/// A test case with the decision expected from this node. Each case modifies a baseline in which this node announces
+/// the Service.
 struct Situation: CustomTestStringConvertible {
   var testDescription: String
   var expected: Layer2Decision
@@ -41,7 +42,7 @@ struct Situation: CustomTestStringConvertible {
       loadBalancerClass: loadBalancerClass)
   }
 
-  /// Nil where something keeps all nodes from announcing the Service.
+  /// The eligibility of each node, or nil if the Service itself is ineligible.
   var standing: Layer2Standing? {
     try? rules.standing(of: situation, cluster: cluster)
   }
@@ -403,7 +404,7 @@ extension ServiceFacts {
     },
   ]
 
-  @Test func `How an address is announced comes from all advertisements`() {
+  @Test func `The announcement terms are merged from all advertisements`() {
     var quick = ConfiguredL2Advertisement.everywhere
     quick.refreshInterval = .seconds(30)
     var slow = quick
@@ -420,7 +421,7 @@ extension ServiceFacts {
     #expect(!announcement.terms.detectsDuplicates)
   }
 
-  @Test func `Advertisements that say nothing are refreshed as the speaker is told`() {
+  @Test func `Advertisements without an interval use the speaker's default`() {
     var quick = ConfiguredL2Advertisement.everywhere
     quick.refreshInterval = .seconds(30)
     for (advertisement, expected) in [
@@ -438,13 +439,13 @@ extension ServiceFacts {
   }
 
   @Test(arguments: situations)
-  func `Decides`(situation: Situation) {
+  func `Makes the expected decision`(situation: Situation) {
     #expect(situation.decision == situation.expected)
   }
 
-  /// What explains a decision to people must not say anything else than the decision.
+  /// The explanation shown to users must be consistent with the decision.
   @Test(arguments: situations)
-  func `Names the node that announces first, and refuses no candidate`(situation: Situation) {
+  func `The standing lists the announcer first and rejects no candidate`(situation: Situation) {
     guard situation.witnessed.isEmpty, let standing = situation.standing else { return }
     #expect(Set(standing.order).isDisjoint(with: standing.refusals.keys))
     #expect(
@@ -463,7 +464,7 @@ extension ServiceFacts {
     }
   }
 
-  /// What keeps node1 from announcing.
+  /// Cases in which node1 is ineligible, with the expected reason.
   static let refusals: [(NodeRefusal, Situation)] = [
     (.noSpeaker, Situation("has no speaker") { $0.cluster.members.remove("node1") }),
     (.notSelected, Situation("is not selected") { $0.advertisements = [.on(zone: "b")] }),
@@ -506,11 +507,11 @@ extension ServiceFacts {
   ]
 
   @Test(arguments: refusals)
-  func `Says why a node may not announce`(refusal: NodeRefusal, situation: Situation) {
+  func `Reports why a node may not announce`(refusal: NodeRefusal, situation: Situation) {
     #expect(situation.standing?.refusals["node1"] == refusal)
   }
 
-  @Test func `Exactly one node announces, whoever looks`() {
+  @Test func `Exactly one node decides to announce each address`() {
     for number in 0..<200 as Range<UInt128> {
       let address = IPAddress(family: .ipv4, number: 0xc0a8_0100 + number)
       let announcing = ["node1", "node2", "node3"].filter { node in
@@ -524,9 +525,9 @@ extension ServiceFacts {
     }
   }
 
-  /// Of two nodes that lost each other, which hear each other on the link; one of them answers for one family only.
+  /// Two nodes are partitioned from each other's gossip but share a link. One of them supports only one address family.
   @Test(arguments: [true, false])
-  func `Two halves with different interfaces agree on one owner`(remember: Bool) {
+  func `Partitioned nodes with different interfaces agree on one owner`(remember: Bool) {
     for number in 1..<100 as Range<UInt128> {
       let addresses = [
         IPAddress(family: .ipv4, number: 0xc0a8_0100 + number), IPAddress("fc00:f853:ccd:e799::1"),

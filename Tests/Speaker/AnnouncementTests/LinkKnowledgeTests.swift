@@ -7,7 +7,7 @@ import Testing
   private let start = ContinuousClock.now
   private let address = IPAddress("203.0.113.7") ?? .v4(.unspecified)
 
-  @Test func `An address is new for ten minutes, or until somebody announced it`() {
+  @Test func `An address is new for ten minutes or until a node announces it`() {
     var link = LinkKnowledge()
     #expect(!link.isFresh(address, now: start))
     link.noteAssigned([address], justNow: true, now: start)
@@ -17,7 +17,7 @@ import Testing
     #expect(!link.isFresh(address, now: start))
   }
 
-  @Test func `An address that Services share is new for the first of them`() {
+  @Test func `A shared address is new only for the first Service that gets it`() {
     var link = LinkKnowledge()
     link.noteAssigned([address], justNow: false, now: start)
     link.noteAssigned([address], justNow: true, now: start)
@@ -33,14 +33,14 @@ import Testing
     #expect(!link.isFresh(address, now: start))
   }
 
-  @Test func `A node counts as answering for three seconds after it was heard`() {
+  @Test func `A node counts as answering for three seconds after its last frame`() {
     var link = LinkKnowledge()
     _ = link.noteWitness("a", of: address, now: start)
     let before = link.witnesses(of: [address], now: start + .milliseconds(2999))
     #expect(before == ["a"])
     let after = link.witnesses(of: [address], now: start + .seconds(3))
     #expect(after.isEmpty)
-    // A pause ends what came before.
+    // A gap starts a new period.
     _ = link.noteWitness("b", of: address, now: start)
     let heard = link.noteWitness("b", of: address, now: start + .seconds(2))
     #expect(heard.first == start)
@@ -49,7 +49,7 @@ import Testing
     #expect(returned.first == late)
   }
 
-  @Test func `A node that is no member any more does not count for what was heard before`() {
+  @Test func `Earlier frames from a node are ignored after it leaves`() {
     var link = LinkKnowledge()
     for node in ["a", "b"] { _ = link.noteWitness(node, of: address, now: start) }
     link.forgetWitnesses(["a"])
@@ -60,7 +60,7 @@ import Testing
     #expect(heardAgain == ["a", "b"])
   }
 
-  @Test func `Hosts that are invented one after the other are one piece of news`() {
+  @Test func `A series of forged hosts is reported only once`() {
     var link = LinkKnowledge()
     let news = (0..<120 as Range<UInt64>).map { second in
       let claim = AddressClaim(
@@ -71,7 +71,7 @@ import Testing
     #expect(news.count { $0 } == 1)
   }
 
-  @Test func `The same host again is no news, another one is`() {
+  @Test func `A conflict is reported again only after it has expired or changed`() {
     var link = LinkKnowledge()
     var claim = AddressClaim(
       address: address, hardwareAddress: .broadcast, interface: "eth0", stage: .announcing)

@@ -4,7 +4,7 @@ import Testing
 @Suite struct LostSpeakersTests {
   private let start = ContinuousClock.now
 
-  @Test func `A speaker that gossip loses lives for certain once the API server would know better`()
+  @Test func `A speaker that is missing from gossip is proven alive after the API server timeout`()
   {
     var lost = LostSpeakers()
     lost.note(running: ["a", "b"], members: ["a", "b"], now: start)
@@ -12,16 +12,16 @@ import Testing
     lost.note(running: ["a", "b"], members: ["a"], now: start)
     #expect(lost.proven(now: start + .seconds(59)).isEmpty)
     #expect(lost.next(after: start) == start + .seconds(60))
-    // Looking again begins nothing anew.
+    // Repeating the update does not restart the timer.
     lost.note(running: ["a", "b"], members: ["a"], now: start + .seconds(59))
     #expect(lost.proven(now: start + .seconds(60)) == ["b"])
     lost.note(running: ["a"], members: ["a"], now: start + .seconds(61))
     #expect(lost.proven(now: start + .seconds(61)).isEmpty)
   }
 
-  @Test func `Who writes to the API server lives`() {
+  @Test func `A write to the API server proves that a speaker is alive`() {
     var lost = LostSpeakers()
-    // What it wrote while it was a member proves nothing.
+    // A write made while the speaker was still a member proves nothing.
     let early = lost.noteWrite(by: { $0 == "b" }, now: start)
     #expect(!early)
     lost.note(running: ["a", "b"], members: ["a"], now: start)

@@ -34,7 +34,7 @@ import Testing
       isDrained: { _ in isDrained })
   }
 
-  @Test func `What the other node did last names the cause`() throws {
+  @Test func `The cause of a move follows from the previous owner's state`() throws {
     let led = Layer2Ownership.Outcome.withheld(.otherNodeLeads("worker-1"))
     var memory = MoveMemory(start: wall)
     let death = try #require(
@@ -54,7 +54,7 @@ import Testing
     #expect(memory[Self.web]?.cause == .configuration)
   }
 
-  @Test func `What nobody had before is no move, and what goes is forgotten`() {
+  @Test func `A first announcement is not a move, and a withdrawal clears the current move`() {
     var memory = MoveMemory(start: wall)
     #expect(note(&memory, change(.withheld(.noUsableEndpoint))) == nil)
     #expect(memory.moves.isEmpty)
@@ -65,7 +65,7 @@ import Testing
     #expect(memory.moves.count == 1)
   }
 
-  @Test func `Who announced it when this node came is asked once`() {
+  @Test func `The previous owner at startup is recorded only once`() {
     var memory = MoveMemory(start: wall)
     #expect(note(&memory, change(nil)) == nil)
     let move = memory.explain(Self.web, [address], previous: "worker-2")
@@ -75,7 +75,7 @@ import Testing
     #expect(memory[Self.web]?.previous == "worker-2")
   }
 
-  @Test func `The oldest moves are forgotten, and those that hold are not`() {
+  @Test func `The history drops the oldest moves but keeps each Service's current move`() {
     let led = Layer2Ownership.Outcome.withheld(.otherNodeLeads("worker-1"))
     var memory = MoveMemory(start: wall)
     for number in 0..<200 {

@@ -27,11 +27,11 @@ import Testing
       expected: .goesAway),
     Row(testDescription: "unknown", node: nil, expected: .comesBack),
   ])
-  func `A speaker that ends comes back, unless its node leaves`(row: Row) {
+  func `A stopped speaker is expected to return unless its node is leaving`(row: Row) {
     #expect(NodeDeparture(of: row.node, isReplaced: row.isReplaced) == row.expected)
   }
 
-  /// A DaemonSet in its third version, and the Pod that ends.
+  /// A DaemonSet at template generation 3 and the Pod that is stopping.
   struct Update: Sendable, CustomTestStringConvertible {
     var testDescription: String
     /// The version and the hash of the Pod's template.

@@ -4,7 +4,7 @@ import Testing
 
 @Suite struct NodeRefusalTests {
   @Test(arguments: NodeRefusal.allCases.filter { $0.row.sign != nil })
-  func `A node with the sign of a reason announces nothing by either protocol`(
+  func `A node with a disqualifying label or condition announces nothing over either protocol`(
     refusal: NodeRefusal
   ) throws {
     let sign = try #require(refusal.row.sign)
@@ -26,7 +26,7 @@ import Testing
     #expect(sign.needs.isEmpty == isKnownToUpstream)
   }
 
-  /// Programs read them in logs and JSON.
+  /// Tools read these codes from logs and JSON.
   @Test(
     arguments: [
       (.networkUnavailable, "networkUnavailable", "nodeNetworkUnavailable"),
@@ -35,7 +35,7 @@ import Testing
       (.draining, "draining", "nodeDraining"),
       (.addressOfOtherNode, "addressOfOtherNode", "addressOfOtherNode"),
     ] as [(NodeRefusal, String, String)])
-  func `Each protocol keeps its word for a reason`(
+  func `The reason codes of each protocol are stable`(
     refusal: NodeRefusal, layer2: String, bgp: String
   ) {
     #expect(refusal.row.word == layer2)

@@ -14,7 +14,7 @@ import Testing
     OwnerWatch.Subject(owner: owner, addresses: [address], interfaces: .all)
   }
 
-  @Test func `Asks everybody for a new owner, then seldom the owner alone`() {
+  @Test func `Probes all hosts after an owner change and then only the owner at a long interval`() {
     var watch = OwnerWatch()
     let subject = subject("worker-1")
     watch.follow(Self.web, subject, now: start)
@@ -22,26 +22,26 @@ import Testing
     #expect(watch.note([address: host], for: Self.web, subject, now: start).isEmpty)
     #expect(watch.due(32, now: start + .seconds(299)).isEmpty)
     #expect(watch.next == start + .seconds(300))
-    // To hear the same again changes nothing.
+    // Repeating the same subject changes nothing.
     watch.follow(Self.web, subject, now: start + .seconds(10))
     #expect(watch.next == start + .seconds(300))
     #expect(watch.due(32, now: start + .seconds(300)).map(\.hosts) == [[address: host]])
   }
 
-  @Test func `What stays silent counts, and is asked for again soon`() {
+  @Test func `An unanswered address is reported and probed again soon`() {
     var watch = OwnerWatch()
     let subject = subject("worker-1")
     watch.follow(Self.web, subject, now: start)
     #expect(watch.note([:], for: Self.web, subject, now: start) == [address])
     #expect(watch.next == start + .seconds(30))
-    // It moved while it was asked for.
+    // The Service moved while the probe was in progress.
     watch.follow(Self.web, self.subject("worker-2"), now: start)
     #expect(watch.note([:], for: Self.web, subject, now: start).isEmpty)
     watch.follow(Self.web, nil, now: start)
     #expect(watch.next == nil)
   }
 
-  @Test func `A batch is for the same interfaces, and not larger than needed`() {
+  @Test func `A batch uses the same interfaces and respects the size limit`() {
     var watch = OwnerWatch()
     for number in 0..<10 {
       watch.follow(

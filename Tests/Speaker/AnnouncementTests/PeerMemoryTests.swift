@@ -22,7 +22,7 @@ import Testing
     memory.peers(of: "node1", nodes: ["node1": [], "node2": []])
   }
 
-  @Test func `Takes in the addresses of Nodes and what other speakers tell`() {
+  @Test func `Identifies peers by their Node addresses and published MAC addresses`() {
     var memory = PeerMemory()
     memory.note(
       ["node1": metadata(first), "node2": metadata(second), "node3": []],
@@ -32,7 +32,7 @@ import Testing
         == Peers(addresses: [address: "node2"], hardwareAddresses: [second: "node2"]))
   }
 
-  @Test func `Remembers what a speaker told that is lost, until its Node is gone`() {
+  @Test func `Keeps a lost speaker's metadata until its Node is deleted`() {
     var memory = PeerMemory()
     memory.note(["node2": metadata(first, families: [.ipv4])], nodes: nodes)
     memory.note([:], nodes: nodes)
@@ -41,14 +41,14 @@ import Testing
       nodes: [:], metadata: ["node1": metadata(second)], memory: memory)
     #expect(view.members == ["node1"])
     #expect(view.interfaces == ["node1": ["eth0": .both], "node2": ["eth0": [.ipv4]]])
-    // It has another card now.
+    // The node now has a different MAC address.
     memory.note(["node2": metadata(second)], nodes: nodes)
     #expect(peers(memory) == Peers(hardwareAddresses: [second: "node2"]))
     memory.note([:], nodes: ["node1"])
     #expect(peers(memory) == Peers())
   }
 
-  @Test func `Misses speakers that run and that gossip does not know`() {
+  @Test func `The peers are incomplete while a running speaker is missing from gossip`() {
     var memory = PeerMemory()
     memory.note(["node1": metadata(first)], nodes: nodes, running: nodes)
     #expect(!peers(memory).isComplete)
@@ -56,7 +56,7 @@ import Testing
     #expect(peers(memory).isComplete)
     memory.note(["node1": metadata(first)], nodes: nodes, running: ["node1"])
     #expect(peers(memory).isComplete)
-    // Its node lives, and may have another card than gossip last heard.
+    // The node is up, and its MAC address may have changed since its last gossip message.
     let all = ["node1": metadata(first), "node2": metadata(second)]
     memory.note(all, nodes: nodes, running: nodes, absentees: ["node2"])
     #expect(!peers(memory).isComplete)
@@ -64,7 +64,7 @@ import Testing
     #expect(peers(memory).isComplete)
   }
 
-  @Test func `Of two that tell the same, the first by name is believed`() {
+  @Test func `An address claimed by two nodes is attributed to the first by name`() {
     var memory = PeerMemory()
     memory.note(
       ["node3": metadata(first), "node2": metadata(first)], nodes: ["node2", "node3"])

@@ -6,7 +6,8 @@ import Testing
 
 @testable import Announcement
 
-/// A kube-proxy that writes its rules at most once a second, as the real one does. Times are counted from the first moment.
+/// A model of kube-proxy that, like the real one, writes its rules at most once per second. Times are relative to the
+/// start of the test.
 private struct ModelProxy {
   private struct Pass {
     var start: Duration
@@ -27,7 +28,7 @@ private struct ModelProxy {
     passes.contains { $0.start >= change && $0.end <= now }
   }
 
-  /// The page, as the real one writes it, with the epoch a year after 1970.
+  /// Returns the metrics page in kube-proxy's format. The test starts one year after the Unix epoch.
   func page(now: Duration) -> [UInt8] {
     let done = passes.filter { $0.end <= now }
     let seconds = { (time: Duration) in "\((time + ModelProxy.epoch) / .seconds(1))" }
@@ -69,7 +70,7 @@ private struct ModelProxy {
       configuration: ValidatedConfiguration(pools: [pool]))
   }
 
-  /// Looks at a Service at a time after the start.
+  /// Returns the delayed addresses of a Service at a time relative to the start.
   private static func look(
     _ waits: inout ProxyWaits, _ situation: ServiceSituation, isOld: Bool = false,
     at time: Duration = .zero
@@ -91,7 +92,8 @@ private struct ModelProxy {
       .milliseconds(Int.random(in: range, using: &random))
     }
     var proxy = ModelProxy()
-    // The speaker hears of the change at 3 s, kube-proxy at about the same time, beside changes of other Services.
+    // The speaker receives the change at 3 s. kube-proxy receives it at about the same time, among changes to other
+    // Services.
     let change = Duration.seconds(3) + milliseconds(-45...45)
     var others = (0..<Int.random(in: 0...6, using: &random)).map { _ in milliseconds(0...5000) }
     others.append(change)
@@ -113,7 +115,7 @@ private struct ModelProxy {
     #expect(now < .seconds(5.2))
   }
 
-  @Test func `A pass right after the change ends the wait`() {
+  @Test func `A sync immediately after the change ends the wait`() {
     var proxy = ModelProxy()
     proxy.hear(at: .seconds(3), takes: .milliseconds(40))
     var waits = ProxyWaits(node: "node1")
@@ -125,12 +127,12 @@ private struct ModelProxy {
     #expect(Self.take(&waits, ProxyReport(metrics: proxy.page(now: now)), at: now) == [web.key])
   }
 
-  @Test func `Where kube-proxy never answered, nothing waits`() {
+  @Test func `No address waits if kube-proxy has never responded`() {
     var waits = ProxyWaits(node: "node1")
     let web = Self.situation(["192.0.2.1"])
     _ = Self.look(&waits, web)
     #expect(Self.take(&waits, nil, at: .milliseconds(1)) == [web.key])
-    // One that has answered before is about to return.
+    // If kube-proxy has responded before, it is expected to return.
     let page = ModelProxy().page(now: .zero)
     _ = Self.take(&waits, ProxyReport(metrics: page), at: .seconds(1))
     _ = Self.look(&waits, Self.situation(["192.0.2.2"]), at: .seconds(2))
@@ -138,9 +140,9 @@ private struct ModelProxy {
     #expect(Self.take(&waits, nil, at: .seconds(4)) == [web.key])
   }
 
-  @Test func `Only what is new waits`() {
+  @Test func `Only new addresses wait`() {
     var waits = ProxyWaits(node: "node1")
-    // What was there before this process has its rules, and so has what another node announced until now.
+    // Addresses that predate this process already have rules, as do addresses that another node announced until now.
     #expect(Self.look(&waits, Self.situation(["192.0.2.1"]), isOld: true).isEmpty)
     #expect(Self.look(&waits, Self.situation(["192.0.2.1"])).isEmpty)
     #expect(
@@ -151,7 +153,7 @@ private struct ModelProxy {
     #expect(waits.isEmpty)
   }
 
-  @Test func `The first endpoint that the node may use is a change, too`() {
+  @Test func `The first usable endpoint also starts a wait`() {
     var waits = ProxyWaits(node: "node1")
     let address = Set(["192.0.2.1"].compactMap { IPAddress($0) })
     func look(_ isLocal: Bool, _ nodes: Set<String>) -> Set<IPAddress> {
@@ -169,7 +171,7 @@ private struct ModelProxy {
     #expect(look(false, ["node2"]) == address)
   }
 
-  @Test func `The health page of 1.34 says when the rules were written`() throws {
+  @Test func `Reads the sync time from the kube-proxy health endpoint`() throws {
     let answer = """
       {"lastUpdated":"2026-12-24T07:54:20.439639923Z","currentTime":"2026-12-24T07:54:20.439592053Z","nodeEligible":true,\
       "healthy":true,"status":{"IPv4":{"lastUpdated":"2026-12-24T07:54:19.452987622Z","healthy":true},\
@@ -192,7 +194,7 @@ private struct ModelProxy {
     "kubeproxy_sync_proxy_rules_last_timestamp_seconds{", "kubeproxy_sync_proxy_rules_",
     "kubeproxy_sync_proxy_rules_last_timestamp_seconds 1e300",
   ])
-  func `Pages of other programs say nothing`(page: String) {
+  func `Pages that are not from kube-proxy are rejected`(page: String) {
     #expect(ProxyReport(metrics: Array(page.utf8)) == nil)
     #expect(ProxyReport(health: page) == nil)
   }

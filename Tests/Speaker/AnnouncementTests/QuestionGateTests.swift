@@ -10,7 +10,7 @@ import Testing
     SpeakerQuestion(id: id, about: NamespacedName(namespace: "shop", name: "web"), want: [.answer])
   }
 
-  @Test func `A question is answered once and removed after a minute`() {
+  @Test func `A query is answered once and removed after a minute`() {
     var gate = QuestionGate()
     #expect(gate.note(nil, now: start) == .nothing(lookAgainAfter: nil))
     #expect(gate.note(question("a"), now: start) == .answer(question("a")))
@@ -21,7 +21,7 @@ import Testing
     #expect(gate.note(nil, now: start + .seconds(60)) == .nothing(lookAgainAfter: nil))
   }
 
-  @Test func `Of many questions a minute the first thirty are answered`() {
+  @Test func `Only the first thirty queries in a minute are answered`() {
     var gate = QuestionGate()
     for number in 0..<90 {
       let question = question("\(number)")
@@ -36,11 +36,11 @@ import Testing
   }
 
   @Test(arguments: ["", "{}", #"{"id":""}"#, #"{"id":"a","about":3}"#, "[", "\u{0}"])
-  func `What is no question is none`(text: String) {
+  func `Invalid annotations are not parsed as queries`(text: String) {
     #expect(SpeakerQuestion(annotation: text) == nil)
   }
 
-  @Test func `A question names a Service and nothing else`() throws {
+  @Test func `A query can name only a Service`() throws {
     let written = question("a")
     #expect(written.text == #"{"id":"a","about":"shop/web","want":["answer"]}"#)
     let read = try #require(SpeakerQuestion(annotation: written.text))

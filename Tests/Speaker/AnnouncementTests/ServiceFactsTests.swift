@@ -31,7 +31,7 @@ import Testing
     #expect(facts.addresses.map(\.description) == ["fc00::1", "10.0.0.5"])
   }
 
-  @Test func `Sets entries aside that have no readable address`() {
+  @Test func `Separates entries that have no valid address`() {
     let facts = service {
       $0.status = status([
         .init(hostname: "lb.example"), .init(ip: "10.0.0.5", hostname: "web.example"),
@@ -43,7 +43,7 @@ import Testing
   }
 
   @Test(arguments: ["metallb.io/allow-shared-ip", "metallb.universe.tf/allow-shared-ip"])
-  func `Presence of a sharing annotation counts`(key: String) {
+  func `Detects a sharing annotation regardless of its value`(key: String) {
     let facts = service { $0.metadata.annotations[key] = "" }
     #expect(facts.hasSharingAnnotation)
   }
@@ -75,7 +75,7 @@ import Testing
   }
 
   @Test(arguments: DrainTrigger.allCases)
-  func `Spec and conditions of a node are reasons to drain`(trigger: DrainTrigger) {
+  func `Drain triggers are read from a node's spec and conditions`(trigger: DrainTrigger) {
     var node = Node(metadata: ObjectMeta(name: "node1"), spec: .init(), status: .init())
     #expect(NodeFacts(node).drainTriggers.isEmpty)
     switch trigger {
@@ -99,7 +99,7 @@ import Testing
       (false, nil, nil, false), (false, false, nil, false), (false, true, true, true),
       (nil, false, true, true), (false, false, true, false), (true, true, true, true),
     ] as [(Bool?, Bool?, Bool?, Bool)])
-  func `Ready, unknown, or serving counts`(
+  func `An endpoint is usable if it is ready, serving or of unknown readiness`(
     ready: Bool?, serving: Bool?, terminating: Bool?, expected: Bool
   ) {
     let conditions = EndpointSlice.Conditions(
@@ -108,7 +108,7 @@ import Testing
     #expect(endpoint.isUsable == expected)
   }
 
-  @Test func `Adds up all slices`() {
+  @Test func `Combines the endpoints of all slices`() {
     let slice = { (endpoints: [EndpointSlice.Endpoint]) in
       EndpointSlice(
         metadata: ObjectMeta(name: "web-1"), addressType: "IPv4", endpoints: endpoints)

@@ -15,7 +15,7 @@ import Testing
       for: service, node: "node1", usableInterfaces: ["eth0", "eth1", "eth2"])
   }
 
-  @Test func `Names the interfaces that are used, unless all are`() {
+  @Test func `Lists the interfaces in use unless all interfaces are selected`() {
     #expect(contents(.all).interfaces == nil)
     #expect(
       contents(.named(["eth2", "eth0", "gone"])).interfaces?.map(\.name) == ["eth0", "eth2"])
@@ -24,7 +24,7 @@ import Testing
     #expect(contents(.all).serviceNamespace == "ns")
   }
 
-  @Test func `Finds its way back from labels`() {
+  @Test func `Recovers the Service and node from the labels`() {
     let labels = ServiceL2Status.labels(about: service, node: "node1")
     #expect(
       labels == [

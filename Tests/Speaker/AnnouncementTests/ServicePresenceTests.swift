@@ -27,7 +27,7 @@ import Testing
       with: AnnouncementObstacle(situation, cluster: cluster, memory: &memory))
   }
 
-  @Test func `Every Service is in one state, and others are in none`() {
+  @Test func `Every handled Service has one state and other Services have none`() {
     #expect(presence() == .announced)
     #expect(presence([]) == .waiting)
     #expect(presence(endpoints: .none) == .idle)

@@ -4,7 +4,7 @@ import KubernetesAPI
 import Testing
 
 @Suite struct SessionDetailTests {
-  @Test func `Counted details are reported only where the speaker holds the session`() {
+  @Test func `Counter-based details are reported only for native sessions`() {
     var status = PeerStatus(name: "router", port: 179, state: .established, since: .now)
     status.sessionCount = 3
     status.counters.receivedAnnouncements = 7

@@ -37,7 +37,7 @@ import Testing
     #expect(members == ["good"])
   }
 
-  @Test func `A node with an old and a new speaker counts`() {
+  @Test func `Counts a node that has both an old and a new speaker`() {
     let members = SpeakerMembership.members(
       nodes: [node("n")], speakers: [speaker(on: "n", ending: true), speaker(on: "n")])
     #expect(members == ["n"])

@@ -7,7 +7,7 @@ struct SpeakerMetadataTests {
   private static let first = MACAddress("02:00:00:00:00:01") ?? .zero
   private static let second = MACAddress("02:00:00:00:00:02") ?? .zero
 
-  @Test func `Is written as documented`() {
+  @Test func `Encodes to the documented format`() {
     let metadata = SpeakerMetadata(
       version: "1.0", capabilities: .known.subtracting(NodeRefusal.capabilities),
       interfaces: ["eth1": [.ipv4], "br0": .both],
@@ -18,8 +18,8 @@ struct SpeakerMetadataTests {
         + Self.second.bytes + [0] + [0])
   }
 
-  @Test func `Speakers that know less are read, with both families for each interface`() {
-    // As version 0.1 wrote it.
+  @Test func `Decodes metadata from older speakers with both families for each interface`() {
+    // The encoding used by version 0.1.
     let bytes =
       Array("MLB".utf8) + [1, 0, 0, 0, 3, 3] + Array("0.1".utf8) + [2, 3] + Array("br0".utf8) + [4]
       + Array("eth1".utf8)
@@ -28,7 +28,7 @@ struct SpeakerMetadataTests {
         == SpeakerMetadata(
           version: "0.1", capabilities: [.interfaceAvailability, .draining],
           interfaces: ["br0": .both, "eth1": .both]))
-    // And what is appended now is what it does not read: the part that it knows is the same.
+    // New fields are only appended, so the prefix that version 0.1 reads is unchanged.
     let metadata = SpeakerMetadata(
       version: "0.1", capabilities: .known, interfaces: ["br0": [.ipv6], "eth1": [.ipv4]],
       hardwareAddresses: [Self.first])
@@ -36,7 +36,7 @@ struct SpeakerMetadataTests {
   }
 
   @Test(arguments: [[], ["eth0"], ["bond0", "bond0.100", "enp0s31f6"]])
-  func `Is read as written`(interfaces: [String]) throws {
+  func `Round-trips through encoding and decoding`(interfaces: [String]) throws {
     let metadata = SpeakerMetadata(
       version: "v0.1.2-ü", capabilities: .known,
       interfaces: Dictionary(uniqueKeysWithValues: interfaces.map { ($0, [.ipv6]) }),
@@ -44,7 +44,7 @@ struct SpeakerMetadataTests {
     #expect(try #require(SpeakerMetadata(decoding: metadata.encoded)) == metadata)
   }
 
-  @Test func `The hardware address of each interface is told`() throws {
+  @Test func `Encodes the MAC address of each interface`() throws {
     var metadata = SpeakerMetadata(
       version: "1", capabilities: .known, interfaces: ["eth1": [.ipv4], "br0": .both])
     metadata.links = LinkAddresses(["eth1": Self.first, "br0": Self.second])
@@ -53,20 +53,20 @@ struct SpeakerMetadataTests {
   }
 
   @Test(arguments: [SpeakerMetadata.Tenure.starting, .new, .settled])
-  func `The tenure is told`(tenure: SpeakerMetadata.Tenure) throws {
+  func `Encodes the tenure`(tenure: SpeakerMetadata.Tenure) throws {
     var metadata = SpeakerMetadata(version: "1", capabilities: .known)
     metadata.tenure = tenure
     #expect(try #require(SpeakerMetadata(decoding: metadata.encoded)).tenure == tenure)
   }
 
-  @Test func `What a later version appends is not read`() {
+  @Test func `Ignores fields appended by later versions`() {
     let metadata = SpeakerMetadata(
       version: "", capabilities: .known, interfaces: ["eth0": [.ipv4]],
       hardwareAddresses: [Self.first])
     #expect(SpeakerMetadata(decoding: metadata.encoded + [1, 2, 3]) == metadata)
   }
 
-  @Test func `Interfaces that do not fit switch their rules off`() throws {
+  @Test func `Interfaces that do not fit are omitted along with their capabilities`() throws {
     let names = (0..<40).map { ("interface-name\($0)", Set<AddressFamily>.both) }
     let metadata = SpeakerMetadata(
       version: String(repeating: "v", count: 300),
@@ -85,9 +85,10 @@ struct SpeakerMetadataTests {
     #expect(read.hardwareAddresses == [Self.first])
   }
 
-  /// Names of 15 bytes, as many as the kernel allows, so that at some count the names just fit and what follows does not.
+  /// The names have the kernel's maximum length of 15 bytes, so at some count the names just fit but the following
+  /// fields do not.
   @Test(arguments: 0...300)
-  func `Never exceeds the limit, and says what was left out`(count: Int) throws {
+  func `Never exceeds the size limit and flags omitted fields`(count: Int) throws {
     let names = (0..<count).map { ("interface-\(100_00 + $0)", Set<AddressFamily>([.ipv4])) }
     let addresses = Set(
       (0..<UInt64(count)).compactMap { MACAddress(number: 0x0200_0000_0000 + $0) })
@@ -107,14 +108,14 @@ struct SpeakerMetadataTests {
     if count <= 20 { #expect(read == metadata) }
   }
 
-  @Test func `Nothing else is taken for it`() {
+  @Test func `Rejects truncated data and other formats`() {
     let metadata = SpeakerMetadata(
       version: "1", capabilities: .known, interfaces: ["eth0": .both, "eth1": [.ipv4]],
       hardwareAddresses: [Self.first])
     for length in 0..<metadata.encoded.count {
       #expect(SpeakerMetadata(decoding: Array(metadata.encoded.prefix(length))) == nil)
     }
-    // Serf's tags begin with 255; a later format has another number.
+    // Serf's tags start with 255, and a later format has a different version number.
     #expect(SpeakerMetadata(decoding: [255, 0x81, 0xa4]) == nil)
     #expect(SpeakerMetadata(decoding: Array("MLB".utf8) + [2, 0, 0, 0, 0, 0, 0]) == nil)
   }

@@ -4,7 +4,7 @@ import Testing
 @Suite struct TenureClockTests {
   private let start = ContinuousClock.now
 
-  @Test func `A speaker is starting, then new, then there to stay`() {
+  @Test func `A speaker's tenure goes from starting to new to settled`() {
     let clock = TenureClock(now: start)
     #expect(clock.tenure(now: start) == .starting)
     #expect(clock.timeToNext(now: start) == TenureClock.start)
@@ -13,9 +13,9 @@ import Testing
     #expect(clock.timeToNext(now: start + TenureClock.probation) == nil)
   }
 
-  @Test func `Whoever was cut off and is found again is new`() {
+  @Test func `A speaker that rejoins after a partition is new`() {
     var clock = TenureClock(now: start)
-    // Alone from the start, as the only node: nobody comes back.
+    // A node that has been alone since startup does not count as rejoining.
     clock.note(hasCompany: false, now: start)
     clock.note(hasCompany: true, now: start + .seconds(100))
     #expect(clock.tenure(now: start + .seconds(100)) == .settled)
