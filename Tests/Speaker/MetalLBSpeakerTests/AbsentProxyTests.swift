@@ -4,7 +4,7 @@ import Testing
 @testable import MetalLBSpeaker
 
 @Suite struct AbsentProxyTests {
-  @Test(.timeLimit(.minutes(1))) func `A closed port is not tried again until the time-out`() async
+  @Test(.timeLimit(.minutes(1))) func `A request to a closed port fails without any retries`() async
   {
     #expect(await KubeProxy.get("http://127.0.0.1:1/metrics", timeout: .hours(1)) == nil)
   }

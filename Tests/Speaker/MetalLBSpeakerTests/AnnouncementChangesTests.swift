@@ -18,7 +18,7 @@ import Timekeeping
   }
 
   @Test(arguments: [20, 900, 1100])
-  func `Changes without end leave backlogs half of the time`(milliseconds: Int) {
+  func `Continuous changes let backlogs run half of the time`(milliseconds: Int) {
     let changes = AnnouncementChanges(time: TimeSource(clock: clock))
     let free = stride(from: 0, to: 60_000, by: 10).count { time in
       if time.isMultiple(of: milliseconds) { changes.note() }

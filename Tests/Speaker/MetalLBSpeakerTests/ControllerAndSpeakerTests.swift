@@ -13,9 +13,9 @@ import Testing
 
 @testable import MetalLBSpeaker
 
-/// Controller and speaker in one cluster.
+/// Tests a controller and a speaker running in the same cluster.
 @Suite(.timeLimit(.minutes(2))) struct ControllerAndSpeakerTests {
-  /// Where the pool comes from.
+  /// Whether the pool comes from a custom resource or from the legacy ConfigMap.
   enum Era: CaseIterable { case current, legacy }
 
   private let log = RecordedLog()
@@ -39,7 +39,7 @@ import Testing
   }
 
   @Test(arguments: Era.allCases)
-  func `What others wrote into the status stays, and keeps no address from being announced`(
+  func `Status entries from other controllers are kept and do not block announcements`(
     era: Era
   ) async throws {
     try await Scene.with(nodes: 1) { scene in
@@ -53,7 +53,7 @@ import Testing
                 "address-pools: [{name: old, protocol: layer2, addresses: [203.0.113.0/24]}]"
             ]))
       }
-      // In front of everything, before anybody of ours looks.
+      // Add the other entries first, before the controller or the speaker starts.
       var service = try await scene.client.get(Service.self, "web", namespace: scene.namespace)
       service.status = Service.Status(
         loadBalancer: .init(ingress: [
@@ -78,7 +78,7 @@ import Testing
             #expect(event.message?.contains("lb.example.com") == true)
             #expect(event.message?.contains("192.0.2.7") == true)
           }
-          // It is announced otherwise, and said once.
+          // Changing the announcement must not report the ignored entries again.
           if era == .current {
             var advertisement = try await scene.client.get(
               L2Advertisement.self, "gold", namespace: scene.namespace)
@@ -99,7 +99,7 @@ import Testing
 }
 
 extension Scene {
-  /// The events with that reason, once there are so many.
+  /// Waits for at least `count` events with the given reason and returns them.
   fileprivate func events(_ reason: String, count: Int) async throws -> [Event] {
     while true {
       let list = try await client.list(Event.self, namespace: namespace)

@@ -19,12 +19,12 @@ import Testing
     "announcedInterfacesToExclude: ^lo$", "announcedInterfacesToExclude: [[a]]",
     "announcedInterfacesToExclude: [", "- ^lo$", "text",
   ])
-  func `Refuses what it does not understand`(text: String) {
+  func `Rejects malformed files`(text: String) {
     #expect(throws: (any Error).self) { try ExcludedInterfacesFile(yaml: text) }
   }
 
   @Test(arguments: ["", "# nothing\n", "---\n", "other: []", "{}"])
-  func `A file without the list excludes nothing and is doubtful`(text: String) throws {
+  func `A file without the list excludes nothing and causes a warning`(text: String) throws {
     let place = FileManager.default.temporaryDirectory.appending(
       path: "metallb-excludel2-\(UUID().uuidString)")
     defer { try? FileManager.default.removeItem(at: place) }
@@ -40,7 +40,7 @@ import Testing
     #expect(file.doubt == nil)
   }
 
-  @Test func `Names the file that is at fault`() {
+  @Test func `The error names the invalid file`() {
     let folder = FileManager.default.temporaryDirectory.path
     let error = #expect(throws: ExcludedInterfacesFile.Invalid.self) {
       try ExcludedInterfacesFile(path: folder)

@@ -7,7 +7,7 @@ import Testing
 
 @testable import MetalLBSpeaker
 
-/// Addresses on the loopback interface, one for each speaker of a test, at which they gossip quickly.
+/// Assigns each speaker in a test its own loopback address and the fast gossip profile.
 struct GossipHosts {
   private static let counter = Atomic<UInt8>(0)
   private let number = Self.counter.wrappingAdd(1, ordering: .relaxed).newValue
@@ -27,7 +27,7 @@ struct GossipHosts {
     return options
   }
 
-  /// Gives the speakers' Pods the addresses at which they gossip.
+  /// Sets the IP of each speaker Pod to its gossip address.
   func placePods(_ scene: Scene) async throws {
     for (index, node) in scene.nodes.enumerated() {
       var pod = try await scene.client.get(

@@ -13,7 +13,7 @@ import Testing
     start.advanced(by: .seconds(seconds))
   }
 
-  @Test func `A key out of the blue is understood at once and used once all may have it`() {
+  @Test func `An unknown key decrypts immediately and encrypts after a delay`() {
     var keyring = GossipKeyring([a])
     keyring.update([b], now: start)
     #expect(keyring.keys == [a, b])
@@ -27,8 +27,8 @@ import Testing
     #expect(keyring.keys == [b])
   }
 
-  /// Two nodes that read a new key at different times understand each other at every moment between.
-  @Test(arguments: [10, 60, 110]) func `Nodes that are late are understood and understand`(
+  /// Two nodes that read a new key at different times can decrypt each other's messages throughout the rotation.
+  @Test(arguments: [10, 60, 110]) func `Nodes that get a key late can still communicate`(
     late: Int
   ) {
     var (early, other) = (GossipKeyring([a]), GossipKeyring([a]))
@@ -42,7 +42,7 @@ import Testing
     #expect(other.keys == [b])
   }
 
-  @Test func `A key that waited as a further one is used at once`() {
+  @Test func `A former secondary key encrypts immediately`() {
     var keyring = GossipKeyring([a])
     keyring.update([a, b], now: start)
     #expect(keyring.keys == [a, b])
@@ -54,7 +54,7 @@ import Testing
     #expect(keyring.keys == [b])
   }
 
-  @Test func `What is taken back before it was used changes nothing`() {
+  @Test func `A key change that is reverted early keeps the encryption key`() {
     var keyring = GossipKeyring([a])
     keyring.update([b], now: start)
     keyring.update([a], now: after(60))
@@ -65,7 +65,7 @@ import Testing
     #expect(keyring.keys == [a])
   }
 
-  @Test func `The last of several changes counts`() {
+  @Test func `The last of several key changes takes effect`() {
     var keyring = GossipKeyring([a])
     keyring.update([b], now: start)
     keyring.update([c], now: after(60))

@@ -7,7 +7,7 @@ import Timekeeping
 @testable import MetalLBSpeaker
 
 @Suite struct GracefulRestartPauseTests {
-  @Test func `Graceful restart is offered again ten minutes after answers were missed`() async {
+  @Test func `Graceful restart is enabled again ten minutes after missed replies`() async {
     let clock = ManualClock()
     let offers = Mutex<[Bool]>([])
     let pause = GracefulRestartPause(time: TimeSource(clock: clock)) { isOffered in

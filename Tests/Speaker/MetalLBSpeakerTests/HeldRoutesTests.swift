@@ -14,7 +14,7 @@ struct HeldRoutesTests {
       uniqueKeysWithValues: services.map { (RouteSource(namespace: "default", name: $0), [route]) })
   }
 
-  @Test func `What is refused soon after it was taken was never announced`() throws {
+  @Test func `Routes that are rejected before their deadline are rolled back`() throws {
     var held = HeldRoutes()
     held.take(try routes("old"), now: start, judgementTime: .seconds(6))
     let next = try routes("old", "new")
@@ -28,15 +28,15 @@ struct HeldRoutesTests {
     #expect(held.routes == (try routes("old")))
   }
 
-  /// It is about the object of somebody else, then.
-  @Test func `A later refusal changes nothing`() throws {
+  /// A rejection after the deadline must be caused by another object.
+  @Test func `A late rejection changes nothing`() throws {
     var held = HeldRoutes()
     held.take(try routes("old"), now: start, judgementTime: .seconds(6))
     held.refuse(now: start + .seconds(6))
     #expect(held.routes == (try routes("old")))
   }
 
-  @Test func `Where the answer comes at once, a refusal is about the next configuration`() throws {
+  @Test func `With immediate results, a rejection applies to the next configuration`() throws {
     var held = HeldRoutes()
     held.take(try routes("old"), now: start, judgementTime: .zero)
     held.refuse(now: start)

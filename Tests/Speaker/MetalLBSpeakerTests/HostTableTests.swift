@@ -7,8 +7,8 @@ import Testing
 
 @testable import MetalLBSpeaker
 
-/// Packets through the kernel's own rules. A client stands on the link of a node, and nft translates port 80 of the addresses to a
-/// server, as kube-proxy does.
+/// Tests the host rules with real packets. A client is on the node's link, and nftables translates port 80 of the
+/// addresses to a server, as kube-proxy does.
 @Suite(
   .tags(.namespaces), .timeLimit(.minutes(1)),
   .enabled(if: TestNamespace.missingPrivilege == nil, "\(TestNamespace.missingPrivilege ?? "")"))
@@ -20,7 +20,7 @@ struct HostTableTests {
     _ change: (inout HostedService) -> Void = { _ in }
   ) throws -> HostedService {
     let addresses = Set(try addresses.map { try #require(IPAddress($0)) })
-    // Port 81 is a port of the Service, too, for which kube-proxy has no rules yet.
+    // Port 81 also belongs to the Service, but kube-proxy has no rules for it yet.
     var service = HostedService(
       addresses: addresses, announced: addresses, ports: [HostPort(.tcp, 80), HostPort(.tcp, 81)])
     change(&service)
@@ -30,7 +30,7 @@ struct HostTableTests {
   private func write(_ service: HostedService, to node: TestNamespace) async throws {
     var rules = HostRules()
     let now = ContinuousClock.now
-    // An idle Service has been idle for long.
+    // Backdate the Service so that an idle one counts as having been idle for a long time.
     rules.note(service, of: key, now: now - .seconds(10))
     let change = rules.change(now: now)
     try await NetworkThread.run(name: "table", in: node.networkNamespace) {
@@ -78,7 +78,7 @@ struct HostTableTests {
     }
   }
 
-  /// Answers every line with the same line, on port 8080 of all addresses.
+  /// A line-based echo server on port 8080 of all addresses.
   private static let server = """
     import socketserver
     class Echo(socketserver.StreamRequestHandler):
@@ -90,7 +90,8 @@ struct HostTableTests {
     Server(("::", 8080), Echo).serve_forever()
     """
 
-  /// Tries `ADDRESS PORT` (`ADDRESS udp` for a datagram, `ADDRESS ping` for an echo request), and prints a word for each.
+  /// A script that probes `ADDRESS PORT` and prints one word per probe. The port `udp` sends a datagram, and `ping`
+  /// sends an echo request.
   private static let probe = """
     import socket, sys
     def try_(address, port):
@@ -114,7 +115,7 @@ struct HostTableTests {
         except OSError: print("silent")
     """
 
-  /// What both addresses answer, in the order of the ports.
+  /// Returns the probe results for both addresses, in the order of the ports.
   private func probe(_ client: TestNamespace, _ ports: String...) async throws -> [String] {
     let text = try await TestProcess.run(
       "ip",
@@ -127,7 +128,7 @@ struct HostTableTests {
 
   private func both(_ words: String...) -> [String] { words + words }
 
-  @Test func `An address answers ping, and refuses what no Service has`() async throws {
+  @Test func `An address responds to ping and rejects ports that no Service uses`() async throws {
     try await withNode { node, client in
       try await write(try service(), to: node)
       #expect(
@@ -136,7 +137,7 @@ struct HostTableTests {
     }
   }
 
-  @Test func `Without endpoints, an address refuses everything and answers no ping`() async throws {
+  @Test func `An address without endpoints rejects connections and ignores ping`() async throws {
     try await withNode { node, client in
       let idle = try service { ($0.hasEndpoints, $0.isServed) = (false, false) }
       try await write(idle, to: node)
@@ -145,7 +146,7 @@ struct HostTableTests {
     }
   }
 
-  @Test func `Who may not use a Service sees silence`() async throws {
+  @Test func `Clients outside the source ranges get no response`() async throws {
     try await withNode { node, client in
       let outside = try [CIDRBlock("10.9.0.0/16"), CIDRBlock("fd00:9::/64")]
         .map { try #require($0) }
@@ -159,7 +160,7 @@ struct HostTableTests {
     }
   }
 
-  @Test func `What a node has at an address of its own stays reachable`() async throws {
+  @Test func `Ports on an address that is assigned to the node stay reachable`() async throws {
     try await withNode { node, client in
       for address in addresses { try await node.ip("addr", "add", address, "dev", "lo") }
       try await write(try service(), to: node)
@@ -167,9 +168,9 @@ struct HostTableTests {
     }
   }
 
-  @Test func `Open connections stay, whatever the table says`() async throws {
+  @Test func `Established connections survive any change to the table`() async throws {
     try await withNode { node, client in
-      // No port of the Service is known, and all its packets would be refused.
+      // The Service has no known ports, so the sets would reject all of its packets.
       let unknown = try service { $0.ports = [] }
       let talk = """
         import socket, sys, time

@@ -6,13 +6,14 @@ import Synchronization
 import Testing
 import Timekeeping
 
-/// A host on a link that asks for one address all the time, and notes every question, who answers, and who tells it unasked.
+/// A host on a link that continuously sends ARP requests for one address, and records the requests, the replies and any
+/// gratuitous announcements.
 final class LinkWitness: Sendable {
   struct Notes: Sendable {
-    /// Questions that nobody has answered, by their numbers.
+    /// The sequence numbers of the unanswered requests.
     var unanswered: Set<UInt32> = []
     var questions: UInt32 = 0
-    /// Who said that the address is theirs, in this order and without repetitions in a row.
+    /// The hosts that claimed the address, in order, with consecutive duplicates removed.
     var owners: [MACAddress] = []
     var everybody: Set<MACAddress> { Set(owners) }
   }
@@ -30,7 +31,8 @@ final class LinkWitness: Sendable {
   }
 
   private static let interval = Duration.milliseconds(5)
-  /// Each question comes from an address of its own, so that its answer can be told from others (RFC 2544).
+  /// The first source address, from the RFC 2544 range. Each request uses its own source address so that its reply can
+  /// be identified.
   private static let firstSource: UInt32 = 0xc612_0000
 
   private let state = Mutex(State())
@@ -42,7 +44,7 @@ final class LinkWitness: Sendable {
     signal = try ThreadSignal()
   }
 
-  /// Asks from an interface of a namespace as long as `body` runs.
+  /// Sends requests from an interface in a namespace while `body` runs.
   static func with(
     _ namespace: TestNamespace, _ interface: String, asks address: IPv4Address,
     _ body: (LinkWitness) async throws -> Void
@@ -62,7 +64,7 @@ final class LinkWitness: Sendable {
 
   var notes: Notes { state.withLock { $0.notes } }
 
-  /// Forgets who was heard, and what nobody has answered.
+  /// Clears the recorded owners and unanswered requests.
   func beginAnew() {
     change { state in
       state.notes.owners = []
@@ -70,14 +72,14 @@ final class LinkWitness: Sendable {
     }
   }
 
-  /// Asks no more, and returns the questions that stay without an answer.
+  /// Stops sending and returns the requests that remain unanswered.
   func finish() async -> Set<UInt32> {
     change { $0.asks = false }
     try? await eventually(within: .seconds(5)) { $0.unanswered.isEmpty }
     return notes.unanswered
   }
 
-  /// Returns once the notes are as wanted.
+  /// Waits until the recorded state satisfies the condition.
   func eventually(
     within limit: Duration = .seconds(30), _ holds: @escaping @Sendable (Notes) -> Bool
   ) async throws {

@@ -13,7 +13,7 @@ import Testing
     .enabled(
       if: (processEnvironment()["METALLB_TEST_KUBECONFIG"] ?? "").isEmpty,
       "an external cluster's certificate need not name loopback"))
-  func `Holds what it announces while the API server is away, and catches up afterwards`()
+  func `Keeps its announcements while the API server is unreachable and then catches up`()
     async throws
   {
     try await Scene.with(nodes: 1) { scene in
@@ -36,7 +36,7 @@ import Testing
         #expect(speaker.announcer.current.announced == [scene.address: .all])
         #expect(speaker.announcer.current.withdrawals.isEmpty)
 
-        // What happens meanwhile is found out later.
+        // A change during the outage is picked up afterward.
         try await scene.client.delete(Service.self, "web", namespace: scene.namespace)
         let again = try await Relay(port: port, to: serverPort)
         try await speaker.isAnnouncing([])
@@ -46,7 +46,7 @@ import Testing
   }
 }
 
-/// Tells which watches failed.
+/// A log handler that records which watches failed.
 private struct WatchFailures: LogHandler {
   var metadata: Logger.Metadata = [:]
   var logLevel = Logger.Level.debug
@@ -66,7 +66,7 @@ private struct WatchFailures: LogHandler {
     }
   }
 
-  /// For one caller at a time.
+  /// Waits for a watch of the given kind to fail. Supports one caller at a time.
   func waitForFailure(of kind: String) async {
     for await failed in failures where failed.hasPrefix(kind) { return }
   }

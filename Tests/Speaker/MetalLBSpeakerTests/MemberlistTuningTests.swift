@@ -53,7 +53,7 @@ struct MemberlistTuningTests {
     ("\"IndirectChecks\": 2", "\"IndirectChecks\": -2", "IndirectChecks"),
     ("\"DisableTcpPings\": true", "\"DisableTcpPings\": 1", "DisableTcpPings"),
   ])
-  func `Names the field that is wrong`(part: String, replacement: String, field: String) throws {
+  func `The error names the bad field`(part: String, replacement: String, field: String) throws {
     let text = Self.complete.replacingOccurrences(of: part, with: replacement)
     let error = #expect(throws: MemberlistTuning.Invalid.self) {
       try MemberlistTuning.parameters(json: text, base: .lan)
@@ -61,7 +61,7 @@ struct MemberlistTuningTests {
     #expect("\(try #require(error))".contains(field))
   }
 
-  @Test func `A number or truth value that is missing is 0 or false`() throws {
+  @Test func `A missing number or Boolean defaults to 0 or false`() throws {
     let text = Self.complete
       .replacingOccurrences(of: "\"GossipNodes\": 5, ", with: "")
       .replacingOccurrences(of: "\"EnableCompression\": true,", with: "")
@@ -70,13 +70,13 @@ struct MemberlistTuningTests {
     #expect(!read.compresses)
   }
 
-  @Test func `Without a file the profile counts`() throws {
+  @Test func `The profile applies when there is no file`() throws {
     #expect(try MemberlistTuning.parameters(options()) == .lan)
     #expect(try MemberlistTuning.parameters(options { $0.isWAN = true }) == .wan)
     #expect(try MemberlistTuning.parameters(options { $0.profile = .fast }) == .fast)
   }
 
-  @Test func `A file that is not JSON is named`() throws {
+  @Test func `The error names a file that is not a JSON object`() throws {
     let path = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString).path
     try Data("[]".utf8).write(to: URL(filePath: path))
     defer { try? FileManager.default.removeItem(atPath: path) }
@@ -89,13 +89,13 @@ struct MemberlistTuningTests {
 }
 
 struct GossipKeysTests {
-  @Test func `Nothing configured means clear`() throws {
+  @Test func `Gossip is unencrypted when no key is configured`() throws {
     let options = GossipOptions(bindAddress: try #require(IPAddress("10.0.0.1")))
     #expect(GossipKeys.Source(options) == .clear)
     #expect(GossipKeys.read(.clear) == [])
   }
 
-  @Test func `The variable of the ConfigMap era holds the secret itself`() throws {
+  @Test func `The legacy environment variable contains the secret itself`() throws {
     var options = GossipOptions(bindAddress: try #require(IPAddress("10.0.0.1")))
     options.secret = "abc"
     #expect(
@@ -106,7 +106,7 @@ struct GossipKeysTests {
     #expect(GossipKeys.Source(options) == .directory("/somewhere"))
   }
 
-  @Test func `A directory holds one key to encrypt with and others to understand`() throws {
+  @Test func `A directory holds one encryption key and further decryption keys`() throws {
     let folder = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
     try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(at: folder) }
@@ -116,7 +116,7 @@ struct GossipKeysTests {
     let source = GossipKeys.Source.directory(folder.path)
     #expect(GossipKeys.read(source) == nil)
     try write("secretkey.1", "one")
-    // Without one to encrypt with there are no keys.
+    // Without an encryption key, the keys count as missing.
     #expect(GossipKeys.read(source) == nil)
     try write("secretkey", "zero\n")
     try write("secretkey.10", "ten")

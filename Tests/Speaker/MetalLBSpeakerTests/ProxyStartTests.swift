@@ -17,7 +17,8 @@ import Timekeeping
     """
   )
 
-  /// How long a speaker waits whose node has been up for `uptime`, and where kube-proxy begins to listen after `delay`.
+  /// Returns how long a speaker waits if its node has been up for `uptime` and kube-proxy starts listening after
+  /// `delay`.
   private func waitingTime(_ uptime: Duration?, proxyAfter delay: Duration?) async throws
     -> Duration
   {
@@ -32,7 +33,7 @@ import Timekeeping
     }
     async let end: Void = {
       try await start.wait()
-      // Nothing else sleeps then.
+      // This final sleep shows that the wait has finished.
       try await clock.sleep(until: clock.start + .seconds(1000))
     }()
     while true {
@@ -46,14 +47,14 @@ import Timekeeping
     return elapsed
   }
 
-  @Test func `After a boot a speaker joins when kube-proxy has its rules`() async throws {
+  @Test func `After a boot, a speaker joins once kube-proxy has its rules`() async throws {
     #expect(
       try await waitingTime(.seconds(20), proxyAfter: .seconds(10))
         == .seconds(10) + ProxyStart.rulesDelay)
     #expect(try await waitingTime(.seconds(20), proxyAfter: .zero) == .zero)
   }
 
-  @Test func `It waits for half a minute at most, and later not at all`() async throws {
+  @Test func `The wait lasts at most 30 seconds and applies only after a boot`() async throws {
     #expect(try await waitingTime(.seconds(20), proxyAfter: nil) == ProxyStart.timeout)
     #expect(try await waitingTime(.seconds(300), proxyAfter: nil) == .zero)
     #expect(try await waitingTime(nil, proxyAfter: nil) == .zero)

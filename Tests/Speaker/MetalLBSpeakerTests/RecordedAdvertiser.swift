@@ -9,12 +9,12 @@ import Synchronization
 @testable import MetalLBSpeaker
 import Timekeeping
 
-/// A second way to announce, which remembers what the frame asks of it.
+/// A fake advertiser that records the calls from the speaker core.
 final class RecordedAdvertiser: Advertiser {
   enum Call: Hashable {
     case started
     case followed(members: Set<String>)
-    /// With the addresses that are to be announced; nil for none.
+    /// The Service and the addresses to announce, or nil if it is ineligible.
     case reconciled(NamespacedName, [String]?)
     case finishedFirstPass
     case left(within: Duration)
@@ -27,11 +27,11 @@ final class RecordedAdvertiser: Advertiser {
   private let calls = Mutex<[Call]>([])
   private let stream: AsyncStream<Call>
   private let continuation: AsyncStream<Call>.Continuation
-  /// The Services that were looked after without haste.
+  /// The Services that were passed to `review`.
   let reviews: AsyncStream<NamespacedName>
   private let reviewing: AsyncStream<NamespacedName>.Continuation
 
-  /// - Parameter hangs: whether it never ends to reconcile its first Service.
+  /// - Parameter hangs: Whether reconciling the first Service blocks forever.
   init(hangs: Bool = false) {
     self.hangs = hangs
     (stream, continuation) = AsyncStream.makeStream()
@@ -39,14 +39,14 @@ final class RecordedAdvertiser: Advertiser {
   }
 
   var all: [Call] { calls.withLock { $0 } }
-  /// All but those about other nodes, which may come and go at any time.
+  /// All calls except view updates, which may occur at any time because of other tests' nodes.
   var own: [Call] {
     all.filter {
       if case .followed = $0 { false } else { true }
     }
   }
 
-  /// Returns with the next call. For one caller.
+  /// Waits for the next matching call. Supports a single caller.
   func wait(for call: Call) async {
     for await next in stream where next == call { return }
   }

@@ -6,25 +6,25 @@ import Timekeeping
 
 @testable import MetalLBSpeaker
 
-/// Stands where packets would be sent, and remembers what should be announced.
+/// A fake announcer that records what should be announced instead of sending packets.
 final class RecordedAnnouncer: AddressAnnouncing {
   struct State: Equatable {
     var announced: [IPAddress: NameSelection] = [:]
     /// How often each address was withdrawn.
     var withdrawals: [IPAddress: Int] = [:]
-    /// With which options each address was last announced.
+    /// The options with which each address was last announced.
     var options: [IPAddress: AnnouncementOptions] = [:]
     var handovers: [IPAddress: Int] = [:]
     var watched: Set<IPAddress> = []
-    /// The addresses of absent nodes that are answered in their place.
+    /// The addresses that are answered on behalf of absent nodes.
     var assisted: [IPAddress: LinkAddresses] = [:]
     var defences: [IPAddress: Int] = [:]
     var peers = Peers()
-    /// What the links were asked.
+    /// The probes that were requested on the links.
     var questions: [LinkQuestion] = []
     var isStopped = false
 
-    /// Whether nothing was ever done about an address.
+    /// Whether no operation has been performed on any address.
     var isUntouched: Bool {
       var untouched = State()
       untouched.peers = peers
@@ -47,7 +47,7 @@ final class RecordedAnnouncer: AddressAnnouncing {
   private let end = AsyncStream<Void>.makeStream()
   let reports: AsyncStream<AddressReport>
   private let reportContinuation: AsyncStream<AddressReport>.Continuation
-  /// Whether probing and handing over end at once, with nobody on the link.
+  /// Whether probes and handovers complete immediately, as on a link without other hosts.
   private let isAlone: Bool
   private let present: Mutex<[InterfaceStatus]>
   private let kernel = Mutex(KernelAddresses())
@@ -123,7 +123,7 @@ final class RecordedAnnouncer: AddressAnnouncing {
 
   func setPeers(_ peers: Peers) { change { $0.peers = peers } }
 
-  /// Tells the speaker what happened on the link.
+  /// Delivers a link event to the speaker.
   func report(_ report: AddressReport) { reportContinuation.yield(report) }
 
   func withdraw(_ address: IPAddress) {
@@ -135,11 +135,11 @@ final class RecordedAnnouncer: AddressAnnouncing {
     }
   }
 
-  /// What the links say to every question.
+  /// The result that every probe returns.
   let testimony = Mutex(LinkTestimony())
 
   func inquire(_ question: LinkQuestion) async -> LinkTestimony {
-    // Whether owners are heard is asked without anybody's wish.
+    // Do not record the periodic owner checks, which no user requested.
     if !question.isSparing { change { $0.questions.append(question) } }
     return testimony.withLock { $0 }
   }
@@ -148,7 +148,7 @@ final class RecordedAnnouncer: AddressAnnouncing {
     SentFrameCount(answers: 7, gratuitous: 10)
   }
 
-  /// What was on the links when an address came.
+  /// The frames that `recordedFrames(about:)` returns.
   let frames = Mutex<[LinkFrame]>([])
 
   func recordedFrames(about addresses: [IPAddress]) -> [LinkFrame] { frames.withLock { $0 } }

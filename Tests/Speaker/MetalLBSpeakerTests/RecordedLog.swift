@@ -5,7 +5,7 @@ import Synchronization
 import Testing
 import Timekeeping
 
-/// What a speaker says in its log, from debug up.
+/// Records a speaker's log messages at debug level and above.
 final class RecordedLog: Sendable {
   struct Line: Sendable {
     var level: Logger.Level
@@ -14,7 +14,7 @@ final class RecordedLog: Sendable {
 
     var event: String? { metadata["event"] }
 
-    /// Whether a Service is withdrawn, or was looked at and is not announced.
+    /// Whether the line reports that a Service was withdrawn, or was reconciled and is not announced.
     func isWithdrawal(of service: NamespacedName) -> Bool {
       event == "serviceWithdrawn" && metadata["service"] == "\(service)"
     }
@@ -49,7 +49,7 @@ final class RecordedLog: Sendable {
 
   var lines: [Line] { state.withLock { $0.lines } }
 
-  /// The first line that satisfies the condition, as soon as there is one; throws after half a minute.
+  /// Waits for the first line that satisfies the condition. Throws after 30 seconds.
   @discardableResult
   func line(where condition: @escaping @Sendable (Line) -> Bool) async throws -> Line {
     let (stream, continuation) = AsyncStream<Line>.makeStream()

@@ -9,7 +9,7 @@ import Timekeeping
 
 @testable import MetalLBSpeaker
 
-/// Stands where BGP would be spoken, and remembers what routers should hear. Each peer has every route at once.
+/// A fake BGP backend that records what routers should receive. Every peer receives every route immediately.
 final class RecordedRouters: RouteAnnouncing {
   struct State: Sendable {
     var peers: [PeerSettings] = []
@@ -20,7 +20,7 @@ final class RecordedRouters: RouteAnnouncing {
     var notifications: [String: NotificationMessage] = [:]
     var withheld: [String: Set<AddressFamily>] = [:]
     var ending: BGPShutdown?
-    /// Why no peer can connect.
+    /// The reason why peers cannot connect to this node, if any.
     var listeningProblem: String?
   }
 
@@ -64,9 +64,9 @@ final class RecordedRouters: RouteAnnouncing {
     if done != true { throw NotInTime(state: current) }
   }
 
-  /// A session ends, or comes up again.
+  /// Takes a session down, or brings it back up if `failure` is nil.
   ///
-  /// - Parameter notification: what the router said before.
+  /// - Parameter notification: The NOTIFICATION that the router sent earlier.
   func setSession(
     _ peer: String, failure: SessionFailure?, after notification: NotificationMessage? = nil
   ) {
@@ -81,7 +81,7 @@ final class RecordedRouters: RouteAnnouncing {
     }
   }
 
-  /// Another program has the port on which peers would connect.
+  /// Simulates another process using the port on which peers connect.
   func losePort(_ problem: String) {
     change { $0.listeningProblem = problem }
     for peer in current.peers {
@@ -89,7 +89,7 @@ final class RecordedRouters: RouteAnnouncing {
     }
   }
 
-  /// This node has no address that could be the next hop of a family.
+  /// Simulates that this node has no address to use as the next hop for a family.
   func setNextHop(missing family: AddressFamily, of peer: String) {
     change { $0.withheld[peer] = [family] }
     reporting.yield(PeerReport(peer: peer, event: .noNextHop(family)))

@@ -1,7 +1,7 @@
 import NIOCore
 import NIOPosix
 
-/// Carries bytes between a port of loopback and a server, until it is cut.
+/// A TCP proxy from a loopback port to a server, which can be cut to simulate an outage.
 final class Relay: Sendable {
   private let listener: any Channel
   private let accepted: AsyncStream<any Channel>
@@ -16,7 +16,7 @@ final class Relay: Sendable {
       .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
       .childChannelInitializer { client in
         continuation.yield(client)
-        // The client is not read from before this future is done.
+        // Nothing is read from the client until this future completes.
         return ClientBootstrap(group: client.eventLoop)
           .channelInitializer { server in
             server.eventLoop.makeCompletedFuture {
@@ -43,7 +43,7 @@ final class Relay: Sendable {
   }
 }
 
-/// Passes what arrives on one channel to another one, and closes that when the first is closed.
+/// Forwards data from one channel to another, and closes the second channel when the first closes.
 private final class Forward: ChannelInboundHandler {
   typealias InboundIn = ByteBuffer
 

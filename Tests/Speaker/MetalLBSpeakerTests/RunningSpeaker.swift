@@ -8,7 +8,7 @@ import Synchronization
 
 @testable import MetalLBSpeaker
 
-/// A speaker that runs beside a test.
+/// A speaker that runs concurrently with a test.
 struct RunningSpeaker<Announcer: AddressAnnouncing> {
   let node: String
   let announcer: Announcer
@@ -23,7 +23,7 @@ extension RunningSpeaker<RecordedAnnouncer> {
   }
 }
 
-/// Collects the checks that were told to hold.
+/// Collects the readiness checks that have passed.
 final class ReadyChecks: Sendable {
   private let told = Mutex<[MetalLBSpeakerService.Check]>([])
   private let stream: AsyncStream<MetalLBSpeakerService.Check>
@@ -38,7 +38,7 @@ final class ReadyChecks: Sendable {
     continuation.yield(check)
   }
 
-  /// Returns once the check holds. For one caller.
+  /// Waits until the check passes. Supports a single caller.
   func wait(for check: MetalLBSpeakerService.Check) async {
     for await told in stream where told == check { return }
   }
@@ -53,7 +53,7 @@ extension Scene {
     return options
   }
 
-  /// Runs the speaker of a Node beside `body`, then stops it gracefully.
+  /// Runs a Node's speaker while `body` runs, and then stops it gracefully.
   func withSpeaker(
     on node: String, client: APIClient? = nil, logger: Logger = Logger(label: "speaker"),
     change: (inout SpeakerOptions) -> Void = { _ in },
@@ -64,11 +64,11 @@ extension Scene {
     )
   }
 
-  /// The same with an announcer of the test's own.
+  /// Runs a Node's speaker with the given announcer while `body` runs, and then stops it gracefully.
   ///
   /// - Parameters:
-  ///   - others: further ways to announce.
-  ///   - askProxy: answers for kube-proxy.
+  ///   - others: Additional advertisers.
+  ///   - askProxy: Returns the simulated kube-proxy report.
   func withSpeaker<Announcer: AddressAnnouncing>(
     on node: String, announcer: Announcer,
     and others: [MetalLBSpeakerService.AdvertiserMaker] = [], client: APIClient? = nil,

@@ -10,12 +10,12 @@ struct Scene {
   let cluster: TestCluster
   /// The names of the Nodes.
   let nodes: [String]
-  /// Led by the first Node, as long as all are members.
+  /// An address whose leader is the first Node, as long as all Nodes are members.
   let address: IPAddress
 
   var client: APIClient { cluster.client }
   var namespace: String { cluster.namespace }
-  /// Leaves the Services of other tests alone, and they this one's.
+  /// A class that isolates this test's Services from those of other tests.
   var loadBalancerClass: String { "test.metallb.io/\(namespace)" }
   var service: NamespacedName { NamespacedName(namespace: namespace, name: "web") }
 
@@ -64,7 +64,9 @@ struct Scene {
     try await createService()
   }
 
-  /// - Parameter address: nil for that of the scene.
+  /// Creates a Service with one endpoint.
+  ///
+  /// - Parameter address: The Service's address, or nil to use the scene's address.
   func createService(_ name: String = "web", at address: IPAddress? = nil) async throws {
     var spec = Service.Spec(type: "LoadBalancer")
     spec.ports = [Service.Port(port: 80)]
@@ -129,7 +131,7 @@ struct Scene {
     for node in nodes { try await client.delete(Node.self, node) }
   }
 
-  /// The objects that speak about the Service, once they satisfy the condition.
+  /// Waits until the `ServiceL2Status` objects satisfy the condition and returns them.
   func statuses(
     _ what: String, where condition: ([ServiceL2Status]) -> Bool
   ) async throws -> [ServiceL2Status] {

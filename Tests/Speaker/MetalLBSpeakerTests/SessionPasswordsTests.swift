@@ -8,7 +8,7 @@ import Testing
 @testable import MetalLBSpeaker
 
 @Suite struct SessionPasswordsTests {
-  @Test func `A new password waits for the next session, and says so until then`() throws {
+  @Test func `A changed password is reported as pending until the next session`() throws {
     let object = BGPPeer(
       metadata: ObjectMeta(name: "a"),
       spec: .init(myASN: 64_500, peerASN: 64_512, peerAddress: "10.0.0.1"))

@@ -22,7 +22,7 @@ import Testing
         try await scene.createService("other-\(index)", at: address)
       }
       try await scene.setAddresses([], of: web)
-      // Four workers need a minute for all of them.
+      // With this latency, four workers need a minute to write all objects.
       let slowness = try scene.cluster.inject(
         .latency(.seconds(2), afterwards: false), ["servicel2statuses"], verbs: ["create"])
       try await scene.withSpeaker(on: scene.nodes[0]) { speaker in

@@ -10,7 +10,7 @@ import Testing
 
 @testable import MetalLBSpeaker
 
-/// What a speaker tells routers and users, with layer 2 beside it.
+/// Tests what a speaker sends to routers and reports to users, with layer 2 also running.
 @Suite(.timeLimit(.minutes(2))) struct SpeakerBGPTests {
   private func withRouters(
     _ advertisement: BGPAdvertisement.Spec? = BGPAdvertisement.Spec(),
@@ -35,7 +35,7 @@ import Testing
     }
   }
 
-  @Test func `Routers hear of a Service, and status, event and metric say so`() async throws {
+  @Test func `A Service is advertised and reported in status, event and metric`() async throws {
     try await withRouters { scene, speaker, routers in
       let source = RouteSource(scene.service)
       try await routers.eventually {
@@ -77,7 +77,7 @@ import Testing
     }
   }
 
-  @Test func `A change of an advertisement changes the route`() async throws {
+  @Test func `Changing an advertisement changes the route`() async throws {
     try await withRouters { scene, _, routers in
       let source = RouteSource(scene.service)
       try await routers.eventually { $0.routes[source] != nil }
@@ -92,7 +92,7 @@ import Testing
     }
   }
 
-  @Test func `A lost session is an event on the peer, and its state says why`() async throws {
+  @Test func `A lost session emits an event and its state shows the cause`() async throws {
     try await withRouters { scene, _, routers in
       try await routers.eventually { $0.hasAllRoutes && !$0.peers.isEmpty }
       routers.setSession("router", failure: .holdTimerExpired)
@@ -107,7 +107,7 @@ import Testing
       }
       #expect(session.status?.extensions?.lastError == cause)
       #expect(session.status?.extensions?.refusedSince != nil)
-      // Some routers say once what is wrong, and then close connections without a word.
+      // Some routers send one NOTIFICATION and then close later connections silently.
       routers.setSession("router", failure: .rejected, after: .badPeerAS)
       let refused = try await scene.object(BGPSessionState.self) {
         $0.status?.extensions?.lastError != session.status?.extensions?.lastError
@@ -116,7 +116,7 @@ import Testing
     }
   }
 
-  @Test func `A port that another program has is named in the speaker's ConfigurationState`()
+  @Test func `A port in use by another process is reported in the ConfigurationState`()
     async throws
   {
     try await withRouters { scene, _, routers in
@@ -134,7 +134,7 @@ import Testing
   }
 
   @Test
-  func `A family without a next hop is an event on the peer, and in the state of its session`()
+  func `A missing next hop is reported in an event on the peer and in the session state`()
     async throws
   {
     try await withRouters { scene, speaker, routers in
@@ -153,7 +153,7 @@ import Testing
     }
   }
 
-  @Test func `Says how its sessions fare and what routers know`() async throws {
+  @Test func `Reports its sessions and advertised routes in response to a query`() async throws {
     try await withRouters { scene, speaker, routers in
       try await routers.eventually {
         $0.routes[RouteSource(scene.service)] != nil && !$0.peers.isEmpty
@@ -172,7 +172,7 @@ import Testing
     }
   }
 
-  @Test func `A password comes from its Secret, and a missing one is an event on the peer`()
+  @Test func `A password is read from its Secret, and a missing Secret causes an event`()
     async throws
   {
     var peer = BGPPeer.Spec(myASN: 64_500, peerASN: 64_501, peerAddress: "192.0.2.1")
@@ -189,7 +189,7 @@ import Testing
     }
   }
 
-  @Test func `A drained node asks routers to use others, and then withdraws`() async throws {
+  @Test func `A drained node asks routers to prefer others and then withdraws`() async throws {
     var advertisement = BGPAdvertisement.Spec()
     var extensions = BGPAdvertisement.Extensions()
     extensions.drainOn = ["Cordoned"]
@@ -203,7 +203,7 @@ import Testing
     }
   }
 
-  @Test func `A speaker that comes back leaves its routes with the routers`() async throws {
+  @Test func `A restarting speaker leaves its routes in place`() async throws {
     var ended: RecordedRouters?
     try await withRouters { scene, _, routers in
       try await routers.eventually { $0.hasAllRoutes }
@@ -214,7 +214,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func `A speaker whose DaemonSet is gone says goodbye`(isGone: Bool) async throws {
+  func `Sessions end permanently if the DaemonSet is gone`(isGone: Bool) async throws {
     let routers = RecordedRouters()
     try await Scene.with(nodes: 1, advertisement: nil) { scene in
       let node = scene.nodes[0]
@@ -232,7 +232,7 @@ import Testing
   // MARK: A planned reboot
 
   @Test(arguments: [1, 2])
-  func `A cordoned node leaves for good where another one announces the Service`(
+  func `A cordoned node drains its routes if another node announces the Service`(
     nodes: Int
   ) async throws {
     var ended: RecordedRouters?
@@ -245,7 +245,7 @@ import Testing
     #expect(ended?.current.routes.isEmpty == false)
   }
 
-  @Test func `What only a cordoned node announces stays with the routers`() async throws {
+  @Test func `Routes that only a cordoned node announces stay in place`() async throws {
     var ended: RecordedRouters?
     var services: [NamespacedName] = []
     try await withRouters(
@@ -296,9 +296,9 @@ import Testing
     #expect(ended?.current.ending == (isOld ? .restart : .drain))
   }
 
-  // MARK: What is not announced as asked for
+  // MARK: Declined aggregates
 
-  @Test func `With policy Local an aggregate gives way to single addresses, and users are told`()
+  @Test func `With policy Local, host routes replace an aggregate and an event is emitted`()
     async throws
   {
     var advertisement = BGPAdvertisement.Spec()
@@ -325,9 +325,9 @@ extension Scene {
     _ = try await client.patch(Node.self, name, .merge(["spec": ["unschedulable": true]]))
   }
 
-  /// Makes a DaemonSet that owns the speaker's Pod.
+  /// Creates a DaemonSet that owns the speaker's Pod.
   ///
-  /// - Parameter template: the version of the DaemonSet's template that made the Pod.
+  /// - Parameter template: The generation of the DaemonSet template from which the Pod was created.
   fileprivate func adoptSpeaker(
     on node: String, template version: String? = nil
   ) async throws -> DaemonSet {

@@ -21,7 +21,7 @@ import Testing
         stage: stage))
   }
 
-  @Test func `Probes an address that is given out, and not one that it finds`() async throws {
+  @Test func `Probes a newly assigned address but not an existing one`() async throws {
     try await Scene.with(nodes: 1) { scene in
       try await scene.withSpeaker(on: scene.nodes[0]) { speaker in
         try await speaker.isAnnouncing([scene.address])
@@ -37,7 +37,7 @@ import Testing
     }
   }
 
-  @Test func `An address that somebody has is not announced, and status and event say so`()
+  @Test func `An address in use is not announced and is reported in status and event`()
     async throws
   {
     try await Scene.with(nodes: 1) { scene in
@@ -62,7 +62,7 @@ import Testing
         let event = try await scene.event("addressInUse")
         #expect(event.message?.contains("02:00:00:00:00:99") == true)
         #expect(!speaker.registry.render().contains("ip=\"203.0.113.77\",node="))
-        // The other host leaves.
+        // The conflicting host goes away.
         announcer.report(.announcedAfterProbing(other))
         _ = try await scene.statuses("is over") {
           $0.first?.status != nil && $0.first?.status?.extensions == nil
@@ -74,7 +74,7 @@ import Testing
     }
   }
 
-  @Test func `Edits of an advertisement reach an address that is announced or probed`() async throws
+  @Test func `Advertisement changes apply to an address that is announced or probed`() async throws
   {
     try await Scene.with(nodes: 1) { scene in
       let announcer = RecordedAnnouncer(isAlone: false)
@@ -84,7 +84,7 @@ import Testing
         try await announcer.eventually {
           $0.options[scene.address] == AnnouncementOptions(refreshInterval: .seconds(60))
         }
-        // One that is given out is probed, until nobody wants that any more.
+        // A newly assigned address is probed until duplicate detection is disabled.
         let other = try #require(IPAddress("203.0.113.77"))
         let service = try await scene.client.get(
           Service.self, scene.service.name, namespace: scene.namespace)
@@ -105,7 +105,7 @@ import Testing
     }
   }
 
-  @Test func `An announced address that somebody claims is defended, and status and event say so`()
+  @Test func `A conflict on an announced address is reported and the address is defended`()
     async throws
   {
     try await Scene.with(nodes: 1) { scene in
@@ -126,10 +126,10 @@ import Testing
     }
   }
 
-  /// Anybody can send frames in the name of a node.
-  @Test func `Leaves nothing to a node that is only heard, and says so`() async throws {
+  /// Any host can send frames that impersonate a node.
+  @Test func `Reports but does not yield to a node that is not proven alive`() async throws {
     try await Scene.with { scene in
-      // As far as the API server knows, the first node is dead.
+      // According to the API server, the first node is dead.
       try await scene.setNode(scene.nodes[0], ready: false)
       let peer = try #require(IPAddress("198.51.100.1"))
       let node = scene.nodes[0]
@@ -155,7 +155,7 @@ import Testing
     }
   }
 
-  @Test func `Keeps what it leads when a node that comes later claims it, too`() async throws {
+  @Test func `Keeps its address when a lower-ranked node also claims it`() async throws {
     try await Scene.with { scene in
       let peer = try #require(IPAddress("198.51.100.2"))
       let node = scene.nodes[1]
@@ -173,7 +173,7 @@ import Testing
     }
   }
 
-  @Test func `Hands over what another node leads, instead of falling silent`() async throws {
+  @Test func `Hands over an address to the new leader instead of withdrawing it`() async throws {
     try await Scene.with { scene in
       try await scene.withSpeaker(on: scene.nodes[0]) { speaker in
         try await speaker.isAnnouncing([scene.address])
@@ -184,7 +184,7 @@ import Testing
     }
   }
 
-  @Test func `Goes on answering on the way out until the next owner has told`() async throws {
+  @Test func `Keeps answering during shutdown until the next owner announces`() async throws {
     try await Scene.with { scene in
       let announcer = RecordedAnnouncer(isAlone: false)
       try await withThrowingTaskGroup(of: Void.self) { group in

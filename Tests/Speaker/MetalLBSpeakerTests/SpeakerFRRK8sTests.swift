@@ -11,9 +11,9 @@ import Testing
 
 @testable import MetalLBSpeaker
 
-/// A speaker that has frr-k8s announce, as far as objects go: the test writes what frr-k8s would.
+/// Tests a speaker with the frr-k8s backend at the API level. The test writes the objects that frr-k8s would write.
 @Suite(.timeLimit(.minutes(2))) struct SpeakerFRRK8sTests {
-  /// The schema of frr-k8s itself. It adds defaults to what is written.
+  /// The CRD schema from frr-k8s, which adds defaults to written objects.
   private static let upstreamsSchema = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(
       path: "../../../../shared/recordings/upstream/crd-frrconfigurations-2026-06.yaml"
@@ -79,7 +79,7 @@ import Testing
     _ = try await scene.client.updateStatus(object)
   }
 
-  @Test func `An object that is there is adopted, and kept when the speaker ends`() async throws {
+  @Test func `An existing object is adopted and is kept when the speaker stops`() async throws {
     try await withScene { scene in
       var spec = FRRConfiguration.Spec()
       spec.bgp = FRRConfiguration.BGP(routers: [FRRConfiguration.Router(asn: 7)])
@@ -100,7 +100,7 @@ import Testing
         #expect(neighbor.address == "192.0.2.1")
         #expect(neighbor.toAdvertise?.allowed?.prefixes == [address])
 
-        // What others do to it does not last.
+        // Changes by other clients are reverted.
         var changed = object
         changed.spec = spec
         _ = try await scene.client.update(changed)
@@ -116,14 +116,14 @@ import Testing
     .enabled("there is no schema of upstream's beside the checkout") {
       FileManager.default.fileExists(atPath: Self.upstreamsSchema.path)
     }, .needsClusterOfItsOwn)
-  func `With the schema of frr-k8s, which adds defaults, one write is enough`() async throws {
+  func `Defaults added by the frr-k8s schema cause no extra writes`() async throws {
     try await withScene(isAlone: true) { scene in
       try await scene.cluster.installCRDs(
         yaml: String(contentsOf: Self.upstreamsSchema, encoding: .utf8))
       try await withSpeaker(scene) {
         let first = try await eventually(scene) { $0?.spec?.bgp?.routers != nil }
         try await setState(scene) { $0.runningConfig = "router bgp 64500" }
-        // The speaker looks at its object after this, and comes to the same.
+        // The speaker rechecks its object after the status change, and must not write it again.
         _ = try await scene.client.create(
           BFDProfile(
             metadata: ObjectMeta(name: "new", namespace: scene.namespace), spec: BFDProfile.Spec()))
@@ -139,7 +139,7 @@ import Testing
     }
   }
 
-  @Test func `What frr-k8s has against a node is told where people look`() async throws {
+  @Test func `An frr-k8s error is reported in the state and in an event`() async throws {
     try await withScene { scene in
       try await setState(scene) { $0.lastConversionResult = "failed: different asns (1 != 2)" }
       try await withSpeaker(scene) {
@@ -147,7 +147,7 @@ import Testing
           $0.status?.result == "Invalid"
         }
         #expect(state.status?.errorSummary?.contains("different asns (1 != 2)") == true)
-        // The first route may have been written before the speaker knew of the complaint.
+        // The first route may have been written before the speaker saw the error.
         let service = try await scene.client.get(Service.self, "web", namespace: scene.namespace)
         try await scene.setAddresses([try #require(IPAddress("203.0.113.200"))], of: service)
         let event = try await scene.event("announceFailed")
@@ -159,7 +159,7 @@ import Testing
     }
   }
 
-  @Test func `Sessions that frr-k8s tells of decide which peers have a Service`() async throws {
+  @Test func `Sessions reported by frr-k8s determine the peers of a Service`() async throws {
     try await withScene { scene in
       let node = scene.nodes[0]
       var session = BGPSessionState(
@@ -178,7 +178,7 @@ import Testing
       try await withSpeaker(scene) {
         let reach = try await scene.object(ServiceBGPStatus.self) { $0.status != nil }
         #expect(reach.status?.peers == ["router"])
-        // It is not the speaker's.
+        // The speaker does not modify the object that frr-k8s owns.
         let sessions = try await scene.client.list(
           BGPSessionState.self, namespace: scene.namespace)
         #expect(sessions.items == [session])
@@ -187,7 +187,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func `In another namespace passwords are written, or Secrets there referred to`(
+  func `In another namespace, passwords are inlined or Secrets are referenced`(
     isPassed: Bool
   ) async throws {
     try await withScene { scene in
@@ -219,7 +219,7 @@ import Testing
     }
   }
 
-  @Test func `A webhook's refusal is a judgement, a missing right is none`() throws {
+  @Test func `A webhook denial counts as a rejection but an RBAC denial does not`() throws {
     func outcome(_ code: Int, _ message: String) throws -> FRRHandover.Outcome {
       try FRRK8sNode.outcome(
         of: KubernetesError(APIStatus(message: message, code: code), request: "PUT"),

@@ -10,7 +10,7 @@ import Testing
 
 @testable import MetalLBSpeaker
 
-/// A speaker with FRR beside it, and a router.
+/// Tests a speaker with a real FRR instance and a router.
 @Suite(
   .serialized, .timeLimit(.minutes(3)),
   .enabled(if: TestNamespace.missingPrivilege == nil, "\(TestNamespace.missingPrivilege ?? "")"),
@@ -24,7 +24,7 @@ struct SpeakerFRRTests {
 
     """
 
-  /// A cluster with one node, which is to announce to a router; FRR on both.
+  /// Runs `body` in a cluster with one node that announces to a router. Both run FRR.
   private func withScene(
     _ body:
       @escaping @Sendable (Scene, _ node: RunningFRR, _ router: RunningFRR) async throws ->
@@ -68,7 +68,7 @@ struct SpeakerFRRTests {
 
   private func show(_ address: IPAddress) -> String { "show bgp ipv4 unicast \(address)/32" }
 
-  @Test func `The router hears of a Service, its change and its end, and objects say so`()
+  @Test func `The router and status objects follow the lifecycle of a Service`()
     async throws
   {
     try await withScene { scene, node, router in
@@ -99,7 +99,7 @@ struct SpeakerFRRTests {
     }
   }
 
-  @Test func `Lines of a user that FRR refuses are told, and routes stay`() async throws {
+  @Test func `Extra configuration that FRR rejects is reported and routes stay`() async throws {
     try await withScene { scene, node, router in
       try await withSpeaker(scene, node) { _ in
         try await router.until(show(scene.address)) { $0.contains("64512") }
@@ -121,12 +121,12 @@ struct SpeakerFRRTests {
     }
   }
 
-  @Test func `Routes stay while there is no speaker, and when the next one starts`() async throws {
+  @Test func `Routes stay in place across a speaker restart`() async throws {
     try await withScene { scene, node, router in
       for _ in 0..<2 {
         try await withSpeaker(scene, node) { _ in
           try await router.until(show(scene.address)) { $0.contains("64512") }
-          // The second speaker has handed over its own configuration.
+          // This shows that the second speaker has applied its own configuration.
           _ = try await scene.object(ServiceBGPStatus.self) { $0.status != nil }
         }
         let statuses = try await scene.client.list(

@@ -6,11 +6,11 @@ import Testing
 
 @testable import MetalLBSpeaker
 
-/// Speakers whose Pods have addresses of different IP families, so that gossip does not pass between them.
+/// Tests speakers whose Pod addresses are in different IP families, so that they cannot gossip with each other.
 @Suite(.timeLimit(.minutes(2))) struct SpeakerFamilyTests {
   private let hosts = GossipHosts()
 
-  @Test func `Speakers that gossip cannot reach count while they are ready`() async throws {
+  @Test func `Speakers unreachable by gossip are members while they are ready`() async throws {
     try await Scene.with { scene in
       try await hosts.placePods(scene)
       var options = try (0..<2).map { try hosts.options($0) }

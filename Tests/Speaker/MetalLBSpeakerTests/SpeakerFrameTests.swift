@@ -7,7 +7,7 @@ import Testing
 
 @testable import MetalLBSpeaker
 
-/// Two ways to announce beside each other: layer 2, and one that only remembers what it is asked.
+/// Tests two concurrent advertisers: layer 2 and a fake that records its calls.
 @Suite(.timeLimit(.minutes(2))) struct SpeakerFrameTests {
   private func withAdvertiser(
     _ advertiser: RecordedAdvertiser, _ scene: Scene,
@@ -17,7 +17,7 @@ import Testing
       on: scene.nodes[0], announcer: RecordedAnnouncer(), and: [{ _ in advertiser }], body)
   }
 
-  @Test func `Every advertiser is asked about every Service, and told when the first list is done`()
+  @Test func `Every advertiser reconciles every Service and is notified after the first pass`()
     async throws
   {
     let advertiser = RecordedAdvertiser()
@@ -46,7 +46,7 @@ import Testing
     }
   }
 
-  @Test func `How the Services of the cluster fare is counted, and advertisers look after them`()
+  @Test func `Services are counted by state and are reviewed by the advertisers`()
     async throws
   {
     let advertiser = RecordedAdvertiser()
@@ -60,7 +60,7 @@ import Testing
     }
   }
 
-  @Test func `An advertiser that hangs delays neither another one nor the end`() async throws {
+  @Test func `A hung advertiser blocks neither other advertisers nor shutdown`() async throws {
     let advertiser = RecordedAdvertiser(hangs: true)
     try await Scene.with(nodes: 1) { scene in
       let other = try #require(IPAddress("203.0.113.200"))

@@ -11,7 +11,7 @@ import Testing
 
 @testable import MetalLBSpeaker
 
-/// Speakers that gossip over the loopback interface. The API server never says that anything is wrong with any of them.
+/// Tests speakers that gossip over the loopback interface. The API server always reports all of them as healthy.
 @Suite(.timeLimit(.minutes(2))) struct SpeakerGossipTests {
   private let hosts = GossipHosts()
 
@@ -26,7 +26,7 @@ import Testing
       on: scene.nodes[index], logger: logger, change: { $0.gossip = options }, body)
   }
 
-  @Test func `Who is alone by gossip announces, whatever the Pods look like`() async throws {
+  @Test func `The only gossip member announces regardless of Pod readiness`() async throws {
     try await Scene.with { scene in
       try await hosts.placePods(scene)
       try await withSpeaker(1, of: scene) { second in
@@ -35,13 +35,13 @@ import Testing
           try await first.isAnnouncing([scene.address])
           try await second.isAnnouncing([])
         }
-        // It said goodbye.
+        // The first speaker left gracefully.
         try await second.isAnnouncing([scene.address])
       }
     }
   }
 
-  @Test func `A speaker that starts takes nothing from others, not for a moment`() async throws {
+  @Test func `A starting speaker never takes addresses from other speakers`() async throws {
     try await Scene.with { scene in
       try await hosts.placePods(scene)
       try await withSpeaker(0, of: scene) { first in
@@ -59,7 +59,7 @@ import Testing
     }
   }
 
-  @Test func `Speakers tell each other where their frames come from, and remember it`() async throws
+  @Test func `Speakers exchange their MAC addresses and retain them after one leaves`() async throws
   {
     try await Scene.with { scene in
       try await hosts.placePods(scene)
@@ -77,7 +77,7 @@ import Testing
             $0.peers.hardwareAddresses == [macs[0]: node, macs[1]: node]
           }
         }
-        // It is gone, and might be back on the link before gossip tells.
+        // The speaker has left, but might reappear on the link before it rejoins gossip.
         try await first.announcer.eventually {
           $0.announced == [scene.address: .all]
             && $0.peers.hardwareAddresses == [macs[0]: node, macs[1]: node]
@@ -86,7 +86,7 @@ import Testing
     }
   }
 
-  @Test func `A speaker that learns of its interfaces after it has joined takes what it leads`()
+  @Test func `A speaker that finds its interfaces after joining takes over its addresses`()
     async throws
   {
     try await Scene.with { scene in
@@ -100,7 +100,7 @@ import Testing
         ) { first in
           await first.checks.wait(for: .configuration)
           announcer.setInterfaces(["eth0"])
-          // Nothing else happens that would have it look again.
+          // No other event would trigger a reconciliation.
           try await first.isAnnouncing([scene.address])
           try await second.isAnnouncing([])
         }
@@ -108,7 +108,7 @@ import Testing
     }
   }
 
-  @Test func `A node that cannot answer for the family leaves the address to one that can`()
+  @Test func `A node without support for the family leaves the address to another node`()
     async throws
   {
     try await Scene.with { scene in
@@ -116,7 +116,7 @@ import Testing
       try await withSpeaker(0, of: scene) { first in
         try await withSpeaker(1, of: scene) { second in
           try await first.isAnnouncing([scene.address])
-          // Neighbour discovery alone.
+          // This interface supports only Neighbor Discovery.
           let tunnel = ResponderInterface(
             index: 1, name: "tun0", hardwareAddress: .zero, answersARP: false,
             linkLocalAddress: IPv6Address("fe80::1"))
@@ -133,7 +133,7 @@ import Testing
     }
   }
 
-  /// The speaker of the second node, with a hardware address, beside `body`.
+  /// Runs the second node's speaker with the given MAC address while `body` runs.
   private func withSecond(
     at host: Int, _ hardwareAddress: MACAddress, of scene: Scene,
     _ body: (RunningSpeaker<RecordedAnnouncer>) async throws -> Void
@@ -148,14 +148,14 @@ import Testing
       on: scene.nodes[1], announcer: announcer, change: { $0.gossip = gossip }, body)
   }
 
-  @Test func `A machine that is made anew takes its name along to another address`() async throws {
+  @Test func `A rebuilt machine rejoins with the same name at a new address`() async throws {
     try await Scene.with { scene in
       try await hosts.placePods(scene)
       let old = try #require(MACAddress("02:00:00:00:00:01"))
       let new = try #require(MACAddress("02:00:00:00:00:02"))
       let node = scene.nodes[1]
       try await withSpeaker(0, of: scene) { first in
-        // Nobody has noticed that it is gone when the next one comes.
+        // The new machine starts before any speaker has noticed that the old one is gone.
         try await withSecond(at: 1, old, of: scene) { _ in
           try await first.announcer.eventually { $0.peers.hardwareAddresses == [old: node] }
           var pod = try await scene.client.get(
@@ -170,7 +170,7 @@ import Testing
     }
   }
 
-  @Test func `A death is seen without the API server`() async throws {
+  @Test func `A speaker failure is detected without the API server`() async throws {
     try await Scene.with { scene in
       try await hosts.placePods(scene)
       try await withSpeaker(1, of: scene) { second in
@@ -187,7 +187,7 @@ import Testing
     }
   }
 
-  /// Runs the first speaker beside `body`, and ends it without a word to the others.
+  /// Runs the first speaker while `body` runs, and then cancels it without a graceful shutdown.
   private func die(
     _ scene: Scene, _ body: (RunningSpeaker<RecordedAnnouncer>) async throws -> Void
   ) async throws {
@@ -208,7 +208,7 @@ import Testing
     _ = await running.result
   }
 
-  @Test func `Where the key is missing, readiness counts`() async throws {
+  @Test func `Membership follows readiness when the key is missing`() async throws {
     try await Scene.with { scene in
       try await hosts.placePods(scene)
       let folder = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
@@ -222,7 +222,7 @@ import Testing
     }
   }
 
-  @Test func `Speakers with a common key understand each other`() async throws {
+  @Test func `Speakers with the same key can communicate`() async throws {
     try await Scene.with { scene in
       try await hosts.placePods(scene)
       let keyed: (inout GossipOptions) -> Void = { $0.secret = "a secret" }

@@ -19,7 +19,7 @@ struct SpeakerIPv6Tests {
   private let mac = "02:00:00:00:00:06"
 
   @Test
-  func `Where Nodes, gossip and Services have IPv6 alone, a host on the link finds the owner`()
+  func `In an IPv6-only cluster, a host on the link resolves the address to its owner`()
     async throws
   {
     try await TestNamespace.with(2) { namespaces in
@@ -53,7 +53,7 @@ struct SpeakerIPv6Tests {
           _ = try await scene.statuses("names the owner") {
             $0.first?.status?.node == scene.nodes[0]
           }
-          // No port is open there; the question who has the address comes first.
+          // The port is closed, but the connection attempt triggers address resolution.
           try await TestProcess.until("the owner is found") {
             try await client.run(
               "sh", "-c", "timeout 1 bash -c 'exec 3<>/dev/tcp/fd98::150/9' || true")

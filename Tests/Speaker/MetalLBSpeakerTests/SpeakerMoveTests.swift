@@ -10,7 +10,8 @@ import Testing
 
 @testable import MetalLBSpeaker
 
-/// An address moves between speakers that gossip beside the link, and a host on the link asks for it all the time.
+/// Tests moving an address between speakers that gossip over a separate network, while a host on the link continuously
+/// sends ARP requests for it.
 @Suite(
   .tags(.namespaces), .timeLimit(.minutes(2)),
   .enabled(if: TestNamespace.missingPrivilege == nil, "\(TestNamespace.missingPrivilege ?? "")"))
@@ -72,14 +73,14 @@ struct SpeakerMoveTests {
       on: place.scene.nodes[index], announcer: announcer, change: { $0.gossip = gossip }
     ) { speaker in
       await speaker.checks.wait(for: .sockets)
-      // As nodes do that talk to each other, it says where it is.
+      // Announce the node's own address, as normal traffic between nodes would.
       try await place.nodes[index].run(
         "arping", "-U", "-c", "1", "-I", "eth0", Place.peer(index))
       try await body()
     }
   }
 
-  /// Runs both speakers; the address is at the first one then.
+  /// Runs both speakers, and calls `body` once the first one owns the address.
   private func withSpeakers(_ place: Place, _ body: () async throws -> Void) async throws {
     let first = macs[0]
     try await withSpeaker(1, place) {
@@ -90,7 +91,7 @@ struct SpeakerMoveTests {
     }
   }
 
-  @Test func `A speaker on its way out answers until the next one has told the network`()
+  @Test func `A speaker that shuts down keeps answering until the next owner announces`()
     async throws
   {
     let macs = macs
@@ -108,7 +109,7 @@ struct SpeakerMoveTests {
     }
   }
 
-  @Test func `A drained node answers until the next one has told the network`() async throws {
+  @Test func `A drained node keeps answering until the next owner announces`() async throws {
     let macs = macs
     var advertisement = L2Advertisement.Spec()
     var extensions = L2Advertisement.Extensions()
@@ -127,7 +128,7 @@ struct SpeakerMoveTests {
     }
   }
 
-  @Test func `A node whose carrier is gone hands over by its other path`() async throws {
+  @Test func `A node that loses carrier hands over through gossip`() async throws {
     let macs = macs
     try await withPlace { place in
       try await withSpeakers(place) {

@@ -11,7 +11,7 @@ import Testing
 
 @testable import MetalLBSpeaker
 
-/// What users are told in events and the log.
+/// Tests the events and log messages that users see.
 @Suite(.timeLimit(.minutes(2))) struct SpeakerNewsTests {
   private let log = RecordedLog()
 
@@ -20,7 +20,7 @@ import Testing
       .filter { $0.reason == "serviceWithdrawn" }
   }
 
-  @Test func `The last owner says why it stops`() async throws {
+  @Test func `The last owner reports why it stops announcing`() async throws {
     try await Scene.with { scene in
       let node = scene.nodes[0]
       try await scene.withSpeaker(on: node, logger: log.logger) { speaker in
@@ -47,7 +47,7 @@ import Testing
     }
   }
 
-  @Test func `Nothing is said when another node goes on`() async throws {
+  @Test func `No withdrawal event is emitted when another node takes over`() async throws {
     var spec = L2Advertisement.Spec()
     spec.nodeSelectors = [LabelSelector(matchLabels: ["may": "announce"])]
     try await Scene.with(advertisement: spec) { scene in
@@ -64,7 +64,7 @@ import Testing
           try await scene.label(scene.nodes[0], ["may": "not"])
           try await second.isAnnouncing([scene.address])
           try await log.line { $0.metadata["reason"] == "noMatchingAdvertisement" }
-          // The last one: this is the first such event.
+          // Removing the last eligible node causes the first withdrawal event.
           try await scene.label(scene.nodes[1], ["may": "not"])
           try await second.isAnnouncing([])
           let event = try await scene.event("serviceWithdrawn")
@@ -76,7 +76,7 @@ import Testing
   }
 
   @Test(.needsClusterOfItsOwn)
-  func `A Service that no node may ever announce has an event that names the label`() async throws {
+  func `A Service whose nodes are all excluded gets an event naming the label`() async throws {
     try await Scene.with(nodes: 1, isAlone: true) { scene in
       let label = NodeFacts.exclusionLabel
       try await scene.label(scene.nodes[0], [label: ""])
@@ -89,7 +89,7 @@ import Testing
     }
   }
 
-  @Test func `A speaker that ends with nobody to hand over to says so`() async throws {
+  @Test func `A speaker that stops with no successor emits an event`() async throws {
     try await Scene.with(nodes: 1) { scene in
       try await scene.withSpeaker(on: scene.nodes[0]) { speaker in
         try await speaker.isAnnouncing([scene.address])
@@ -99,7 +99,7 @@ import Testing
     }
   }
 
-  @Test func `A change of the address is a withdrawal with that reason`() async throws {
+  @Test func `An address change is logged as a withdrawal with that reason`() async throws {
     try await Scene.with(nodes: 1) { scene in
       let other = try #require(IPAddress("203.0.113.200"))
       try await scene.withSpeaker(on: scene.nodes[0], logger: log.logger) { speaker in
@@ -117,7 +117,7 @@ import Testing
     }
   }
 
-  @Test func `Who would announce a shared address says why nobody does`() async throws {
+  @Test func `The would-be leader reports why a shared address is not announced`() async throws {
     var spec = L2Advertisement.Spec()
     spec.serviceSelectors = [LabelSelector(matchLabels: ["app": "web"])]
     try await Scene.with(advertisement: spec) { scene in
@@ -149,10 +149,11 @@ import Testing
   }
 
   @Test(.needsClusterOfItsOwn)
-  func `Configuration that is not taken is counted, and said in the documented words`()
+  func `A rejected configuration is counted and logged with the documented message`()
     async throws
   {
-    // Each Node of another test would have the configuration judged, and counted, once more.
+    // Use a dedicated cluster, because every Node from another test would cause the configuration to be validated and
+    // counted again.
     try await Scene.with(nodes: 1, isAlone: true) { scene in
       try await scene.withSpeaker(on: scene.nodes[0], logger: log.logger) { speaker in
         try await speaker.isAnnouncing([scene.address])
@@ -183,7 +184,7 @@ import Testing
     }
   }
 
-  @Test func `Every family on the page is explained`() async throws {
+  @Test func `Every metric family has a help text`() async throws {
     try await Scene.with(nodes: 1) { scene in
       try await scene.withSpeaker(on: scene.nodes[0]) { speaker in
         try await speaker.isAnnouncing([scene.address])

@@ -10,7 +10,7 @@ import Testing
 
 @testable import MetalLBSpeaker
 
-/// Speakers that remember who has which address: what one of them writes, the others read.
+/// Tests speakers that record address owners and read each other's records.
 @Suite(.timeLimit(.minutes(2))) struct SpeakerOwnersTests {
   private let hosts = GossipHosts()
 
@@ -50,13 +50,13 @@ import Testing
     return reference
   }
 
-  @Test func `A node that comes back takes nothing away, and the owner outlives the speakers`()
+  @Test func `A returning node takes no address, and ownership outlives the speakers`()
     async throws
   {
     try await Scene.with(advertisement: Self.balanced) { scene in
       try await hosts.placePods(scene)
       let owner = try await ownPods(scene)
-      // The second node begins alone, though upstream's order has the first one lead.
+      // The second node starts alone, although the first node is the leader in upstream's order.
       try await withSpeaker(1, of: scene) { second in
         try await second.isAnnouncing([scene.address])
         let written = try await scene.statuses("the owner is written down") {
@@ -70,7 +70,7 @@ import Testing
           let decision = try await log.line { $0.isWithdrawal(of: scene.service) }
           #expect(decision.metadata["reason"] == "notOwner")
           #expect(second.announcer.current.announced == [scene.address: .all])
-          // Somebody asks for another owner.
+          // A user requests a different owner.
           let text = AddressOwners.Record.text(successors: [scene.address: scene.nodes[0]])
           _ = try await scene.client.patch(
             ServiceL2Status.self, try #require(written.first?.metadata.name),
@@ -86,19 +86,19 @@ import Testing
             $0.map { $0.status?.node } == [scene.nodes[0]]
           }
         }
-        // It said goodbye.
+        // The first speaker left gracefully.
         try await second.isAnnouncing([scene.address])
         _ = try await scene.statuses("both wrote") {
           $0.contains { $0.status?.extensions?.addresses?.first?.term ?? 0 > 2 }
         }
       }
-      // Nobody is left, and what they wrote is.
+      // No speaker is running, but the records remain.
       let left = try await scene.client.list(ServiceL2Status.self, namespace: scene.namespace).items
       #expect(left.inForce.map { $0.status?.node } == [scene.nodes[1]])
     }
   }
 
-  @Test func `Several addresses of one Service are announced from as many nodes`() async throws {
+  @Test func `A Service with two addresses is announced from two nodes`() async throws {
     try await Scene.with { scene in
       try await hosts.placePods(scene)
       _ = try await ownPods(scene)
@@ -111,13 +111,13 @@ import Testing
       try await withSpeaker(0, of: scene) { first in
         try await first.isAnnouncing([scene.address, further])
         try await withSpeaker(1, of: scene) { second in
-          // One of the two moves, as soon as there is a node without any.
+          // One of the two addresses moves as soon as a node without one is available.
           try await second.announcer.eventually { $0.announced.count == 1 }
           try await first.announcer.eventually { $0.announced.count == 1 }
           let written = try await scene.statuses("both are written down") {
             $0.inForce.count == 2 && !$0.inForce.areContested
           }
-          // Only now nothing moves any more.
+          // The placement is stable only once both records are written.
           let all = Set(first.announcer.current.announced.keys)
             .union(second.announcer.current.announced.keys)
           #expect(all == [scene.address, further])

@@ -10,7 +10,7 @@ import Testing
 @testable import MetalLBSpeaker
 
 extension Tag {
-  /// Needs root and makes network namespaces.
+  /// Tests that require root and create network namespaces.
   @Tag static var namespaces: Self
 }
 
@@ -20,7 +20,7 @@ extension Tag {
 struct SpeakerPacketTests {
   private static let macs = ["02:00:00:00:00:01", "02:00:00:00:00:02"]
 
-  @Test func `A host on the link finds the owner, and the next one when its node is lost`()
+  @Test func `A host on the link resolves the owner, and the next owner after a failure`()
     async throws
   {
     try await TestNamespace.with(3) { namespaces in
@@ -47,7 +47,7 @@ struct SpeakerPacketTests {
     }
   }
 
-  @Test func `A host on the link is answered while another way to announce hangs`() async throws {
+  @Test func `A host on the link gets replies while another advertiser hangs`() async throws {
     let advertiser = RecordedAdvertiser(hangs: true)
     try await TestNamespace.with(2) { namespaces in
       let (node, client) = (namespaces[0], namespaces[1])
@@ -73,15 +73,15 @@ struct SpeakerPacketTests {
       metricsFactory: NOOPMetricsHandler.instance)
   }
 
-  /// Waits until the status names the node, and asks on the link who has the address: that node, and soon it alone. While
-  /// an address moves, both may answer, as who had it goes on until its next owner has told the network.
+  /// Waits until the status names the node and only that node answers ARP requests for the address. During a move both
+  /// nodes may answer, because the previous owner continues until the next owner has announced.
   private func expectOwner(_ index: Int, of scene: Scene, from client: TestNamespace) async throws {
     _ = try await scene.statuses("names the owner") {
       $0.count == 1 && $0.first?.status?.node == scene.nodes[index]
     }
     let end = ContinuousClock.now + .seconds(20)
     while true {
-      // Fails unless there is one answer to each question.
+      // arping fails unless every request gets exactly one reply.
       let answers = try? await client.run(
         "arping", "-b", "-c", "2", "-I", "br0", "\(scene.address)"
       ).lowercased()

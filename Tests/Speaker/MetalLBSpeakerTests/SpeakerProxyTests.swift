@@ -8,7 +8,8 @@ import Timekeeping
 
 @testable import MetalLBSpeaker
 
-/// A kube-proxy that has rules for what came before the test, and for what comes later when the test says so.
+/// A fake kube-proxy that has rules for existing Services, and applies later changes only when the test calls
+/// `catchUp()`.
 private final class SlowProxy: Sendable {
   private let caughtUp = Mutex<Duration?>(nil)
   let asked: AsyncStream<Void>

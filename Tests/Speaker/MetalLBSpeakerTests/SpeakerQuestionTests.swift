@@ -11,11 +11,11 @@ import Testing
 
 @testable import MetalLBSpeaker
 
-/// What people ask a speaker through annotations of its `ConfigurationState`.
+/// Tests the queries that users send to a speaker through annotations on its `ConfigurationState`.
 @Suite(.timeLimit(.minutes(2))) struct SpeakerQuestionTests {
   private typealias Speaker = RunningSpeaker<RecordedAnnouncer>
 
-  @Test func `Says what it does, and what its links say`() async throws {
+  @Test func `Reports its state and the results of link probes`() async throws {
     try await Scene.with { scene in
       try await scene.withSpeaker(on: scene.nodes[0], change: { $0.version = "1.4.0" }) { speaker in
         try await speaker.isAnnouncing([scene.address])
@@ -48,9 +48,9 @@ import Testing
   }
 
   @Test(.needsClusterOfItsOwn)
-  func `Remembers from whom a Service came, in status, metrics and answers`() async throws {
+  func `Reports the previous owner in status, metrics and query responses`() async throws {
     try await Scene.with(isAlone: true) { scene in
-      // The second node announces, as the first one is not ready, and takes over a moment after that.
+      // The second node announces because the first is not ready. It then loses the address and takes it over again.
       try await scene.setNode(scene.nodes[0], ready: false)
       try await scene.withSpeaker(on: scene.nodes[1]) { speaker in
         try await speaker.isAnnouncing([scene.address])
@@ -82,7 +82,7 @@ import Testing
     }
   }
 
-  @Test func `Of what MetalLB does not announce, nothing is asked on the network`() async throws {
+  @Test func `Sends no probes for Services that MetalLB does not announce`() async throws {
     try await Scene.with(nodes: 1) { scene in
       let inner = try await scene.client.create(
         Service(
@@ -106,7 +106,7 @@ import Testing
     }
   }
 
-  @Test func `The thirty-first question within a minute is refused`() async throws {
+  @Test func `The thirty-first query within a minute is rejected`() async throws {
     try await Scene.with(nodes: 1) { scene in
       try await scene.withSpeaker(on: scene.nodes[0]) { speaker in
         try await speaker.isAnnouncing([scene.address])
@@ -123,7 +123,7 @@ import Testing
 }
 
 extension Scene {
-  /// Asks the speaker of a node, once it says that it can be asked.
+  /// Sends a query to a node's speaker once it is ready for queries, and returns the response.
   func ask(
     _ node: String, about service: NamespacedName?, _ want: [SpeakerQuestion.Want]
   ) async throws -> SpeakerAnswer {

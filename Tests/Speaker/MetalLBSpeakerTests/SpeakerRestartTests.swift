@@ -5,7 +5,7 @@ import Testing
 
 @testable import MetalLBSpeaker
 
-/// Speakers that answer in each other's place, over gossip on the loopback interface.
+/// Tests speakers that answer on each other's behalf, gossiping over the loopback interface.
 @Suite(.timeLimit(.minutes(2))) struct SpeakerRestartTests {
   private let hosts = GossipHosts()
 
@@ -29,7 +29,7 @@ import Testing
     try #require(MACAddress(number: 0x0200_0000_0001 + UInt64(index)))
   }
 
-  @Test func `While a speaker restarts, another one answers with its hardware address`()
+  @Test func `While a speaker restarts, another speaker answers with its MAC address`()
     async throws
   {
     try await Scene.with { scene in

@@ -8,7 +8,7 @@ import Testing
 
 @testable import MetalLBSpeaker
 
-/// Speakers with upstream's rights, which allow to list Pods and not to watch them.
+/// Tests speakers with upstream's RBAC permissions, which allow listing Pods but not watching them.
 @Suite(.timeLimit(.minutes(2))) struct SpeakerRightsTests {
   private let hosts = GossipHosts()
   private let log = RecordedLog()
@@ -47,10 +47,10 @@ import Testing
     #expect(warnings.count == 1, "\(warnings)", sourceLocation: sourceLocation)
   }
 
-  @Test func `Where Pods may only be listed, ready ones count as speakers`() async throws {
+  @Test func `Ready Pods count as speakers when Pods can only be listed`() async throws {
     try await Scene.with { scene in
       let client = try await account(scene, pods: ["get", "list"])
-      // So the second node leads.
+      // This makes the second node the leader.
       try await scene.setSpeaker(on: scene.nodes[0], ready: false)
       try await scene.withSpeaker(on: scene.nodes[1], client: client, logger: log.logger) {
         speaker in
@@ -62,7 +62,7 @@ import Testing
   }
 
   @Test(.needsClusterOfItsOwn)
-  func `Where Pods may not be read, every ready Node counts`() async throws {
+  func `Every ready Node is a member when Pods cannot be read`() async throws {
     try await Scene.with(isAlone: true) { scene in
       let client = try await account(scene, pods: ["get"])
       try await scene.setSpeaker(on: scene.nodes[0], ready: false)
@@ -76,7 +76,7 @@ import Testing
     }
   }
 
-  @Test func `Speakers find each other by gossip where Pods may only be listed`() async throws {
+  @Test func `Speakers find each other by gossip when Pods can only be listed`() async throws {
     try await Scene.with { scene in
       try await hosts.placePods(scene)
       let client = try await account(scene, pods: ["get", "list"])
@@ -96,7 +96,7 @@ import Testing
     }
   }
 
-  @Test func `Where Pods may not be read, gossip finds nobody and readiness counts`() async throws {
+  @Test func `Readiness is used instead of gossip when Pods cannot be read`() async throws {
     try await Scene.with { scene in
       let client = try await account(scene, pods: ["get"])
       let options = try hosts.options(0)
@@ -106,7 +106,7 @@ import Testing
     }
   }
 
-  @Test func `Where the key is missing too, listed Pods count`() async throws {
+  @Test func `Listed Pods determine membership when the key is also missing`() async throws {
     try await Scene.with { scene in
       let client = try await account(scene, pods: ["get", "list"])
       try await scene.setSpeaker(on: scene.nodes[0], ready: false)
@@ -120,7 +120,7 @@ import Testing
   }
 
   @Test(.faultsOnRequest)
-  func `A first list that fails is repeated soon`() async throws {
+  func `A failed initial list is retried quickly`() async throws {
     try await Scene.with(nodes: 1) { scene in
       let client = try await account(scene, pods: ["get", "list"])
       let fault = try scene.cluster.inject(
@@ -130,7 +130,7 @@ import Testing
       try await scene.withSpeaker(
         on: scene.nodes[0], client: client, change: { $0.gossip = options }
       ) { speaker in
-        // Within half a minute, though lists that succeed are a minute apart.
+        // This succeeds within 30 seconds, although successful lists are a minute apart.
         try await speaker.isAnnouncing([scene.address])
       }
       #expect(fault.end().hits == 2)

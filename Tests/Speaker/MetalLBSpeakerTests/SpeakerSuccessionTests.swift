@@ -7,7 +7,7 @@ import Testing
 
 @testable import MetalLBSpeaker
 
-/// Objects take the place of a user's ConfigMap: the speaker goes on announcing, at every step.
+/// Tests that the speaker keeps announcing at every step while custom resources replace a user's ConfigMap.
 @Suite(.timeLimit(.minutes(2))) struct SpeakerSuccessionTests {
   private static let address = "198.51.100.7"
 
@@ -37,7 +37,8 @@ import Testing
     try await scene.client.delete(ConfigMap.self, "config", namespace: scene.namespace)
   }
 
-  /// A speaker that announces an address of the ConfigMap's pool; afterwards, whether it ever let go of it.
+  /// Runs `body` while a speaker announces an address from the ConfigMap's pool, and then checks that the address was
+  /// never withdrawn or handed over.
   private func check(_ body: (Scene) async throws -> Void) async throws {
     try await Scene.with(nodes: 1) { scene in
       let address = try #require(IPAddress(Self.address))
@@ -55,7 +56,7 @@ import Testing
     }
   }
 
-  /// Waits until the speaker says this of its configuration.
+  /// Waits until the speaker's `ConfigurationState` has this result and its error summary contains `fragment`.
   private func eventually(
     _ scene: Scene, _ result: String, _ fragment: String? = nil
   ) async throws {
@@ -65,11 +66,12 @@ import Testing
     }
   }
 
-  @Test func `The objects first, then the deletion`() async throws {
+  @Test func `Announcements continue when the objects are created first`() async throws {
     try await check { scene in
       try await eventually(scene, "Valid")
       try await createPool("old", "198.51.100.0-198.51.100.255", scene)
-      // Says something else, and so shows when the speaker has seen both, and the deletion.
+      // This pool differs from the ConfigMap, so the result shows when the speaker has seen both pools, and later the
+      // deletion.
       try await createPool("other", "192.0.2.0/25", scene)
       try await eventually(scene, "Invalid", "192.0.2.0/24")
       try await deleteConfigMap(scene)
@@ -77,7 +79,7 @@ import Testing
     }
   }
 
-  @Test func `The deletion first, then the objects`() async throws {
+  @Test func `Announcements continue when the ConfigMap is deleted first`() async throws {
     try await check { scene in
       try await deleteConfigMap(scene)
       try await eventually(scene, "Invalid", "metallb convert")

@@ -9,7 +9,7 @@ import Testing
 
 @testable import MetalLBSpeaker
 
-/// From frr-k8s to the speaker itself, without a moment in which both have sessions.
+/// Tests the migration from frr-k8s to the native backend, during which the two never have sessions at the same time.
 @Suite(.timeLimit(.minutes(2))) struct SpeakerTakeoverTests {
   private static let idle = """
       sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode
@@ -21,7 +21,7 @@ import Testing
     idle
     + "   2: 010200C0:C35D 010200C0:00B3 01 00000000:00000000 00:00000000 00000000     0        0 2\n"
 
-  @Test func `Sessions begin when those of frr-k8s have ended`() async throws {
+  @Test func `Sessions start after the frr-k8s sessions have closed`() async throws {
     let table = Mutex(Self.busy)
     let routers = RecordedRouters()
     try await Scene.with(nodes: 1, advertisement: nil) { scene in
@@ -56,7 +56,7 @@ import Testing
     }
   }
 
-  @Test func `The kernel's tables name the other ends of connections`() throws {
+  @Test func `Reads the remote ends of connections from the kernel's tables`() throws {
     #expect(KernelConnections(Self.idle).remotePorts.isEmpty)
     let four = try #require(IPAddress("192.0.2.1"))
     #expect(KernelConnections(Self.busy).remotePorts == [four: [179]])

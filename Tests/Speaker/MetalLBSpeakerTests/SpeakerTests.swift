@@ -14,7 +14,7 @@ import Testing
 @testable import MetalLBSpeaker
 
 @Suite(.timeLimit(.minutes(2))) struct SpeakerTests {
-  @Test func `Announces what it leads and says so in status, event and metric`() async throws {
+  @Test func `The leader announces and reports it in status, event and metric`() async throws {
     try await Scene.with { scene in
       let node = scene.nodes[0]
       try await scene.withSpeaker(on: node) { speaker in
@@ -51,7 +51,7 @@ import Testing
     }
   }
 
-  @Test func `Says whether it takes the configuration as it stands`() async throws {
+  @Test func `Reports whether the current configuration is valid`() async throws {
     try await Scene.with(nodes: 1) { scene in
       let node = scene.nodes[0]
       try await scene.withSpeaker(on: node) { speaker in
@@ -76,7 +76,7 @@ import Testing
     }
   }
 
-  @Test func `Says which interfaces of an advertisement its node lacks`() async throws {
+  @Test func `Reports advertised interfaces that its node lacks`() async throws {
     var spec = L2Advertisement.Spec()
     spec.interfaces = ["eth0", "eht1"]
     try await Scene.with(nodes: 1, advertisement: spec) { scene in
@@ -89,7 +89,7 @@ import Testing
         #expect(warned?.status?.result == "Valid")
         #expect(
           warned?.status?.conditions?.last?.message.contains("no interface \"eht1\"") == true)
-        // The interface comes after all.
+        // The missing interface appears.
         speaker.announcer.setInterfaces(["eth0", "eht1"])
         _ = try await scene.state(of: node) {
           $0?.status?.conditions?.last?.reason == "NoWarnings"
@@ -120,14 +120,14 @@ import Testing
           try await first.isAnnouncing([scene.address])
           try await second.isAnnouncing([])
         }
-        // The first one has stopped, and withdrew before it did; its Pod still looks ready.
+        // The first speaker has withdrawn and stopped, but its Pod is still marked as ready.
         try await scene.setSpeaker(on: scene.nodes[0], ready: false)
         try await second.isAnnouncing([scene.address])
       }
     }
   }
 
-  @Test func `Stops in order: withdraws, removes its status, then closes`() async throws {
+  @Test func `Withdraws, removes its status and then closes on shutdown`() async throws {
     try await Scene.with(nodes: 1) { scene in
       let announcer = RecordedAnnouncer()
       try await scene.withSpeaker(on: scene.nodes[0], announcer: announcer) { speaker in
@@ -157,13 +157,13 @@ import Testing
     }
   }
 
-  /// Each of them decides, and comes late.
+  /// Each of these resources affects the decision, and is delayed in turn.
   @Test(
     .faultsOnRequest,
     arguments: [
       "services", "endpointslices", "nodes", "pods", "ipaddresspools", "l2advertisements",
     ])
-  func `Decides nothing before everything that decides has been read`(
+  func `Makes no decision until all required resources have been read`(
     resource: String
   ) async throws {
     let log = RecordedLog()
@@ -182,7 +182,7 @@ import Testing
     }
   }
 
-  @Test func `Follows the Service's life`() async throws {
+  @Test func `Follows the lifecycle of a Service`() async throws {
     try await Scene.with(nodes: 1) { scene in
       let other = try #require(IPAddress("203.0.113.200"))
       try await scene.withSpeaker(on: scene.nodes[0]) { speaker in
@@ -193,7 +193,7 @@ import Testing
         try await speaker.isAnnouncing([other])
         #expect(speaker.announcer.current.withdrawals == [scene.address: 1])
 
-        // No endpoint that may take traffic.
+        // The Service no longer has a usable endpoint.
         try await scene.client.delete(
           EndpointSlice.self, "web-1", namespace: scene.namespace)
         try await speaker.isAnnouncing([])
@@ -211,7 +211,7 @@ import Testing
     }
   }
 
-  @Test func `Reads pools from the ConfigMap of the legacy era`() async throws {
+  @Test func `Reads pools from the legacy ConfigMap`() async throws {
     try await Scene.with(nodes: 1) { scene in
       let legacy = """
         address-pools:
@@ -233,7 +233,7 @@ import Testing
     }
   }
 
-  @Test func `Says when it has none of the interfaces, and announces when one appears`()
+  @Test func `Reports that all listed interfaces are missing and announces when one appears`()
     async throws
   {
     var advertisement = L2Advertisement.Spec()
@@ -264,7 +264,7 @@ import Testing
     }
   }
 
-  @Test func `An interface that belongs to a bridge announces nothing, and event and state say so`()
+  @Test func `A bridge member port is not used, which is reported in an event and the state`()
     async throws
   {
     var spec = L2Advertisement.Spec()
@@ -300,7 +300,7 @@ import Testing
     }
   }
 
-  @Test func `Of two families, that without a link-local address is not announced, and it says so`()
+  @Test func `IPv6 is not announced without a link-local address, and an event is emitted`()
     async throws
   {
     try await Scene.with(nodes: 1) { scene in
@@ -329,11 +329,11 @@ import Testing
     }
   }
 
-  @Test func `Says once that the node's kernel answers for the address of a Service by itself`()
+  @Test func `Reports once that the node's kernel answers ARP requests for a Service address`()
     async throws
   {
     try await Scene.with { scene in
-      // Not the node that announces it.
+      // Use the node that does not announce the Service.
       let node = scene.nodes[1]
       let announcer = RecordedAnnouncer()
       guard case .v4(let address) = scene.address else {
@@ -356,13 +356,13 @@ import Testing
     }
   }
 
-  @Test func `Looking again at what is announced changes nothing`() async throws {
+  @Test func `Reconciling an announced Service again changes nothing`() async throws {
     try await Scene.with(nodes: 1) { scene in
       try await scene.withSpeaker(on: scene.nodes[0]) { speaker in
         try await speaker.isAnnouncing([scene.address])
         let before = try await scene.statuses("written") { $0.first?.status != nil }
         _ = try await scene.event("nodeAssigned")
-        // A new configuration looks at every Service; the second pool's Service shows that it happened.
+        // A new configuration reconciles every Service. The Service in the second pool shows that this has happened.
         let address = try #require(IPAddress("198.51.100.7"))
         _ = try await scene.client.create(
           IPAddressPool(
@@ -391,7 +391,7 @@ import Testing
     }
   }
 
-  @Test func `Replaces the status objects of others, of earlier Pods, and doubles`() async throws {
+  @Test func `Replaces duplicate status objects and those of other nodes or Pods`() async throws {
     try await Scene.with(nodes: 1) { scene in
       let stranger = OwnerReference(
         apiVersion: "v1", kind: "Pod", name: "speaker-old", uid: "00000000-gone")
@@ -415,7 +415,7 @@ import Testing
     }
   }
 
-  @Test func `Removes its status object about a Service that it does not announce`() async throws {
+  @Test func `Removes its status object for a Service that it does not announce`() async throws {
     try await Scene.with(nodes: 1) { scene in
       let labels = ServiceL2Status.labels(about: scene.service, node: scene.nodes[0])
       _ = try await scene.client.create(
@@ -449,7 +449,7 @@ import Testing
 }
 
 extension Scene {
-  /// The object in which the speaker of a Node says how it takes the configuration, once it satisfies the condition.
+  /// Waits until the `ConfigurationState` of a Node's speaker satisfies the condition and returns it.
   func state(
     of node: String, _ condition: (ConfigurationState?) -> Bool
   ) async throws -> ConfigurationState? {
@@ -467,7 +467,7 @@ extension Scene {
     }
   }
 
-  /// The first event with that reason, about the Service unless something else is named.
+  /// Waits for the first event with the given reason, optionally restricted to the object called `name`.
   func event(
     _ reason: String, namespace: String? = nil, about name: String? = nil
   ) async throws -> Event {

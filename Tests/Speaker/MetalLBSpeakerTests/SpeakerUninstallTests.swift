@@ -12,7 +12,7 @@ import Testing
 
 @Suite(.timeLimit(.minutes(2))) struct SpeakerUninstallTests {
   @Test
-  func `While its installation is removed, a speaker goes on announcing and reports no error`()
+  func `A speaker keeps announcing and logs no error while it is being uninstalled`()
     async throws
   {
     let log = RecordedLog()
@@ -32,7 +32,7 @@ import Testing
       try await scene.withSpeaker(on: scene.nodes[0], logger: log.logger) { speaker in
         try await speaker.isAnnouncing([address])
         try await scene.client.delete(rendered)
-        // What comes later has been seen, so that this was, too.
+        // The changed result shows that the speaker has seen the deletion.
         _ = try await scene.state(of: speaker.node) { $0?.status?.result == "Invalid" }
         #expect(speaker.announcer.current.announced == [address: .all])
         #expect(speaker.announcer.current.withdrawals.isEmpty)

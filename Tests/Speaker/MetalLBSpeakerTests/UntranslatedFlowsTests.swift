@@ -5,7 +5,7 @@ import Testing
 @testable import MetalLBSpeaker
 
 @Suite struct UntranslatedFlowsTests {
-  // Of kernel 6.18 and kube-proxy 1.34; the addresses are from the blocks for documentation.
+  // Captured with kernel 6.18 and kube-proxy 1.34. The addresses are from the documentation ranges.
   private static let table = """
     ipv4     2 udp      17 25 src=192.0.2.7 dst=192.0.2.200 sport=5000 dport=514 [UNREPLIED] src=192.0.2.200 dst=192.0.2.7 sport=514 dport=5000 mark=0 zone=0 use=2
     ipv4     2 udp      17 25 src=192.0.2.8 dst=192.0.2.200 sport=5000 dport=514 [UNREPLIED] src=10.42.1.7 dst=10.42.1.1 sport=5140 dport=41234 mark=0 zone=0 use=2
@@ -16,7 +16,7 @@ import Testing
     ipv4     2 udp      17 25 src= dst=192.0.2.200
     """
 
-  @Test func `Only UDP flows without a translation are stray`() {
+  @Test func `Reports only UDP flows that are not translated`() {
     let addresses = ["192.0.2.200", "2001:db8::200"].compactMap { IPAddress($0) }
     let flows = UntranslatedFlows.flows(to: addresses, in: Array(Self.table.utf8))
     #expect(
