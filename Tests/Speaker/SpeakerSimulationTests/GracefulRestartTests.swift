@@ -3,7 +3,7 @@ import NetworkAddresses
 import SpeakerSimulation
 import Testing
 
-/// Speakers that ask the kernels of silent nodes, with memberlist's own timing.
+/// Tests speakers that probe the kernels of silent nodes, using memberlist's default timing.
 @Suite struct GracefulRestartTests {
   private func cluster(_ nodes: Int, seed: UInt64) throws -> SpeakerSimulation {
     var simulation = try SpeakerSimulation(
@@ -21,7 +21,7 @@ import Testing
     }
   }
 
-  /// Runs for a time, in which no address may be without an answer for longer than a limit.
+  /// Runs for `duration` and expects that no address is unanswered for longer than `limit`.
   private func expectSilence(
     of simulation: inout SpeakerSimulation, for duration: Duration, atMost limit: Duration,
     sourceLocation: SourceLocation = #_sourceLocation
@@ -41,7 +41,7 @@ import Testing
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>, [2, 3, 5])
-  func `A rolling restart moves nothing, and leaves no address without an answer (long)`(
+  func `A rolling restart moves no address and leaves none unanswered (long)`(
     seed: UInt64, nodes: Int
   ) throws {
     var simulation = try cluster(nodes, seed: seed)
@@ -58,9 +58,10 @@ import Testing
     #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
   }
 
-  /// A kubelet starts it again at once, and the next time after 10 s. Gossip has given it up then.
+  /// The kubelet restarts a speaker immediately after the first crash, and after 10 seconds the next time. By then
+  /// gossip has declared it dead.
   @Test(arguments: 0..<10 as Range<UInt64>, [(2, 3), (3, 3), (5, 3), (3, 13), (3, 22), (5, 13)])
-  func `A speaker that crashes keeps its addresses, and others answer for it soon (long)`(
+  func `A crashed speaker keeps its addresses and other nodes soon answer on its behalf (long)`(
     seed: UInt64, row: (nodes: Int, seconds: Int)
   ) throws {
     var simulation = try cluster(row.nodes, seed: seed)
@@ -76,7 +77,7 @@ import Testing
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>, [2, 3, 5])
-  func `The addresses of a node without power answer within a second (long)`(
+  func `The addresses of a node that loses power fail over within a second (long)`(
     seed: UInt64, nodes: Int
   ) throws {
     var simulation = try cluster(nodes, seed: seed)
@@ -90,7 +91,7 @@ import Testing
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>)
-  func `A node that dies while its speaker restarts is replaced at once`(seed: UInt64) throws {
+  func `A node that fails while its speaker restarts is replaced immediately`(seed: UInt64) throws {
     var simulation = try cluster(3, seed: seed)
     simulation.terminate(0, after: .milliseconds(300))
     simulation.run(for: .seconds(3))
@@ -100,7 +101,7 @@ import Testing
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>)
-  func `Another node helps when the helper dies`(seed: UInt64) throws {
+  func `Another node assists when the assisting node fails`(seed: UInt64) throws {
     var simulation = try cluster(4, seed: seed)
     simulation.terminate(0, after: .milliseconds(300))
     simulation.run(for: .seconds(3))
@@ -112,7 +113,7 @@ import Testing
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>)
-  func `A speaker that stays away loses its addresses after half a minute`(seed: UInt64) throws {
+  func `A speaker that does not return loses its addresses after 30 seconds`(seed: UInt64) throws {
     var simulation = try cluster(3, seed: seed)
     simulation.kill(0)
     expectSilence(of: &simulation, for: .seconds(25), atMost: .milliseconds(700))
@@ -122,7 +123,7 @@ import Testing
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>)
-  func `An address follows its endpoints while the speaker of its node is away`(
+  func `An address is withdrawn when it loses its endpoints while its owner's speaker is down`(
     seed: UInt64
   ) throws {
     var simulation = try cluster(3, seed: seed)
@@ -134,7 +135,7 @@ import Testing
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>)
-  func `A node that comes back with another hardware address is found there`(seed: UInt64) throws {
+  func `The client learns the new MAC address of a node that restarts`(seed: UInt64) throws {
     var simulation = try cluster(3, seed: seed)
     simulation.terminate(0, after: .milliseconds(300))
     simulation.run(for: .seconds(2))

@@ -2,13 +2,13 @@ import SpeakerSimulation
 import Testing
 
 @Suite struct OwnersLifeTests {
-  /// `METALLB_SIMULATIONS` lives; the seed is in the failure's message.
+  /// Runs one scenario for every ten in `METALLB_SIMULATIONS`. A failure message includes the seed.
   @Test
   func
-    `Where owners are remembered, each address has one, the fewest get the next, and nothing moves without a cause`()
+    `With recorded owners, addresses have one owner, go to the least loaded node and move only when necessary`()
     async throws
   {
-    // Each takes as long as ten lives without memory.
+    // Each scenario takes ten times as long as one without recorded owners.
     let (count, first) = (max(1, SimulationSettings.count / 10), SimulationSettings.firstSeed)
     await withTaskGroup(of: [String].self) { group in
       for worker in 0..<2 as Range<UInt64> {

@@ -1,11 +1,11 @@
 import Foundation
 
-/// How many random lives are run, and from which seed on.
+/// The number of randomized scenarios to run and the first seed.
 enum SimulationSettings {
-  /// `METALLB_SIMULATIONS`, 200 by default; `simulate-speakers`, built for release, runs thousands.
+  /// `METALLB_SIMULATIONS`, 200 by default. A release build of `simulate-speakers` can run thousands.
   static let count = setting("METALLB_SIMULATIONS") ?? 200
 
-  /// `METALLB_SIMULATION_SEED`. The same by default, so that only a change decides whether the tests pass.
+  /// `METALLB_SIMULATION_SEED`. The default is fixed, so that the results depend only on the code.
   static let firstSeed = setting("METALLB_SIMULATION_SEED") ?? 2_080_800_000
 
   private static func setting(_ name: String) -> UInt64? {

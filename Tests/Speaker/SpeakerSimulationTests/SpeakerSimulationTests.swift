@@ -5,7 +5,7 @@ import SpeakerSimulation
 import Testing
 
 @Suite struct SpeakerSimulationTests {
-  /// A cluster in which every address has its owner.
+  /// Returns a cluster that has converged, so that every address has its owner.
   private func cluster(
     _ nodes: Int, services: Int = 12,
     peerKnowledge: SpeakerSimulation.PeerKnowledge = .nodeAddresses, seed: UInt64
@@ -32,7 +32,7 @@ import Testing
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>)
-  func `Losing a node moves no address of another one`(seed: UInt64) throws {
+  func `Losing a node does not move the addresses of other nodes`(seed: UInt64) throws {
     var simulation = try cluster(4, seed: seed)
     let lost = simulation.services.values.map(\.address).filter { simulation.owners(of: $0) == [1] }
     let time = simulation.now
@@ -44,7 +44,7 @@ import Testing
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>)
-  func `A node that starts answers for nothing that others lead`(seed: UInt64) throws {
+  func `A starting node does not answer for addresses that other nodes own`(seed: UInt64) throws {
     var simulation = try cluster(3, seed: seed)
     for node in 0..<3 {
       simulation.kill(node)
@@ -61,7 +61,7 @@ import Testing
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>)
-  func `No address is without an owner while a node leaves in order`(seed: UInt64) throws {
+  func `Every address has an owner while a node shuts down gracefully`(seed: UInt64) throws {
     var simulation = try cluster(3, seed: seed)
     simulation.terminate(2)
     for _ in 0..<400 {
@@ -74,7 +74,7 @@ import Testing
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>)
-  func `A node whose link goes down hands its addresses over by its other path`(seed: UInt64) throws
+  func `A node whose link goes down hands over all its addresses using gossip`(seed: UInt64) throws
   {
     var simulation = try cluster(3, seed: seed)
     simulation.setLink(of: 1, isUp: false)
@@ -91,13 +91,13 @@ import Testing
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>, SpeakerSimulation.PeerKnowledge.allCases)
-  func `Two halves that lost each other's gossip share a link with one owner for each address`(
+  func `Each address has one owner when gossip is partitioned but the link is shared`(
     seed: UInt64, peerKnowledge: SpeakerSimulation.PeerKnowledge
   ) throws {
     var simulation = try cluster(4, peerKnowledge: peerKnowledge, seed: seed)
     simulation.network.part([0, 1], from: [2, 3])
     simulation.run(for: .seconds(8))
-    // Each half wants all addresses, and hears the other half on the link.
+    // Each side would announce all addresses, but sees the other side on the link.
     for _ in 0..<20 {
       simulation.run(for: .seconds(1))
       for service in simulation.services.values {
@@ -109,9 +109,9 @@ import Testing
     #expect(simulation.strangers == 0)
   }
 
-  /// The address of the node that is dead would come first for some addresses, and nobody but its API server knows that it is.
+  /// The dead node would be the leader for some addresses, and only the API server can confirm that it is dead.
   @Test(arguments: SpeakerSimulation.PeerKnowledge.allCases, [false, true])
-  func `Two forged frames a second silence nobody (long)`(
+  func `Two forged frames per second do not stop announcements (long)`(
     peerKnowledge: SpeakerSimulation.PeerKnowledge, borrowsHardwareAddress: Bool
   ) throws {
     for impersonated in 0..<4 {
@@ -140,7 +140,7 @@ import Testing
   }
 
   @Test(arguments: SpeakerSimulation.PeerKnowledge.allCases)
-  func `A host that claims every new address keeps none of them from being announced`(
+  func `A host that claims every new address cannot prevent announcements`(
     peerKnowledge: SpeakerSimulation.PeerKnowledge
   ) throws {
     var simulation = try cluster(3, services: 1, peerKnowledge: peerKnowledge, seed: 2)
@@ -154,9 +154,9 @@ import Testing
     #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
   }
 
-  /// Each of them would give another one's address up if it took its speaker for a foreign host.
+  /// A node that mistook another speaker for a conflicting host would abandon the address.
   @Test(arguments: 0..<5 as Range<UInt64>, SpeakerSimulation.PeerKnowledge.allCases)
-  func `An interface that appears on all nodes at about the same time costs no address`(
+  func `No address is lost when an interface appears on all nodes at about the same time`(
     seed: UInt64, peerKnowledge: SpeakerSimulation.PeerKnowledge
   ) throws {
     var simulation = try cluster(3, services: 4, peerKnowledge: peerKnowledge, seed: seed)
@@ -165,7 +165,7 @@ import Testing
     simulation.run(for: .seconds(2))
     for node in 0..<3 {
       simulation.setInterface(of: node, isPresent: true)
-      // The first ones have announced by then what later ones lead.
+      // By then, the first nodes have announced addresses whose leader is a later node.
       simulation.run(for: .milliseconds(node == 0 ? 350 : 50))
     }
     settle(&simulation, within: .seconds(5))
@@ -175,7 +175,7 @@ import Testing
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>)
-  func `Nodes that gossip at different IP families share the addresses`(seed: UInt64) throws {
+  func `Nodes that gossip over different IP families share the addresses`(seed: UInt64) throws {
     var simulation = try SpeakerSimulation(
       nodes: 4, services: 12, mixesFamilies: true, seed: seed)
     for node in 0..<4 { try simulation.boot(node) }
@@ -188,7 +188,7 @@ import Testing
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>)
-  func `A node whose kernel refuses its gossip comes back when it no longer does`(seed: UInt64)
+  func `A node rejoins the cluster when its kernel stops rejecting gossip`(seed: UInt64)
     throws
   {
     var simulation = try cluster(3, seed: seed)
@@ -199,7 +199,7 @@ import Testing
   }
 
   @Test(arguments: 0..<3 as Range<UInt64>)
-  func `A node cut off from the API server keeps what it has`(seed: UInt64) throws {
+  func `A node that loses the API server keeps its announcements`(seed: UInt64) throws {
     var simulation = try cluster(3, seed: seed)
     simulation.network.cutAPI = [0, 1, 2]
     let (moves, frames) = (simulation.moves.count, simulation.gratuitousFrames)
@@ -210,8 +210,8 @@ import Testing
     settle(&simulation, within: .seconds(1))
   }
 
-  /// `METALLB_SIMULATIONS` lives; the seed is in the failure's message.
-  @Test func `Random lives end well (long)`() async throws {
+  /// Runs `METALLB_SIMULATIONS` scenarios. A failure message includes the seed.
+  @Test func `Randomized fault scenarios converge (long)`() async throws {
     let count = SimulationSettings.count
     let first = SimulationSettings.firstSeed
     await withTaskGroup(of: Void.self) { group in
@@ -234,7 +234,8 @@ import Testing
     }
   }
 
-  /// Works for a minute or so beside Swift's pool, whose few threads other tests need.
+  /// Runs `body` on its own thread. It takes about a minute and would otherwise occupy one of the few cooperative
+  /// threads that other tests need.
   private static func onThread(_ body: @escaping @Sendable () -> [String]) async -> [String] {
     await withCheckedContinuation { continuation in
       Thread.detachNewThread { continuation.resume(returning: body()) }

@@ -1,7 +1,9 @@
 import Glibc
 import SpeakerSimulation
 
-// simulate-speakers [COUNT [FIRST-SEED]]: runs random lives of clusters of speakers, and says which seeds went wrong.
+// Usage: simulate-speakers [COUNT [FIRST-SEED]]
+//
+// Runs randomized scenarios for clusters of speakers and reports the seeds that failed.
 
 let arguments = CommandLine.arguments.dropFirst().compactMap { UInt64($0) }
 let count = arguments.first ?? 500

@@ -1,4 +1,4 @@
-/// What is to happen in a simulation, the earliest first; what was planned first among things at the same time.
+/// A simulation's event queue, ordered by time. Events with the same time are returned in insertion order.
 struct Agenda<Entry> {
   private struct Place: Comparable {
     var time: ContinuousClock.Instant
@@ -9,7 +9,7 @@ struct Agenda<Entry> {
     }
   }
 
-  /// Apart from the entries, which cost more to move.
+  /// Stored separately from the entries, which are more expensive to move.
   private var heap: [Place] = []
   private var entries: [Int: Entry] = [:]
   private var lastNumber = 0

@@ -1,14 +1,14 @@
 import KubernetesAPI
 import NetworkAddresses
 
-/// One random life of a cluster whose speakers remember owners.
+/// A randomized scenario for a cluster whose speakers record owners.
 ///
-/// | Property | When |
+/// | Property | When it is checked |
 /// |---|---|
 /// | every address has exactly one owner | ``convergence`` after the last event |
-/// | an address that had no owner goes to a node that has the fewest, or one more where several come at once | after each event that comes alone |
-/// | no address moves whose node could keep it | after each event that comes alone |
-/// | nothing moves and nothing is written | from then on |
+/// | an unowned address goes to a least loaded node (within one, for a batch) | after each isolated event |
+/// | no address moves if its node could keep it | after each isolated event |
+/// | nothing moves and nothing is written | after the cluster has converged |
 package struct OwnersLife {
   package static let convergence = Duration.seconds(15)
 
@@ -25,7 +25,7 @@ package struct OwnersLife {
     simulation = OwnersSimulation(nodes: 2 + Int(seed % 5), seed: seed)
   }
 
-  /// - Returns: how many moves and writes it took.
+  /// Runs the scenario for a seed and returns the number of moves and writes.
   package static func run(seed: UInt64) throws -> (moves: Int, writes: Int) {
     var life = OwnersLife(seed: seed)
     try life.run()
@@ -38,7 +38,7 @@ package struct OwnersLife {
     try settle()
     for _ in 0..<Int.random(in: 3...8, using: &simulation.generator) {
       if Int.random(in: 0..<4, using: &simulation.generator) == 0 {
-        // Several at once: only the end counts.
+        // Several events overlap, so only the final state is checked.
         for _ in 0..<3 {
           happen()
           simulation.run(for: simulation.milliseconds(0...800))
@@ -48,7 +48,7 @@ package struct OwnersLife {
         try happenAlone()
       }
     }
-    // Everybody is there to stay, and what dead nodes wrote is gone.
+    // Wait until all speakers are settled and the records of dead nodes have been removed.
     simulation.run(for: .seconds(120))
     let (moves, writes) = (simulation.moves.count, simulation.writes)
     simulation.run(for: .seconds(120))
@@ -59,7 +59,7 @@ package struct OwnersLife {
   }
 
   private mutating func happenAlone() throws {
-    // Nobody is new any more, so that all nodes count alike.
+    // Wait until no speaker is new, so that all nodes are treated equally.
     simulation.run(for: .seconds(75))
     let (owners, moves) = (owners, simulation.moves.count)
     let event = happen()
@@ -68,14 +68,14 @@ package struct OwnersLife {
     let candidates = Set(able.isEmpty ? simulation.alive : able)
     let fewest = candidates.compactMap { simulation.loads[$0] }.min() ?? 0
     let news = simulation.moves.dropFirst(moves)
-    // Where addresses of one Service avoid each other, others may not get to the fewest.
+    // Spreading the addresses of one Service can keep other addresses from going to the least loaded node.
     let isPlain = !news.contains { isSpread($0.address) }
-    // Speakers hear of new Services one after the other, and decide at once.
+    // Speakers receive new Services one at a time and decide on each immediately.
     let tolerance = event == .services ? 2 : 1
-    // After a restart of its node, an address comes back to it.
+    // An address returns to its node after the node restarts.
     for move in news where owners[move.address] != move.node {
       if let owner = owners[move.address], candidates.contains(owner) {
-        // Two addresses of one Service part when they can.
+        // Two addresses of one Service move to separate nodes when possible.
         guard isCrowded(move.address, owners) else {
           throw fails("\(move.address) left node\(owner) without a cause")
         }
@@ -127,7 +127,7 @@ package struct OwnersLife {
     return event
   }
 
-  /// All speakers end at once and come back one after the other: each address is where it was.
+  /// Stops all speakers at the same time and restarts them one by one. Every address should stay on its node.
   private mutating func restartAll() {
     let alive = simulation.alive
     for node in alive { simulation.end(node, isPolite: false) }

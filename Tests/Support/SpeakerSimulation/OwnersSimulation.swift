@@ -4,13 +4,15 @@ import KubernetesAPI
 import NetworkAddresses
 import SeededRandomness
 
-/// Speakers that remember who has which address, on a virtual clock. What they share comes late and at another time to each:
-/// members, tenures, Services, and what each of them wrote. The links are not part of it; ``SpeakerSimulation`` has them.
+/// Simulates speakers that record address owners, on a virtual clock.
+///
+/// Members, tenures, Services and records reach each speaker after a different delay. Links are not modeled here; see
+/// ``SpeakerSimulation``.
 struct OwnersSimulation {
   struct SimulatedNode {
     let name: String
     var isAlive = false
-    /// Counts processes, so that what was meant for an older one is dropped.
+    /// Identifies the current process, so that events for an earlier process are dropped.
     var process = 0
     var ownership: Layer2Ownership
     var clock = TenureClock(now: .now)
@@ -20,7 +22,7 @@ struct OwnersSimulation {
     var services: [NamespacedName: [IPAddress]] = [:]
     var records: [NamespacedName: [Int: [IPAddress: Int64]]] = [:]
     var isSettling = false
-    /// When the last event on its way from the API server arrives: they stay in order.
+    /// The arrival time of the last pending event from the API server, used to keep events in order.
     var lastArrival: ContinuousClock.Instant
   }
 
@@ -46,10 +48,10 @@ struct OwnersSimulation {
   var generator: SeededGenerator
   private(set) var nodes: [SimulatedNode]
   private(set) var services: [NamespacedName: [IPAddress]] = [:]
-  /// As the API server has them, by Service and node.
+  /// The records on the API server, keyed by Service and node.
   private(set) var records: [NamespacedName: [Int: [IPAddress: Int64]]] = [:]
   private(set) var drained: Set<Int> = []
-  /// Since when a node is gone.
+  /// The time at which each dead node stopped.
   private var deaths: [Int: ContinuousClock.Instant] = [:]
   private(set) var moves: [Move] = []
   private(set) var writes = 0
@@ -79,7 +81,7 @@ struct OwnersSimulation {
   private static let source = ConfigurationObject(
     reference: ObjectReference(apiVersion: "metallb.io/v1beta1", kind: "Test", name: "test"))
 
-  // MARK: What is
+  // MARK: State
 
   var elapsed: Duration { now - start }
 
@@ -96,7 +98,7 @@ struct OwnersSimulation {
       uniqueKeysWithValues: alive.map { ($0, nodes[$0].ownership.announcedAddresses.count) })
   }
 
-  // MARK: What happens to the cluster
+  // MARK: Cluster events
 
   mutating func boot(_ index: Int) {
     guard !nodes[index].isAlive else { return }
@@ -119,7 +121,9 @@ struct OwnersSimulation {
     plan(.tenure, at: index, after: TenureClock.start)
   }
 
-  /// - Parameter isPolite: whether it says goodbye, so that others know at once.
+  /// Stops a speaker.
+  ///
+  /// - Parameter isPolite: Whether it leaves gracefully, so that the others are notified immediately.
   mutating func end(_ index: Int, isPolite: Bool) {
     guard nodes[index].isAlive else { return }
     nodes[index].isAlive = false
@@ -172,7 +176,7 @@ struct OwnersSimulation {
     agenda.insert((index, nodes[index].process, happening), at: now + delay)
   }
 
-  /// All watches see the same order.
+  /// Delivers an API event to all live speakers, preserving the order of events.
   private mutating func publish(_ happening: Happening) {
     for index in alive {
       let time = max(nodes[index].lastArrival, now + milliseconds(1...60))
@@ -192,7 +196,7 @@ struct OwnersSimulation {
       nodes[index].ownership.noteCompleteness()
       settle(index)
     case .member(let other, let tenure):
-      // What is said of an older process comes too late.
+      // Ignore stale updates about an earlier process.
       guard nodes[other].isAlive == (tenure != nil), nodes[index].members[other] != tenure else {
         return
       }
@@ -243,7 +247,7 @@ struct OwnersSimulation {
     return view
   }
 
-  /// Another view: owners first, then every Service.
+  /// Applies a new view by settling the owners and then reconciling every Service.
   private mutating func follow(_ index: Int) {
     guard nodes[index].hasJoined else { return }
     settle(index)
@@ -285,7 +289,7 @@ struct OwnersSimulation {
     }
   }
 
-  /// What the writer of status objects does.
+  /// Models the status writer.
   private mutating func write(_ name: NamespacedName, _ index: Int) {
     let wish = nodes[index].ownership.statusWish(
       of: name, exists: nodes[index].services[name] != nil, now: now)
@@ -298,7 +302,7 @@ struct OwnersSimulation {
       for (other, theirs) in records[name] ?? [:] where other != index {
         let record = AddressOwners.Record(node: nodes[other].name, terms: theirs)
         guard nodes[index].ownership.owners.isOutdated(record, about: name) else { continue }
-        // The Node object says so after 40 seconds.
+        // The Node object reports the failure after 40 seconds.
         if let death = deaths[other], now - death > .seconds(40) {
           set(name, other, nil)
         } else {

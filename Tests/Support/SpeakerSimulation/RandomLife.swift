@@ -3,16 +3,16 @@ import KubernetesAPI
 import NetworkAddresses
 import SeededRandomness
 
-/// One random life of a cluster: faults come and go, then everything heals, and what must hold then is checked.
+/// A randomized scenario that injects faults into a cluster, heals them all, and then checks these properties.
 ///
-/// | Property | When |
+/// | Property | When it holds |
 /// |---|---|
-/// | every address of a Service with an endpoint has exactly one owner, every other none | ``convergence`` after the last fault at the latest |
-/// | the client sends to the owner | one turn of the client later |
-/// | no address moves, and nothing is said unasked | from then on |
-/// | no node is taken for a foreign host, for which an address would be given up | as long as frames get through |
+/// | an address has one owner if its Service has an endpoint, and none otherwise | within ``convergence`` of the last fault |
+/// | the client sends to the owner | one client interval later |
+/// | no address moves and no gratuitous frame is sent | from then on |
+/// | no node is mistaken for a conflicting host, which could cost an address | as long as frames are delivered |
 package struct RandomLife {
-  /// What went wrong, with all it takes to see it again.
+  /// A violated property, with the information needed to reproduce it.
   package struct Violation: Error, Sendable, CustomStringConvertible {
     package var seed: UInt64
     package var what: String
@@ -23,17 +23,18 @@ package struct RandomLife {
     }
   }
 
-  /// What a life that went well showed.
+  /// The measurements from a successful run.
   package struct Result: Sendable {
-    /// From the end of the last fault to one owner for each address.
+    /// The time from the end of the last fault until each address has one owner.
     package var convergence: Duration
     package var moves: Int
   }
 
-  /// How long after the last fault each address has its owner again: a member that was given up is found by the next
-  /// attempt to reach lost peers, every ten seconds.
+  /// The time limit for every address to have its owner again after the last fault. A member that was declared dead is
+  /// found by the next attempt to reach lost peers, which runs every ten seconds.
   package static let convergence = Duration.seconds(20)
-  /// The same with memberlist's own timing, which reaches lost peers every ten seconds and suspects for longer.
+  /// The time limit with memberlist's default timing, which retries lost peers every ten seconds and has a longer
+  /// suspicion timeout.
   private static let calmConvergence = Duration.seconds(40)
   private static let quiet = Duration.seconds(15)
 
@@ -45,7 +46,7 @@ package struct RandomLife {
   private let seed: UInt64
   private var simulation: SpeakerSimulation
   private var faults: [String] = []
-  /// Whether every node can find out where the frames of the others come from.
+  /// Whether every node can identify the frames of the other nodes.
   private var knowsNodes: Bool
 
   package init(
@@ -63,7 +64,7 @@ package struct RandomLife {
     simulation = try SpeakerSimulation(
       nodes: nodes, services: services, parameters: isGraceful ? .lan : parameters,
       peerKnowledge: knowledge, mixesFamilies: mixesFamilies, isGraceful: isGraceful, seed: seed)
-    // Those of the other family cannot tell by gossip.
+    // Nodes in different IP families cannot exchange MAC addresses through gossip.
     knowsNodes = !(knowledge == .gossip && mixesFamilies)
   }
 
@@ -81,7 +82,7 @@ package struct RandomLife {
     try converge("after the last fault")
     let result = Result(convergence: simulation.now - time, moves: simulation.moves.count)
     try stayQuiet()
-    // News of a new hardware address may take seconds by gossip. Until then the address is defended.
+    // A new MAC address may take seconds to spread through gossip. Until then, the address is defended.
     let mistakes =
       simulation.peerKnowledge == .gossip ? simulation.lostAddresses : simulation.strangers
     guard mistakes == 0 || !knowsNodes else {
@@ -94,7 +95,7 @@ package struct RandomLife {
     .milliseconds(Int.random(in: range, using: &simulation.generator))
   }
 
-  /// One fault; it may still last when the next one comes.
+  /// Injects one fault, which may still be active when the next one is injected.
   private mutating func happen() throws {
     let node = Int.random(in: 0..<simulation.nodeCount, using: &simulation.generator)
     let fault = Fault.allCases.randomElement(using: &simulation.generator) ?? .kill
@@ -131,9 +132,10 @@ package struct RandomLife {
     simulation.run(for: duration(10...3000))
   }
 
-  /// A Service gets its address while no node has the interface for it, which then appears on all at about the same time.
+  /// Assigns an address to a Service while no node has the required interface, and then adds the interface on all nodes
+  /// at about the same time.
   private mutating func appearLate() {
-    // The interfaces come back with other hardware addresses, of which a node without gossip can tell nobody.
+    // The interfaces return with new MAC addresses, which a node that is partitioned from gossip cannot publish.
     if simulation.peerKnowledge == .gossip, !simulation.network.cutGossip.isEmpty {
       knowsNodes = false
     }
@@ -147,7 +149,7 @@ package struct RandomLife {
     }
   }
 
-  /// Everything that is wrong ends.
+  /// Heals all faults.
   private mutating func recover() throws {
     faults.append("\(simulation.elapsed): everything heals")
     simulation.heal()
@@ -170,7 +172,8 @@ package struct RandomLife {
       guard simulation.run(until: { $0.isAsItShouldBe }, within: end - simulation.now) else {
         throw fails("\(when): \(simulation.picture)")
       }
-      // What is on its way arrives, and the client has its turn. A suspicion from before may still end with a death.
+      // Let pending messages arrive and the client send again. An earlier suspicion may still result in a node being
+      // declared dead.
       simulation.run(for: .seconds(3))
       if simulation.isAsItShouldBe { return }
     }
@@ -178,7 +181,7 @@ package struct RandomLife {
   }
 
   private mutating func stayQuiet() throws {
-    // The last bursts and timers of watching run out.
+    // Wait for the last bursts and watch timers to finish.
     simulation.run(for: .seconds(8))
     for (name, service) in simulation.services where service.hasEndpoint {
       let known = simulation.nodeKnownToClient(for: service.address)
@@ -207,7 +210,7 @@ extension SpeakerSimulation {
     }
   }
 
-  /// Who has what, for messages.
+  /// A description of the actual and expected owner of each address, for failure messages.
   package var picture: String {
     services.sorted { $0.key < $1.key }.map { name, service in
       let running = (0..<nodeCount).filter { isRunning($0) }

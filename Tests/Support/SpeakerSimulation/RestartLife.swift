@@ -2,19 +2,20 @@ import Membership
 import NetworkAddresses
 import SeededRandomness
 
-/// One random life in which speakers restart and crash and nodes lose power, often at the same time. One node stays up.
+/// A randomized scenario in which speakers restart and crash and nodes lose power, often at the same time. One node
+/// stays up.
 ///
 /// | Property of graceful restart | Limit |
 /// |---|---|
-/// | the longest time in which an address has no answer | ``failover``, or that of the same life with upstream's handovers and timing, plus ``tolerance`` |
-/// | the longest time in which answers name two nodes for one address | ``takeover`` |
-/// | each address has one owner, to which the client sends | at the end |
+/// | longest time an address is unanswered | ``failover``, or the time without graceful restart plus ``tolerance`` |
+/// | longest time replies point to two nodes for one address | ``takeover`` |
+/// | each address has one owner, and the client sends to it | at the end |
 package struct RestartLife {
   private enum Fault: CaseIterable {
     case terminate, kill, powerCut
   }
 
-  /// A fault of a node, or without one its next start.
+  /// A fault on a node, or the node's next start if `fault` is nil.
   private struct Event {
     var time: Duration
     var node: Int
@@ -34,9 +35,10 @@ package struct RestartLife {
 
   private static let tick = Duration.milliseconds(20)
   private static let failover = Duration.seconds(1)
-  /// A speaker that has just started leaves the decision to gossip, whose probes come in another order in each run.
+  /// A speaker that has just started relies on gossip for failure detection, and gossip probes in a different order in
+  /// each run.
   private static let tolerance = MemberlistParameters.lan.probeInterval
-  /// The former owner answers until it hears the next one, at most for 3 s.
+  /// The former owner answers until it sees the next owner, for at most 3 seconds.
   private static let takeover = Duration.milliseconds(3200)
   /// The longest time from the last start to one owner for each address.
   private static let recovery = Duration.seconds(25)
@@ -102,7 +104,7 @@ package struct RestartLife {
     for event in events {
       watch(until: event.time)
       switch event.fault {
-      // A speaker that others answer for does not wait for a handover.
+      // With graceful restart, other speakers answer on this speaker's behalf, so it does not wait for a handover.
       case .terminate:
         simulation.terminate(event.node, after: isGraceful ? .milliseconds(300) : .seconds(2))
       case .kill: simulation.kill(event.node)

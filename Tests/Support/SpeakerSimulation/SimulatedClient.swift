@@ -1,8 +1,8 @@
 import Layer2
 import NetworkAddresses
 
-/// A host on the link that sends to every address now and then: its neighbour cache, as kernels keep it. Gratuitous frames
-/// change what is known; who does not know asks.
+/// A host on the link that periodically sends to every address, with a kernel-like neighbor cache. Gratuitous frames
+/// update existing entries, and missing entries are resolved with ARP requests.
 struct SimulatedClient {
   static let hardwareAddress = MACAddress(number: 0x0200_0000_c001) ?? .broadcast
   static let address = IPv4Address(rawValue: 0x0a62_00fe)
@@ -16,7 +16,7 @@ struct SimulatedClient {
     else { return }
     let address = IPAddress.v4(packet.senderProtocolAddress)
     guard packet.senderProtocolAddress != .unspecified else { return }
-    // RFC 826: what is known is replaced; an answer to our own question is learned.
+    // RFC 826: update existing entries, and add an entry for a reply to our own request.
     if cache[address] != nil || packet.operation == .reply {
       cache[address] = packet.senderHardwareAddress
     }

@@ -1,5 +1,5 @@
-/// What is wrong with the networks between the nodes. Gossip and the API have paths of their own, apart from the link on which
-/// addresses are announced.
+/// The faults in the networks between the nodes. Gossip and API traffic use paths that are separate from the link on
+/// which addresses are announced.
 package struct SimulatedNetwork: Sendable {
   package struct Pair: Hashable, Sendable {
     var from: Int
@@ -7,17 +7,17 @@ package struct SimulatedNetwork: Sendable {
   }
 
   package var delay: ClosedRange<Duration> = .microseconds(100)...(.milliseconds(1))
-  /// The share of datagrams and frames that get lost.
+  /// The fraction of datagrams and frames that are lost.
   package var loss = 0.0
   /// Pairs between which no gossip passes, in this direction.
   package var cutGossip: Set<Pair> = []
-  /// Nodes whose port of the switch is down.
+  /// Nodes whose switch port is down.
   package var downLinks: Set<Int> = []
   /// Nodes that do not have the interface on which addresses are announced.
   package var missingInterfaces: Set<Int> = []
-  /// Nodes whose kernels refuse what gossip sends.
+  /// Nodes whose kernel rejects outgoing gossip packets.
   package var refusingNodes: Set<Int> = []
-  /// Nodes that do not hear from the API server.
+  /// Nodes that receive no updates from the API server.
   package var cutAPI: Set<Int> = []
 
   /// Cuts two groups off from each other's gossip.
@@ -30,7 +30,7 @@ package struct SimulatedNetwork: Sendable {
     }
   }
 
-  /// Lets a node speak and not hear.
+  /// Drops all gossip to a node while still letting it send.
   package mutating func cutGossip(to node: Int) {
     for other in 0..<64 where other != node { cutGossip.insert(Pair(from: other, to: node)) }
   }

@@ -4,15 +4,15 @@ import Layer2
 import Membership
 package import NetworkAddresses
 
-/// A node with the cores of a speaker: membership, election and ownership, and the responder on its link.
+/// A simulated node that runs a speaker's membership, election, ownership and responder state machines.
 struct SimulatedSpeaker {
   enum Power: Hashable {
     case running
-    /// The process stands still; what reaches it waits.
+    /// The process is paused, and its input is queued.
     case paused
-    /// The process is gone, and the host says so to those who connect.
+    /// The process has exited, and the host refuses connections.
     case stopped
-    /// The host is gone.
+    /// The host is powered off.
     case off
   }
 
@@ -24,15 +24,15 @@ struct SimulatedSpeaker {
     case closed(StreamID)
     case answer(KernelAnswer, KernelQuestion)
     case frame([UInt8])
-    /// The responder wanted to be woken.
+    /// The responder's timer has fired.
     case wake
     case look([NamespacedName])
     case joinIsOver
-    /// It is certain by now that a speaker lives which gossip does not know.
+    /// A speaker that is missing from gossip is now proven alive.
     case proof
-    /// The API server's state of a version.
+    /// A version of the API server's state has arrived.
     case services(version: Int)
-    /// The process ends in order.
+    /// The process completes a graceful shutdown.
     case terminate
 
     var isGossip: Bool {
@@ -47,29 +47,29 @@ struct SimulatedSpeaker {
   let address: MemberAddress
   var hardwareAddress: MACAddress
   var power = Power.stopped
-  /// Counts processes, so that what was meant for an older one is dropped.
+  /// Identifies the current process, so that events for an earlier process are dropped.
   var process = 0
   var core: Memberlist?
   var timers: [Memberlist.Timer: Int] = [:]
-  /// What came while the process stood still.
+  /// The events that arrived while the process was paused.
   var waiting: [Occurrence] = []
-  /// Whether the first attempt to join is over: nothing is announced before.
+  /// Whether the first join attempt has finished. Nothing is announced until then.
   var isSettled = false
   var unansweredPeers: Set<MemberAddress> = []
   var responder = Layer2Responder()
   var memory = PeerMemory()
-  /// The API server of this simulation knows of a dead node after five seconds.
+  /// The simulated API server detects a dead node after five seconds.
   var lost = LostSpeakers(noticeTime: .seconds(6))
   var ownership: Layer2Ownership
   var services: [NamespacedName: SimulatedService] = [:]
   var version = 0
-  /// The nodes whose speaker is ready, as the API server said last.
+  /// The nodes whose speaker is ready, according to the last update from the API server.
   var readyNodes: Set<Int> = []
-  /// What decided when Services were last looked at.
+  /// The view with which Services were last reconciled.
   var lastView: ClusterView?
-  /// Whether all members ask the kernels of silent nodes.
+  /// Whether all members probe the kernels of silent nodes.
   var watchesNodes = false
-  /// Whether the members, or what they say of themselves, may be different from that.
+  /// Whether the members or their metadata may have changed since `lastView`.
   var hasMemberNews = true
   var nextWake: ContinuousClock.Instant?
 
@@ -80,7 +80,7 @@ struct SimulatedSpeaker {
     ownership = Layer2Ownership(rules: Layer2Rules(node: name))
   }
 
-  /// A host without power answers nobody.
+  /// Whether the speaker answers for an address. Only a running speaker does.
   func answers(_ address: IPAddress) -> Bool {
     switch power {
     case .running: responder.answers(address)
@@ -96,7 +96,7 @@ struct StreamEnd: Hashable {
   var stream: StreamID
 }
 
-/// A Service as the API server has it.
+/// A Service as stored on the API server.
 package struct SimulatedService: Hashable, Sendable {
   package var address: IPAddress
   package var hasEndpoint = true

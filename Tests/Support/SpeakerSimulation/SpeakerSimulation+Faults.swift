@@ -3,7 +3,7 @@ import Layer2
 package import Membership
 package import NetworkAddresses
 
-/// What happens to nodes: their processes, their power and their links.
+/// Fault injection for the processes, power and links of nodes.
 extension SpeakerSimulation {
   // MARK: Power
 
@@ -60,10 +60,10 @@ extension SpeakerSimulation {
     .v4(IPv4Address(rawValue: 0x0a00_0001 + UInt32(index)))
   }
 
-  /// The process ends without a word.
+  /// Kills the process without notifying the other speakers.
   package mutating func kill(_ index: Int) { drop(index, power: .stopped) }
 
-  /// The host ends without a word.
+  /// Powers off the host without notifying the other speakers.
   package mutating func cutPower(_ index: Int) { drop(index, power: .off) }
 
   private mutating func drop(_ index: Int, power: SimulatedSpeaker.Power) {
@@ -93,7 +93,7 @@ extension SpeakerSimulation {
     for occurrence in waiting { deliver(occurrence, to: index) }
   }
 
-  /// Ends the process in order: says goodbye, and answers until others have taken over.
+  /// Shuts down the process gracefully. It leaves the gossip cluster and answers until other nodes have taken over.
   package mutating func terminate(_ index: Int, after grace: Duration = .seconds(2)) {
     guard speakers[index].power == .running else { return }
     perform(speakers[index].ownership.leave(within: grace, isComingBack: isGraceful), at: index)
@@ -103,14 +103,14 @@ extension SpeakerSimulation {
     settle(index)
   }
 
-  // MARK: Faults of the link
+  // MARK: Link faults
 
   package mutating func setLink(of index: Int, isUp: Bool) {
     if isUp { network.downLinks.remove(index) } else { network.downLinks.insert(index) }
     noteInterfaceChange(index)
   }
 
-  /// The interface goes, or appears with another hardware address.
+  /// Removes the interface, or adds it with a new MAC address.
   package mutating func setInterface(of index: Int, isPresent: Bool) {
     if isPresent {
       network.missingInterfaces.remove(index)
@@ -123,15 +123,15 @@ extension SpeakerSimulation {
     noteInterfaceChange(index)
   }
 
-  /// The network card of a node fails, which carries everything: gossip, too.
+  /// Fails a node's NIC, which carries all of its traffic, including gossip.
   package mutating func unplug(_ index: Int) {
     network.part([index], from: Set(speakers.indices))
     setLink(of: index, isUp: false)
   }
 
-  /// A host that is no node says on the link that it is one, and that it has an address.
+  /// Sends frames from a host outside the cluster that impersonates a node and claims an address.
   ///
-  /// - Parameter borrowsHardwareAddress: whether it also uses the hardware address of that node.
+  /// - Parameter borrowsHardwareAddress: Whether the host also uses that node's MAC address.
   package mutating func forge(
     _ address: IPAddress, as node: Int, borrowsHardwareAddress: Bool
   ) {
@@ -176,7 +176,7 @@ extension SpeakerSimulation {
         hasCarrier: !network.downLinks.contains(index)), now: now)
   }
 
-  /// What members tell about themselves: whether their interface works.
+  /// Returns a member's gossip metadata, which reflects whether its interface works.
   private func metadata(of index: Int) -> [UInt8] {
     var metadata = SpeakerMetadata(
       version: "simulated",

@@ -1,7 +1,7 @@
 import Membership
 import SeededRandomness
 
-/// Datagrams and streams between the members, and what each member's core wants.
+/// Carries datagrams and streams between members, and performs the actions of each member's state machine.
 extension SpeakerSimulation {
   mutating func tell(
     _ index: Int,

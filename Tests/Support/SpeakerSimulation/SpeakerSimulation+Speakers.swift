@@ -4,7 +4,7 @@ import Layer2
 import Membership
 import NetworkAddresses
 
-/// What one speaker does about an event: the order in which its parts hear of each other.
+/// Event handling for one speaker, which defines the order in which its components are updated.
 extension SpeakerSimulation {
   mutating func deliver(_ occurrence: SimulatedSpeaker.Occurrence, to index: Int) {
     guard speakers[index].core != nil else {
@@ -65,12 +65,12 @@ extension SpeakerSimulation {
       kill(index)
       return
     }
-    // Gossip that brings no news of members concerns nothing else.
+    // Gossip that does not change the membership affects no other component.
     if occurrence.isGossip, !speakers[index].hasMemberNews { return }
     settle(index)
   }
 
-  /// Brings the parts of a speaker in line after an event: members to ownership, ownership to responder, responder to
+  /// Propagates changes through a speaker after an event: from membership to ownership, to the responder, and to the
   /// link.
   mutating func settle(_ index: Int) {
     revision += 1
@@ -138,7 +138,7 @@ extension SpeakerSimulation {
     }
   }
 
-  /// The kernel of a node answers for the address of the node, whatever its processes do.
+  /// Models the kernel, which answers for the node's own address regardless of the speaker's state.
   mutating func answerAsKernel(_ frame: [UInt8], at index: Int) {
     guard peerKnowledge != .gossip, speakers[index].power != .off,
       frame.count >= EthernetHeader.length + ARPPacket.length,
@@ -152,7 +152,7 @@ extension SpeakerSimulation {
     send(answer, from: index)
   }
 
-  /// What the members say of themselves; nothing, of those that gossip cannot reach and that are ready.
+  /// Returns the metadata of the members. Ready speakers that gossip cannot reach have empty metadata.
   private func presentMetadata(_ index: Int) -> [String: [UInt8]] {
     let verdicts = speakers[index].core?.verdicts ?? [:]
     let present = (speakers[index].core?.members ?? []).filter {
@@ -172,7 +172,7 @@ extension SpeakerSimulation {
       absentees: absentees(of: index))
   }
 
-  /// The members that gossip does not hear, and whose kernels answer.
+  /// Returns the members that are silent in gossip but whose kernels respond.
   func absentees(of index: Int) -> Set<String> {
     Set((speakers[index].core?.verdicts ?? [:]).filter(\.value.isPresent).keys)
   }

@@ -6,49 +6,50 @@ package import Membership
 package import NetworkAddresses
 package import SeededRandomness
 
-/// Speakers with their real cores (membership, election, ownership, responder) on a virtual clock, the networks between them,
-/// the API server and a client on the link. The same seed gives the same run.
+/// Simulates speakers, their networks, the API server and a client on a virtual clock. The speakers use the real
+/// membership, election, ownership and responder code. The same seed always gives the same run.
 package struct SpeakerSimulation {
   package let start = ContinuousClock.now
   package internal(set) var now: ContinuousClock.Instant
   package var network = SimulatedNetwork()
   package var generator: SeededGenerator
   package internal(set) var services: [NamespacedName: SimulatedService] = [:]
-  /// Who began to answer for an address, and when.
+  /// A log of when each node started answering for an address.
   package internal(set) var moves: [Move] = []
   package internal(set) var gratuitousFrames = 0
-  /// How often a claim seemed to come from a host that is no node. There is none.
+  /// The number of claims that were attributed to a host outside the cluster. No such host exists unless a test forges
+  /// frames.
   package internal(set) var strangers = 0
-  /// How many addresses were given up for that.
+  /// The number of addresses that were abandoned because of such claims.
   package private(set) var lostAddresses = 0
-  /// Grows whenever the answers of a node may have changed.
+  /// Increases whenever the addresses that a node answers for may have changed.
   var revision = 0
   var speakers: [SimulatedSpeaker] = []
   var client = SimulatedClient()
   let parameters: MemberlistParameters
   let configuration: ValidatedConfiguration
   let peerKnowledge: PeerKnowledge
-  /// Whether speakers ask the kernels of silent nodes, and answer for speakers that restart.
+  /// Whether speakers probe the kernels of silent nodes and answer on behalf of restarting speakers.
   let isGraceful: Bool
   private var agenda = Agenda<Planned>()
   var lastSetting = 0
   var version = 0
-  /// The nodes whose speaker is ready, as the API server has it.
+  /// The nodes whose speaker is ready according to the API server.
   var readyNodes: Set<Int> = []
-  /// The other end of each open stream, and when the last bytes on their way arrive there.
+  /// The other end of each open stream, and the time at which the last bytes in flight arrive there.
   var links: [StreamEnd: (other: StreamEnd, busyUntil: ContinuousClock.Instant)] = [:]
   var firstBytes: [StreamEnd: [UInt8]] = [:]
   var nodesByAddress: [MemberAddress: Int] = [:]
-  /// All nodes, those that come first for an address first: the election of some of them is the first of those.
+  /// The election order of all nodes for each address. The leader of any subset is its first node in this order.
   private var orders: [IPAddress: [Int]] = [:]
 
-  /// How nodes know each other's frames.
+  /// How nodes identify each other's frames.
   package enum PeerKnowledge: Sendable, Hashable, CaseIterable {
-    /// By the addresses of their Nodes, which they use on this link, too.
+    /// By their Node addresses, which they also use on this link.
     case nodeAddresses
-    /// By what they tell of themselves alone: this is another link, on which their kernels answer for nothing else.
+    /// By gossip metadata only. This is a secondary link on which their kernels answer no requests.
     case gossip
-    /// By what their kernels answer when they are asked: this is another link, and they tell nothing.
+    /// By probing their kernels. This is a secondary link, and they publish no MAC addresses.
     case questions
   }
 
@@ -62,17 +63,17 @@ package struct SpeakerSimulation {
     case node(Int, process: Int, SimulatedSpeaker.Occurrence)
     case clientFrame([UInt8])
     case clientTurn
-    /// The kubelet looks at a speaker.
+    /// The kubelet checks a speaker's readiness.
     case readiness(Int)
   }
 
-  /// How long a newcomer waits for answers before it takes itself for the only one.
+  /// How long a joining speaker waits for replies before it assumes that it is alone.
   static let joinTimeout = Duration.seconds(2)
   private static let clientInterval = Duration.milliseconds(500)
 
   /// - Parameters:
-  ///   - mixesFamilies: whether every other node gossips at an IPv6 address.
-  ///   - isGraceful: whether speakers ask the kernels of silent nodes, and answer for speakers that restart.
+  ///   - mixesFamilies: Whether every second node gossips over IPv6.
+  ///   - isGraceful: Whether speakers probe the kernels of silent nodes and answer on behalf of restarting speakers.
   package init(
     nodes count: Int, services serviceCount: Int, parameters: MemberlistParameters = .fast,
     peerKnowledge: PeerKnowledge = .nodeAddresses, mixesFamilies: Bool = false,
@@ -83,7 +84,7 @@ package struct SpeakerSimulation {
     self.peerKnowledge = peerKnowledge
     generator = SeededGenerator(seed: seed)
     var parameters = parameters
-    // It costs most of the time, and has its own tests.
+    // Compression would dominate the run time and is tested separately.
     parameters.compresses = false
     self.parameters = parameters
     let advertisement = ConfiguredL2Advertisement(source: Self.source)
@@ -128,14 +129,14 @@ package struct SpeakerSimulation {
   package var nodeCount: Int { speakers.count }
   package var elapsed: Duration { now - start }
 
-  // MARK: What is
+  // MARK: State
 
   /// The nodes that answer for an address on the link.
   package func owners(of address: IPAddress) -> [Int] {
     speakers.indices.filter { network.isOnLink($0) && speakers[$0].answers(address) }
   }
 
-  /// The names of the nodes that answers on the link name for an address, and that forward its traffic.
+  /// Returns the names of the nodes that replies for an address point to and that can forward its traffic.
   func nodesInAnswers(for address: IPAddress) -> Set<String> {
     var names: Set<String> = []
     for index in speakers.indices where network.isOnLink(index) && isRunning(index) {
@@ -155,12 +156,12 @@ package struct SpeakerSimulation {
 
   package func isRunning(_ node: Int) -> Bool { speakers[node].power == .running }
 
-  /// Whether the process of a node is on its way out.
+  /// Whether a node's process is shutting down.
   package func isTerminating(_ node: Int) -> Bool {
     speakers[node].power == .running && speakers[node].ownership.isStopped
   }
 
-  /// The node whose turn it is while exactly these nodes stand.
+  /// Returns the leader when exactly these nodes are candidates.
   package func leader(of address: IPAddress, among nodes: [Int]) -> Int? {
     orders[address]?.first(where: nodes.contains)
   }
@@ -179,7 +180,7 @@ package struct SpeakerSimulation {
     now = end
   }
 
-  /// Runs until something holds; false when it does not in time.
+  /// Runs until the condition holds. Returns false if the time limit is reached first.
   package mutating func run(until holds: (SpeakerSimulation) -> Bool, within limit: Duration)
     -> Bool
   {
@@ -255,13 +256,13 @@ package struct SpeakerSimulation {
     publish()
   }
 
-  /// A Service gets an address that nobody had before.
+  /// Adds a Service with a previously unused address.
   package mutating func addService() {
     makeService()
     publish()
   }
 
-  /// What the controller does when a speaker says that a foreign host has an address.
+  /// Models the controller, which assigns a new address when a speaker reports a conflict.
   mutating func giveAnotherAddress(insteadOf address: IPAddress) {
     guard let service = services.first(where: { $0.value.address == address })?.key else { return }
     lostAddresses += 1
@@ -284,7 +285,7 @@ package struct SpeakerSimulation {
   private mutating func takeClientTurn() {
     for service in services.values.sorted(by: { $0.address < $1.address }) {
       let known = nodeKnownToClient(for: service.address)
-      // A neighbour that does not answer is asked for anew.
+      // Resolve the address again if the cached neighbor no longer answers for it.
       if let known, !owners(of: service.address).contains(known) { client.forget(service.address) }
       if client.cache[service.address] == nil {
         broadcast(client.request(for: service.address), from: nil)
@@ -302,7 +303,7 @@ package struct SpeakerSimulation {
     if sender != nil, !isLost() { plan(.clientFrame(frame), after: randomDelay()) }
   }
 
-  /// Sends a frame to whom it is for.
+  /// Delivers a frame to its destination.
   mutating func send(_ frame: [UInt8], from sender: Int) {
     guard let header = EthernetHeader(decoding: frame.span.bytes) else { return }
     if header.destination.isGroup { return broadcast(frame, from: sender) }
