@@ -1,21 +1,22 @@
 import NetworkAddresses
 
-/// The routes that one peer has from us (Adj-RIB-Out, RFC 4271 §3.2), and the prefixes that may need a new UPDATE.
+/// The routes advertised to one peer (Adj-RIB-Out, RFC 4271 §3.2), and the prefixes that may need a new UPDATE.
 ///
-/// A change only marks a prefix. When the connection can take more bytes, the wanted route of each marked prefix is
-/// compared with the one that the peer has. So only the last state is sent, and a slow peer costs one mark for each prefix,
-/// however often it changes.
+/// A change only marks a prefix. When the connection can accept more bytes, the desired route of each marked prefix is
+/// compared with the advertised route. As a result, only the latest state is sent, and a slow peer costs one mark per
+/// prefix no matter how often the prefix changes.
 struct AdjRIBOut: Sendable {
   typealias Slot = RouteTable.Slot
 
   /// The peer's state of one prefix.
   private struct Place: Sendable {
-    /// The number of the attributes plus 1; 0 where the peer has no route, ``unknown`` where the route has to be sent again.
+    /// The ID of the advertised attributes plus 1. It is 0 if the peer has no route, and ``unknown`` if the route must
+    /// be resent.
     var sent: UInt32 = 0
     var isMarked = false
   }
 
-  /// By slot; as long as the highest slot that was marked.
+  /// Indexed by slot. The array extends only to the highest slot that has been marked.
   private var places: [Place] = []
   private var marked: [Slot] = []
   /// The number of ``marked`` prefixes that are already handled.
@@ -23,7 +24,7 @@ struct AdjRIBOut: Sendable {
   private(set) var announcedCount = 0
   /// Whether each selection contains the peer.
   private var selects: [Bool] = []
-  /// The families with routes that the peer should have and that have no next hop.
+  /// The families whose routes should be advertised to the peer but have no next hop.
   private(set) var unreachableFamilies: Set<AddressFamily> = []
 
   private static let unknown = UInt32.max
@@ -33,14 +34,15 @@ struct AdjRIBOut: Sendable {
   /// Whether the peer has the prefix.
   func has(_ slot: Slot) -> Bool { Int(slot) < places.count && places[Int(slot)].sent != 0 }
 
-  /// The attributes with which the peer has the prefix; nil when it has no route, or is about to get it again.
+  /// Returns the advertised attributes of the prefix, or nil if the peer has no route or the route is about to be
+  /// resent.
   func attributes(of slot: Slot) -> RouteTable.AttributesID? {
     guard Int(slot) < places.count else { return nil }
     let sent = places[Int(slot)].sent
     return sent == 0 || sent == Self.unknown ? nil : sent - 1
   }
 
-  /// Whether the slot is in use here.
+  /// Whether the slot is advertised or marked.
   func knows(_ slot: Slot) -> Bool {
     Int(slot) < places.count && (places[Int(slot)].sent != 0 || places[Int(slot)].isMarked)
   }
@@ -51,7 +53,7 @@ struct AdjRIBOut: Sendable {
 
   // MARK: Marks
 
-  /// Starts anew for another session: the peer has no routes.
+  /// Resets the state for a new session, in which the peer has no routes.
   mutating func reset() {
     self = AdjRIBOut()
   }
@@ -82,7 +84,7 @@ struct AdjRIBOut: Sendable {
 
   // MARK: Batches
 
-  /// Prefixes to write together: announced ones by attributes, and withdrawn ones.
+  /// Prefixes that are written together: announcements grouped by attributes, and withdrawals.
   struct Batch: Sendable {
     struct Group: Sendable {
       var attributes: RouteTable.AttributesID
@@ -97,7 +99,7 @@ struct AdjRIBOut: Sendable {
     /// The approximate length in bytes.
     fileprivate var size = 0
     private var places: [UInt64: Int] = [:]
-    /// The group of the last prefix. The next one mostly belongs there, too.
+    /// The group of the previous prefix, cached because the next prefix usually belongs to the same group.
     private var last: (key: UInt64, place: Int)?
 
     var isEmpty: Bool { announced.isEmpty && withdrawn.isEmpty }
@@ -130,11 +132,11 @@ struct AdjRIBOut: Sendable {
     }
   }
 
-  /// Takes marked prefixes until their messages need about `size` bytes. Prefixes that are already up to date need none.
+  /// Dequeues marked prefixes until their messages need about `size` bytes. Prefixes that are up to date do not count.
   ///
   /// - Parameters:
-  ///   - name: the peer's.
-  ///   - families: the families with a next hop.
+  ///   - name: The name of the peer.
+  ///   - families: The families that have a next hop.
   mutating func takeBatch(
     from table: inout RouteTable, for name: String, families: Set<AddressFamily>, size: Int
   ) -> Batch {
@@ -175,7 +177,7 @@ struct AdjRIBOut: Sendable {
     return batch
   }
 
-  /// All routes that the peer has, for a monitoring station or a user.
+  /// Returns all routes advertised to the peer, for a BMP station or for display.
   func announced(in table: RouteTable) -> [Batch.Group] {
     var batch = Batch()
     for slot in places.indices.lazy.map(Slot.init) {
@@ -187,7 +189,7 @@ struct AdjRIBOut: Sendable {
     return batch.announced
   }
 
-  /// Records that the peer has no routes of a group, as they could not be written.
+  /// Records that the routes of a group are not advertised, because they could not be encoded.
   mutating func giveUp(_ group: Batch.Group) {
     for slot in group.slots where places[Int(slot)].sent != 0 {
       places[Int(slot)].sent = 0

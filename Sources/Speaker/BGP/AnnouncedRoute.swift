@@ -1,14 +1,14 @@
 import BGPMessages
 package import NetworkAddresses
 
-/// A route that a peer has from this speaker, for users.
+/// A route that this speaker has advertised to a peer, in a form suitable for display.
 package struct AnnouncedRoute: Sendable, Hashable {
   package var prefix: CIDRBlock
   package var nextHop: IPAddress?
   /// Only on iBGP sessions.
   package var localPref: UInt32?
   package var communities: [BGPCommunity]
-  /// The Services behind the route, in order.
+  /// The Services that the route belongs to, sorted.
   package var sources: [RouteSource]
 
   package init(
@@ -24,7 +24,7 @@ package struct AnnouncedRoute: Sendable, Hashable {
 }
 
 extension Peer {
-  /// The routes that the peer has, by prefix.
+  /// Returns the routes advertised to the peer, sorted by prefix.
   ///
   /// - Parameter sources: the sources of each slot.
   func announcedRoutes(

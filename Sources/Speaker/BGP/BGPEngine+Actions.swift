@@ -1,34 +1,35 @@
 extension BGPEngine {
-  /// The output for the shell, to be performed in order.
+  /// An action that the I/O shell must perform. Actions must be performed in order.
   package enum Action: Sendable, Hashable {
-    /// Dial, and report ``connected(_:_:now:)`` or ``closed(_:_:now:)``.
+    /// Initiate a connection, then call ``connected(_:_:now:)`` or ``closed(_:_:now:)``.
     case connect(ConnectionID, PeerSettings)
-    /// Write bytes, and report ``sent(_:on:now:)`` once the kernel has them.
+    /// Write the bytes, then call ``sent(_:on:now:)`` once the kernel has accepted them.
     case send([UInt8], on: ConnectionID)
-    /// Close after all pending bytes are written (FIN). The shell does not report the end of such a connection.
+    /// Close the connection (FIN) after all pending bytes are written. The shell does not report this close to the
+    /// engine.
     case close(ConnectionID)
-    /// Call ``timerFired(_:now:)`` after a random time in the range, so that speakers do not act in step. It replaces
-    /// an older setting of the same timer.
+    /// Call ``timerFired(_:now:)`` after a random delay in the range. The jitter keeps speakers from synchronizing. If
+    /// the timer is already running, it is replaced.
     case setTimer(Timer, after: ClosedRange<Duration>)
     case cancelTimer(Timer)
     case report(PeerReport)
   }
 
-  /// RFC 4271 §8.1.3 has the first four.
+  /// The engine's timers. The first four are defined in RFC 4271 §8.1.3.
   package enum Timer: Sendable, Hashable {
-    /// Start the next attempt, or give up the present one.
+    /// Starts the next connection attempt, or abandons the current attempt.
     case connectRetry(PeerID)
     case openDelay(ConnectionID)
     case hold(ConnectionID)
     case keepalive(ConnectionID)
     /// RFC 9687.
     case sendHold(ConnectionID)
-    /// The time for routers to move to other nodes is over.
+    /// Ends the period in which routers move traffic to other nodes.
     case drain
   }
 }
 
-/// One event while it is being handled: its time, and the resulting actions.
+/// The context for handling one event: the time of the event and the resulting actions.
 struct Step {
   let now: ContinuousClock.Instant
   private(set) var actions: [BGPEngine.Action] = []

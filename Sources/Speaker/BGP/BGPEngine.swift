@@ -1,10 +1,10 @@
 import BGPMessages
 import NetworkAddresses
 
-/// A BGP speaker that announces routes and accepts none: the core of ``BGPTransport``'s `BGPDaemon`.
+/// A BGP speaker that advertises routes but accepts none. It is the core of ``BGPTransport``'s `BGPDaemon`.
 ///
-/// This is a value without clock, sockets or tasks. Events come in as calls with the time; actions go out, to be performed in
-/// order.
+/// The engine is a value type with no clock, sockets or tasks. Each event is a method call that takes the current time
+/// and returns actions, which the caller must perform in order.
 ///
 /// ```
 ///  setRoutes ─▶ RouteTable ─▶ AdjRIBOut ─▶ UPDATEs ─┐
@@ -12,20 +12,20 @@ import NetworkAddresses
 ///  messages, timers ─▶ Peer, Connection ─▶ others ──┘
 /// ```
 ///
-/// | RFC | What of it |
+/// | RFC | What is implemented |
 /// |---|---|
-/// | 4271, 6286 | the state machine with passive opening, delayed OPEN, collisions and automatic restart |
-/// | 4724 | routers keep our routes while we restart; we accept no routes to keep |
-/// | 2918 | route refresh is answered |
-/// | 8326 | draining |
-/// | 9687 | sessions end when a peer stops reading |
+/// | 4271, 6286 | the state machine with passive open, delayed OPEN, collision detection and automatic restart |
+/// | 4724 | graceful restart as the restarting speaker; there are no received routes to retain |
+/// | 2918 | responding to route refresh requests |
+/// | 8326 | draining (graceful shutdown) |
+/// | 9687 | closing the session when a peer stops reading |
 ///
-/// Where routers differ from the RFCs, or an RFC is silent, a comment describes what routers do.
+/// Where routers deviate from the RFCs, or the RFCs leave a case unspecified, a comment describes what routers do.
 package struct BGPEngine: Sendable {
   private enum Phase: Sendable, Hashable {
     case notStarted
     case running
-    /// Routers are asked to prefer other nodes. Sessions go on until the timer fires.
+    /// Routes are advertised with a lower preference. Sessions stay up until the drain timer fires.
     case draining
     case ended
   }
@@ -38,7 +38,7 @@ package struct BGPEngine: Sendable {
 
   package init() {}
 
-  // MARK: What is
+  // MARK: State
 
   /// All peers, sorted by name.
   package var statuses: [PeerStatus] { peers.map(\.status).sorted { $0.name < $1.name } }
@@ -47,16 +47,16 @@ package struct BGPEngine: Sendable {
     peers.first { $0.id == peer }?.settings
   }
 
-  /// Nil before the connection is established, and after its end.
+  /// Returns the addresses of a connection, or nil if it is not yet connected or already closed.
   package func addresses(of connection: ConnectionID) -> ConnectionAddresses? {
     let peer = peers.first { $0.id == connection.peer }
     return peer?.connections.first { $0.id == connection }?.addresses
   }
 
-  /// Whether the speaker has ended for good.
+  /// Whether the speaker has shut down permanently.
   package var hasEnded: Bool { phase == .ended }
 
-  /// The peers that have at least one route of a source.
+  /// Returns the names of the peers to which at least one route of the source is advertised.
   package func peers(announcing source: RouteSource) -> Set<String> {
     let slots = routes.slots(of: source)
     // By index, as copying a peer is expensive.
@@ -64,24 +64,24 @@ package struct BGPEngine: Sendable {
     return Set(having.map { peers[$0].settings.name })
   }
 
-  /// The session of a peer, for a monitoring station. Nil without an Established one.
+  /// Returns a peer's session for a BMP station, or nil if the session is not Established.
   package func monitoredSession(of peer: String) -> MonitoredSession? {
     peers.first { $0.settings.name == peer }?.monitoredSession
   }
 
-  /// UPDATEs with all routes that a peer has from us, and End-of-RIB if the peer has it.
+  /// Returns encoded UPDATEs for all routes advertised to a peer, followed by End-of-RIB if it has been sent.
   package func announcedUpdates(to peer: String) -> [UInt8] {
     peers.first { $0.settings.name == peer }?.announcedUpdates(routes) ?? []
   }
 
-  /// The routes of each peer, by its name.
+  /// The advertised routes, keyed by peer name.
   package var announcedRoutes: [String: [AnnouncedRoute]] {
     let sources = routes.sourcesBySlot
     let all = peers.map { ($0.settings.name, $0.announcedRoutes(routes, sources: sources)) }
     return Dictionary(all) { first, _ in first }
   }
 
-  // MARK: Life
+  // MARK: Lifecycle
 
   /// Starts to connect to peers.
   package mutating func start(now: ContinuousClock.Instant) -> [Action] {
@@ -90,14 +90,14 @@ package struct BGPEngine: Sendable {
     return forAll(now: now) { peer, step in peer.start(&step) }
   }
 
-  /// Stops connecting until the next start. Only without peers.
+  /// Stops connecting until the next call to ``start(now:)``. Has no effect while there are peers.
   package mutating func pause() {
     if phase == .running, peers.isEmpty { phase = .notStarted }
   }
 
-  /// Ends all sessions.
+  /// Closes all sessions.
   ///
-  /// - Parameter duration: the time for routers to move to other nodes, for ``BGPShutdown/drain``.
+  /// - Parameter duration: For ``BGPShutdown/drain``, how long routers have to move traffic to other nodes.
   package mutating func end(
     _ ending: BGPShutdown, after duration: Duration = .zero, now: ContinuousClock.Instant
   ) -> [Action] {
@@ -118,7 +118,7 @@ package struct BGPEngine: Sendable {
     } + [.cancelTimer(.drain)]
   }
 
-  // MARK: Wishes
+  // MARK: Desired state
 
   /// Replaces the settings of all peers.
   package mutating func setPeers(
@@ -143,7 +143,7 @@ package struct BGPEngine: Sendable {
     return finish(Array(peers.indices), step)
   }
 
-  /// Replaces all routes of some sources.
+  /// Replaces all routes of the given sources.
   package mutating func setRoutes(
     _ changes: [(source: RouteSource, announcements: [RouteAnnouncement])],
     now: ContinuousClock.Instant
@@ -158,15 +158,15 @@ package struct BGPEngine: Sendable {
     return finish(Array(peers.indices), Step(now: now))
   }
 
-  /// Notes that the routes of every source are known: peers can get End-of-RIB.
+  /// Records that the routes of every source have been set, so that End-of-RIB can be sent.
   package mutating func completeInitialRoutes(now: ContinuousClock.Instant) -> [Action] {
     hasAllRoutes = true
     return finish(Array(peers.indices), Step(now: now))
   }
 
-  // MARK: The network
+  // MARK: Network events
 
-  /// An interface, an address or a neighbour is new: peers without a connection are dialled at once.
+  /// Handles a new interface, address or neighbor by immediately connecting to peers that have no connection.
   package mutating func networkChanged(now: ContinuousClock.Instant) -> [Action] {
     forAll(now: now) { peer, step in peer.dialAtOnce(&step) }
   }
@@ -177,10 +177,10 @@ package struct BGPEngine: Sendable {
     guard let peer = peers.first(where: { $0.settings.name == name }) else { return [] }
     return with(peer.id, now: now) { peer, _, step in
       switch (change, peer.established) {
-      // Some routers accept no BGP session before BFD is up.
+      // Some routers do not accept a BGP session until BFD is up.
       case (.up, _): peer.dialAtOnce(&step)
       case (.down, let index?): peer.end(index, .bfdDown, &step)
-      // A peer that has forgotten the session answers with a RST, which ends it at once.
+      // A peer that has lost the session responds with a RST, which closes the session immediately.
       case (.restarted, let index?): peer.sendKeepalive(on: index, &step)
       case (.down, nil), (.restarted, nil): break
       }
@@ -190,18 +190,18 @@ package struct BGPEngine: Sendable {
   package mutating func connected(
     _ connection: ConnectionID, _ addresses: ConnectionAddresses, now: ContinuousClock.Instant
   ) -> [Action] {
-    // The peer was removed meanwhile.
+    // The peer was removed while the connection was being opened.
     guard peers.contains(where: { $0.id == connection.peer }) else { return [.close(connection)] }
     return with(connection.peer, now: now) { peer, _, step in
       peer.connected(connection, addresses, &step)
     }
   }
 
-  /// Takes a connection that a peer opened. Nil when no peer with this address may connect.
+  /// Accepts an incoming connection. Returns nil if no peer with this address is allowed to connect.
   ///
   /// - Parameters:
-  ///   - interface: the interface on which it arrived, for unnumbered peers.
-  ///   - device: the VRF in which it arrived; nil for the node's own routing table.
+  ///   - interface: The interface on which the connection arrived, used to match unnumbered peers.
+  ///   - device: The VRF in which the connection arrived, or nil for the default VRF.
   package mutating func accept(
     _ addresses: ConnectionAddresses, interface: String?, device: String?,
     now: ContinuousClock.Instant
@@ -218,7 +218,7 @@ package struct BGPEngine: Sendable {
     return connection.map { ($0, actions) }
   }
 
-  /// Updates the addresses of this node, and with them the next hops. The session goes on.
+  /// Updates this node's addresses, and therefore the next hops, without resetting the session.
   package mutating func addressesChanged(
     of connection: ConnectionID, to addresses: ConnectionAddresses, now: ContinuousClock.Instant
   ) -> [Action] {
@@ -235,7 +235,7 @@ package struct BGPEngine: Sendable {
     }
   }
 
-  /// Notes that the kernel has taken bytes of a connection.
+  /// Records that the kernel has accepted `count` bytes for sending on a connection.
   package mutating func sent(
     _ count: Int, on connection: ConnectionID, now: ContinuousClock.Instant
   ) -> [Action] {
@@ -246,7 +246,7 @@ package struct BGPEngine: Sendable {
     }
   }
 
-  /// Notes that a connection ended or failed, with the error if there is one.
+  /// Handles a connection that closed or failed.
   package mutating func closed(
     _ connection: ConnectionID, _ error: SessionFailure.ConnectionError? = nil,
     now: ContinuousClock.Instant
@@ -290,7 +290,7 @@ package struct BGPEngine: Sendable {
     return finish(Array(peers.indices), step)
   }
 
-  /// Writes as much as peers can take now, and returns all actions.
+  /// Writes as many UPDATEs as the peers can currently accept, and returns all actions.
   private mutating func finish(_ changed: [Int], _ step: Step) -> [Action] {
     var step = step
     for index in changed {
@@ -302,7 +302,7 @@ package struct BGPEngine: Sendable {
 }
 
 extension BGPShutdown {
-  /// A text for the operators of the router (RFC 9003).
+  /// The shutdown communication for the router's operators (RFC 9003).
   fileprivate var text: String {
     switch self {
     case .restart: "the speaker is restarting"
@@ -316,7 +316,7 @@ extension PeerSettings {
   fileprivate func matches(_ remote: IPAddress, interface: String?, device: String?) -> Bool {
     switch endpoint {
     case .address(let address, let wanted):
-      // Other VRFs may have other hosts with this address.
+      // The same address may belong to a different host in another VRF.
       address == remote && (wanted ?? interface) == interface
         && (remote.isLinkLocal || device == connection.device)
     case .interface(let name): remote.isLinkLocal && name == interface

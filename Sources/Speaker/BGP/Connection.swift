@@ -1,26 +1,26 @@
 import BGPMessages
 
-/// Names a peer between the core and its shell.
+/// Identifies a peer in calls between the engine and its I/O shell.
 package struct PeerID: Sendable, Hashable {
   let number: UInt32
 }
 
-/// Names a TCP connection between the core and its shell.
+/// Identifies a TCP connection in calls between the engine and its I/O shell.
 package struct ConnectionID: Sendable, Hashable {
   package let peer: PeerID
   let number: UInt32
 }
 
-/// One TCP connection to a peer. For a moment there may be several: both sides dial.
+/// One TCP connection to a peer. A peer can briefly have several, because both sides may initiate a connection.
 struct Connection: Sendable {
-  /// The progress of a connection. Connections only move forward.
+  /// The state of a connection. A connection never returns to an earlier state.
   enum State: Sendable, Hashable {
-    /// This end dials.
+    /// This speaker is initiating the connection.
     case connecting
-    /// Connected, and waiting for the peer's OPEN, as there is another connection, too (RFC 4271 §8.2.1.1, DelayOpen).
+    /// Connected, but waiting for the peer's OPEN because another connection exists (RFC 4271 §8.2.1.1, DelayOpen).
     case openDelayed
     case openSent
-    /// The peer's OPEN is accepted, and its KEEPALIVE is still to come.
+    /// The peer's OPEN has been accepted, but its KEEPALIVE has not arrived yet.
     case openConfirm(SessionAgreement)
     case established(SessionAgreement)
   }
@@ -28,9 +28,9 @@ struct Connection: Sendable {
   let id: ConnectionID
   let isOutgoing: Bool
   var state: State
-  /// When it was dialled or accepted.
+  /// When the connection was initiated or accepted.
   let beginning: ContinuousClock.Instant
-  /// When it became the session.
+  /// When the connection reached the Established state.
   var establishedAt: ContinuousClock.Instant?
   var addresses: ConnectionAddresses?
   var stream = MessageStream()
@@ -38,9 +38,9 @@ struct Connection: Sendable {
   var sentOpen: [UInt8] = []
   var receivedOpen: [UInt8] = []
   var lastReceived: ContinuousClock.Instant
-  /// Bytes that the kernel has not taken yet.
+  /// The number of bytes that the kernel has not accepted yet.
   var unsentBytes = 0
-  /// When the kernel last took some, or had nothing to take.
+  /// When the kernel last accepted bytes, or when the send queue was last empty.
   var lastSent: ContinuousClock.Instant
 
   init(
@@ -56,7 +56,7 @@ struct Connection: Sendable {
     lastSent = now
   }
 
-  /// From the peer's OPEN on.
+  /// The negotiated parameters, available once the peer's OPEN has been accepted.
   var agreement: SessionAgreement? {
     switch state {
     case .connecting, .openDelayed, .openSent: nil
@@ -64,7 +64,8 @@ struct Connection: Sendable {
     }
   }
 
-  /// Whether both were being opened at the same time. The peer may have dialled some time before we notice.
+  /// Whether both connections were being opened at the same time. This allows for a delay between the peer's connection
+  /// attempt and its arrival here.
   func collides(with session: Connection) -> Bool {
     guard let start = session.establishedAt else { return true }
     return beginning < start + Peer.Times.collision
@@ -72,7 +73,7 @@ struct Connection: Sendable {
 
   var isEstablished: Bool { if case .established = state { true } else { false } }
 
-  /// Before the agreement only short messages may come.
+  /// The message format. Extended messages are not allowed until they have been negotiated.
   var format: MessageFormat { agreement?.format ?? MessageFormat() }
 
   /// The state of the peer while this is its only connection.

@@ -3,11 +3,11 @@ struct InternedValues<Value: Hashable & Sendable>: Sendable {
   typealias ID = UInt32
 
   private var ids: [Value: ID] = [:]
-  /// By number; nil for a free one.
+  /// Indexed by ID. Free IDs hold nil.
   private var values: [Value?] = []
   private var free: [ID] = []
 
-  /// The number of numbers in existence, free ones included.
+  /// The number of allocated IDs, including free ones.
   var capacity: Int { values.count }
   var count: Int { ids.count }
 
@@ -27,7 +27,7 @@ struct InternedValues<Value: Hashable & Sendable>: Sendable {
     return id
   }
 
-  /// Frees all numbers but these.
+  /// Frees all IDs that are not in `used`.
   mutating func keep(_ used: Set<ID>) {
     for (value, id) in ids where !used.contains(id) {
       ids[value] = nil

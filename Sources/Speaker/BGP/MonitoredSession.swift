@@ -1,10 +1,10 @@
 package import BGPMessages
 import NetworkAddresses
 
-/// An Established session as a monitoring station sees it.
+/// An Established session, as reported to a BMP station.
 package struct MonitoredSession: Sendable, Hashable {
   package var connection: ConnectionID
-  /// The per-peer header, without a time.
+  /// The per-peer header, without a timestamp.
   package var peer: MonitoringMessage.Peer
   package var addresses: ConnectionAddresses
   package var sentOpen: [UInt8]
@@ -12,7 +12,7 @@ package struct MonitoredSession: Sendable, Hashable {
 }
 
 extension Peer {
-  /// Nil without an Established session.
+  /// The session as reported to a BMP station, or nil if it is not Established.
   var monitoredSession: MonitoredSession? {
     guard let index = established, let agreement = connections[index].agreement,
       let addresses = connections[index].addresses
@@ -26,7 +26,7 @@ extension Peer {
       sentOpen: connections[index].sentOpen, receivedOpen: connections[index].receivedOpen)
   }
 
-  /// UPDATEs with all routes that the peer has from us.
+  /// Returns encoded UPDATEs for all routes advertised to the peer.
   func announcedUpdates(_ table: RouteTable) -> [UInt8] {
     guard let index = established, let export, let agreement = connections[index].agreement else {
       return []

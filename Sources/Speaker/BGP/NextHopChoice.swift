@@ -1,16 +1,16 @@
 package import NetworkAddresses
 
-/// An address of this node, with the facts that decide about next hops.
+/// An address of this node, with the properties that affect next-hop selection.
 package struct LocalAddress: Sendable, Hashable {
   package var address: IPAddress
   package var prefixLength: Int
   /// The name of its interface.
   package var interface: String
-  /// The address is neither tentative nor deprecated nor a duplicate.
+  /// Whether the address is usable: not tentative, deprecated or a duplicate.
   package var isUsable: Bool
-  /// The address is not the primary one of its network, or it is a temporary IPv6 address.
+  /// Whether the address is a secondary address in its subnet or a temporary IPv6 address.
   package var isSecondary: Bool
-  /// The address has a lifetime: a DHCP server or router assigned it.
+  /// Whether the address has a limited lifetime because a DHCP server or a router assigned it.
   package var isLeased: Bool
 
   package init(
@@ -32,9 +32,9 @@ package struct LocalAddress: Sendable, Hashable {
 
 /// The addresses that belong to this node, and those that may move between nodes.
 package struct AddressMobility: Sendable, Hashable {
-  /// The addresses of the Node, which stay with it.
+  /// The addresses in the Node object, which never move to another node.
   package var own: Set<IPAddress>
-  /// The ranges of Services' addresses, which may be on any node.
+  /// The ranges of Service addresses, which can be on any node.
   package var pools: [AddressRange]
 
   package init(own: Set<IPAddress> = [], pools: [AddressRange] = []) {
@@ -63,16 +63,17 @@ package struct PeerLink: Sendable, Hashable {
   }
 }
 
-/// Chooses the next hops for a peer.
+/// Selects the next hops for a peer.
 ///
-/// The address of the session is the next hop for its own family, as the peer can reach it. The next hop of the other family
-/// comes from the peer's link or from the interface of the session, which is a loopback interface in many routed networks.
+/// The session's local address is the next hop for its own family, because the peer can reach it. The next hop for the
+/// other family comes from the link to the peer or from the interface that has the session's local address, which in
+/// many routed networks is a loopback interface.
 ///
-/// | Never | Because |
+/// | Never selected | Reason |
 /// |---|---|
 /// | 127.0.0.0/8, ::1 | every host has them |
 /// | tentative, deprecated, in use by another host | they may disappear, or never become valid |
-/// | addresses of Services; a single address on the peer's link without a lease; secondary ones | they may move to another node |
+/// | Service addresses, secondary addresses, unleased /32 or /128 on the peer's link | they may move to another node |
 ///
 /// The addresses of the Node object are always allowed.
 package struct NextHopChoice: Sendable {
@@ -81,7 +82,7 @@ package struct NextHopChoice: Sendable {
   package var link: PeerLink
   package var addresses: [LocalAddress]
   package var mobility: AddressMobility
-  /// Whether a user chose ``local``.
+  /// Whether the user configured ``local`` as the source address.
   package var isLocalWished: Bool
 
   package init(
@@ -97,9 +98,9 @@ package struct NextHopChoice: Sendable {
     self.isLocalWished = isLocalWished
   }
 
-  /// The next hop for a family; nil when there is none.
+  /// Returns the next hop for a family, or nil if there is none.
   ///
-  /// - Parameter current: the last choice, which stays until there is a better one.
+  /// - Parameter current: The previous choice, which is kept unless a better candidate exists.
   package func address(for family: AddressFamily, current: IPAddress? = nil) -> IPAddress? {
     if family == local.family, isLocalFine { return local }
     let ranked = addresses.compactMap { candidate -> (Int, Int, Int, Int, IPAddress)? in
@@ -107,7 +108,7 @@ package struct NextHopChoice: Sendable {
         let place = place(of: candidate)
       else { return nil }
       let isNew = candidate.address == current ? 0 : 1
-      // Routers on the link accept only a next hop of that link. Remote routers have a route to the address of the session.
+      // On-link routers accept only a next hop on that link. Remote routers have a route to the session's address.
       return link.distance == .onLink
         ? (place, candidate.hasInNetwork(remote) ? 0 : 1, quality, isNew, candidate.address)
         : (quality, place, 0, isNew, candidate.address)
@@ -117,7 +118,8 @@ package struct NextHopChoice: Sendable {
       ?? (family == local.family && !local.isLoopback ? local : nil)
   }
 
-  /// The link-local address for a peer on the link. Routers use it unchecked, so there is none when the interface has several.
+  /// The link-local next hop for an on-link peer. It is nil if the choice among several addresses is ambiguous, because
+  /// routers use this address without validating it.
   package var linkLocal: IPv6Address? {
     guard link.distance == .onLink else { return nil }
     if case .v6(let address) = local, address.isLinkLocal { return address }
@@ -134,11 +136,11 @@ package struct NextHopChoice: Sendable {
     guard !local.isLoopback else { return false }
     if isLocalWished || local.isLinkLocal { return true }
     guard let candidate = addresses.first(where: { $0.address == local }) else { return false }
-    // The node's routes select the address of another interface on purpose.
+    // If the node's routes select the address of another interface, that is intentional.
     return candidate.interface != link.interface || quality(of: candidate) != nil
   }
 
-  /// 0 for the best; nil for an address that is never a next hop.
+  /// Ranks an address, with 0 as the best. Returns nil for an address that must not be a next hop.
   private func quality(of candidate: LocalAddress) -> Int? {
     let address = candidate.address
     guard candidate.isUsable, !address.isLoopback, !address.isLinkLocal else { return nil }
@@ -150,7 +152,7 @@ package struct NextHopChoice: Sendable {
     return candidate.interface == link.interface ? nil : 2
   }
 
-  /// 0 for the best; nil for an interface that does not lead to the peer.
+  /// Ranks the interface of an address, with 0 as the best. Returns nil if the interface is unrelated to the peer.
   private func place(of candidate: LocalAddress) -> Int? {
     let isOnPath = candidate.interface == link.interface
     let isOfSession = addresses.contains {
@@ -159,14 +161,16 @@ package struct NextHopChoice: Sendable {
     switch link.distance {
     case .onLink: return isOnPath ? 0 : isOfSession ? 1 : nil
     case .remote: return isOfSession ? 0 : isOnPath ? 1 : nil
-    // All interfaces are equally near.
+    // The peer is on this node, so no interface is closer than another.
     case .here: return mobility.own.contains(candidate.address) ? 0 : nil
     }
   }
 }
 
 extension ConnectionAddresses {
-  /// - Parameter old: the same before a change of this node's addresses.
+  /// Creates the addresses of a connection from a next-hop selection.
+  ///
+  /// - Parameter old: The previous result, from before this node's addresses changed.
   package init(_ choice: NextHopChoice, since old: Self? = nil) {
     self.init(local: choice.local, remote: choice.remote)
     linkLocal = choice.linkLocal

@@ -1,20 +1,21 @@
 import BGPMessages
 import NetworkAddresses
 
-/// The OPEN messages of both sides, and the agreement that follows from them.
+/// Building the OPEN message and negotiating the session parameters.
 extension PeerSettings {
-  /// Our OPEN.
+  /// Returns the OPEN message to send.
   ///
   /// - Parameters:
-  ///   - isRestarting: sets the R bit: routers need not wait for our End-of-RIB before they use routes.
-  ///   - isOverIPv6: whether the connection uses IPv6. Only then IPv4 routes may have an IPv6 next hop.
+  ///   - isRestarting: Sets the R bit, so that routers do not wait for our End-of-RIB before they use routes.
+  ///   - isOverIPv6: Whether the connection uses IPv6, which is required for IPv4 routes with an IPv6 next hop.
   func open(isRestarting: Bool, isOverIPv6: Bool) -> OpenMessage {
     let families = families.sorted { $0.bitWidth < $1.bitWidth }.map { RouteFamily($0) }
     var capabilities: [Capability] = families.map { .multiprotocol($0) }
     capabilities += [.routeRefresh, .extendedMessage]
     if isOverIPv6, self.families.contains(.ipv4) { capabilities.append(.extendedNextHop) }
     if let restartTime {
-      // Nodes forward packets without this process, too. Without the F bit, routers would drop our routes at a restart.
+      // The node keeps forwarding while this process is down. Without the F bit, routers would drop our routes on
+      // restart.
       capabilities.append(
         .gracefulRestart(
           Capability.GracefulRestart(
@@ -26,7 +27,7 @@ extension PeerSettings {
       capabilities: capabilities)
   }
 
-  /// The agreement with a peer that sent this OPEN.
+  /// Returns the session parameters negotiated with a peer that sent this OPEN.
   ///
   /// - Throws: ``SessionFailure/unexpectedAS(_:)`` and ``SessionFailure/sameIdentifier(_:)``.
   func agreement(
@@ -36,7 +37,7 @@ extension PeerSettings {
     guard remoteAS.allows(open.asNumber, localAS: localAS) else {
       throw .unexpectedAS(open.asNumber)
     }
-    // RFC 6286 §2.2: identifiers are unique inside an AS only.
+    // RFC 6286 §2.2: identifiers need to be unique only within an AS.
     guard !isInternal || open.identifier != identifier else {
       throw .sameIdentifier(identifier)
     }
@@ -46,7 +47,7 @@ extension PeerSettings {
     return SessionAgreement(
       peerAS: open.asNumber, peerIdentifier: open.identifier, isInternal: isInternal,
       holdTime: min(holdTime, .seconds(Int(open.holdTime))),
-      // RFC 4760 §8: a peer that names no family means IPv4.
+      // RFC 4760 §8: a peer that lists no family implicitly supports IPv4.
       families: families.intersection(
         capabilities.contains(where: \.isMultiprotocol)
           ? Set(named.compactMap(\.unicast)) : [.ipv4]),
@@ -60,7 +61,7 @@ extension PeerSettings {
 }
 
 extension PeerSettings {
-  /// Between two KEEPALIVEs; RFC 4271 §10 wants the jitter. Nil for none.
+  /// Returns the interval between KEEPALIVEs, with the jitter from RFC 4271 §10, or nil if none are sent.
   func keepaliveInterval(for holdTime: Duration) -> ClosedRange<Duration>? {
     let interval = min(keepaliveInterval ?? holdTime / 3, holdTime / 3)
     return interval > .zero ? interval * 3 / 4...interval : nil

@@ -1,10 +1,10 @@
 import BGPMessages
 
-/// The start and the end of connections.
+/// Opening and closing connections.
 extension Peer {
-  // MARK: Dialling
+  // MARK: Connecting
 
-  /// Dials, unless there is a connection or an attempt.
+  /// Initiates a connection, unless one already exists or is being opened.
   mutating func dial(_ step: inout Step) {
     guard isRunning, connections.isEmpty else { return }
     let id = nextConnectionID()
@@ -13,7 +13,7 @@ extension Peer {
     step.setTimer(.connectRetry(self.id), after: Times.connecting)
   }
 
-  /// Dials anew at once, after a change that may let the next attempt succeed.
+  /// Restarts the connection attempt immediately, after a change that may allow it to succeed.
   mutating func dialAtOnce(_ step: inout Step) {
     guard connections.allSatisfy({ $0.state == .connecting }) else { return }
     while !connections.isEmpty { remove(0, telling: nil, &step) }
@@ -37,7 +37,7 @@ extension Peer {
   mutating func connected(
     _ connection: ConnectionID, _ addresses: ConnectionAddresses, _ step: inout Step
   ) {
-    // The core may have given it up meanwhile.
+    // The engine may have abandoned the attempt in the meantime.
     guard let index = index(of: connection) else { return step.act(.close(connection)) }
     guard connections[index].state == .connecting else { return }
     step.cancelTimer(.connectRetry(id))
@@ -45,10 +45,10 @@ extension Peer {
     sendOpen(on: index, &step)
   }
 
-  /// Handles an incoming connection. Nil refuses it.
+  /// Handles an incoming connection. Returns nil to reject it.
   mutating func accept(_ addresses: ConnectionAddresses, _ step: inout Step) -> ConnectionID? {
     guard isRunning else { return nil }
-    // A peer that dials again has given up its previous attempt.
+    // A peer that connects again has abandoned its previous attempt.
     if let old = connections.firstIndex(where: { !$0.isOutgoing && !$0.isEstablished }) {
       remove(old, telling: nil, &step)
     }
@@ -61,7 +61,7 @@ extension Peer {
       sendOpen(on: connections.count - 1, &step)
     } else {
       step.setTimer(.openDelay(id), after: Times.openDelay)
-      // If the peer has lost the session, it answers with a RST, which ends the session at once.
+      // If the peer has lost the session, it responds with a RST, which closes the session immediately.
       if let established { sendKeepalive(on: established, &step) }
     }
     return id
@@ -79,9 +79,9 @@ extension Peer {
     step.setTimer(.hold(connections[index].id), after: Times.open)
   }
 
-  // MARK: Ends
+  // MARK: Closing
 
-  /// Handles a connection that ended or failed.
+  /// Handles a connection that closed or failed.
   mutating func closed(
     _ connection: ConnectionID, _ error: SessionFailure.ConnectionError?, _ step: inout Step
   ) {
@@ -95,14 +95,16 @@ extension Peer {
     end(index, failure, telling: nil, isGone: true, &step)
   }
 
-  /// Ends a connection, and sends the peer the reason.
+  /// Closes a connection and sends the reason to the peer.
   mutating func end(_ index: Int, _ failure: SessionFailure, _ step: inout Step) {
     end(index, failure, telling: failure.notification, &step)
   }
 
+  /// Closes a connection, records the failure, and schedules a retry if no connection remains.
+  ///
   /// - Parameters:
-  ///   - notification: nil closes the connection without a NOTIFICATION.
-  ///   - isGone: whether the connection is closed already.
+  ///   - notification: The NOTIFICATION to send, or nil to close without one.
+  ///   - isGone: Whether the connection is already closed.
   mutating func end(
     _ index: Int, _ failure: SessionFailure, telling notification: NotificationMessage?,
     isGone: Bool = false, _ step: inout Step
@@ -117,7 +119,7 @@ extension Peer {
     if connections.isEmpty { retryLater(after: failure, &step) }
   }
 
-  /// Removes a connection, without any consequence for the status of the peer.
+  /// Removes a connection without recording a failure in the peer's status.
   mutating func remove(
     _ index: Int, telling notification: NotificationMessage?, isGone: Bool = false,
     _ step: inout Step
@@ -141,7 +143,7 @@ extension Peer {
     }
   }
 
-  /// Handles the end of an Established session.
+  /// Handles the loss of an Established session.
   private mutating func lose(_ failure: SessionFailure, _ step: inout Step) {
     rib = AdjRIBOut()
     export = nil
@@ -153,7 +155,7 @@ extension Peer {
     report(.lost(failure), &step)
   }
 
-  /// Records a failed attempt, and reports it unless the last report was the same.
+  /// Records a failed attempt, and reports it unless it repeats the last reported failure.
   mutating func noteAttempt(_ failure: SessionFailure, _ step: inout Step) {
     noteFailure(failure, &step)
     guard reportedFailure != failure else { return }
@@ -167,7 +169,7 @@ extension Peer {
     status.failingSince = status.failingSince ?? step.now
     if case .notification(let message) = failure { status.lastNotification = message }
     if failure != .rejected { status.wasUnheard = failure == .noAnswer }
-    // The program that sent the last NOTIFICATION has ended, so its reason is void.
+    // The process that sent the last NOTIFICATION has exited, so that reason no longer applies.
     if failure == .notConnected(.refused) { status.lastNotification = nil }
   }
 
@@ -185,7 +187,7 @@ extension Peer {
 }
 
 extension SessionFailure {
-  /// Whether the failure lasts until a user changes a configuration.
+  /// Whether the failure persists until a user changes the configuration.
   fileprivate var needsPeople: Bool {
     switch self {
     case .notification(let message): message.code == 2 || message.cease == .maximumPrefixes

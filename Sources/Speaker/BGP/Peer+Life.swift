@@ -1,13 +1,13 @@
 import BGPMessages
 
-/// The start, the settings and the end of a peer.
+/// Starting, reconfiguring and stopping a peer.
 extension Peer {
   mutating func start(_ step: inout Step) {
     isRunning = true
     dial(&step)
   }
 
-  /// Changes the settings. The session goes on if the new settings could have led to it, too.
+  /// Applies new settings. The session stays up if it is compatible with them.
   mutating func take(_ new: PeerSettings, _ step: inout Step) {
     let old = settings
     settings = new
@@ -16,16 +16,16 @@ extension Peer {
       guard new.needsNewSession(old, connections[index].agreement) else { return }
       endForNow(index, .settingsChanged, .cease(.otherConfigurationChange), &step)
     }
-    // Unfinished connections were opened with the old settings.
+    // Connections that are not yet Established were opened with the old settings.
     while !connections.isEmpty {
       remove(0, telling: .cease(.otherConfigurationChange), &step)
     }
     dial(&step)
   }
 
-  /// Ends all connections, and opens no new ones.
+  /// Closes all connections and stops opening new ones.
   ///
-  /// - Parameter comesBack: whether this speaker restarts, so that the peer should keep our routes.
+  /// - Parameter comesBack: Whether this speaker is restarting, in which case the peer should retain our routes.
   mutating func stop(
     telling notification: NotificationMessage, comesBack: Bool, _ step: inout Step
   ) {
@@ -41,8 +41,8 @@ extension Peer {
     while !connections.isEmpty { remove(0, telling: notification, &step) }
   }
 
-  /// Ends the session so that the peer keeps our routes until the next one, if it can: a connection that ends without a
-  /// NOTIFICATION counts as a restart (RFC 4724 §4).
+  /// Closes the session so that the peer retains our routes until the next session, if it supports graceful restart.
+  /// The peer treats a close without a NOTIFICATION as a restart (RFC 4724 §4).
   private mutating func endForNow(
     _ index: Int, _ failure: SessionFailure, _ notification: NotificationMessage,
     _ step: inout Step
@@ -53,10 +53,10 @@ extension Peer {
 }
 
 extension PeerSettings {
-  /// Whether the new settings need another session.
+  /// Whether the new settings require a session reset.
   ///
-  /// A new hold time and another password wait for the next connection: the router gets the new password at another time, and
-  /// ends the session then.
+  /// A changed hold time or password takes effect on the next connection. The router's password is changed at a
+  /// different time, and the router resets the session then.
   fileprivate func needsNewSession(_ old: PeerSettings, _ agreement: SessionAgreement?) -> Bool {
     var (new, old) = (self, old)
     if let agreement, remoteAS.allows(agreement.peerAS, localAS: localAS) {

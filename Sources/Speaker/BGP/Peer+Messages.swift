@@ -1,13 +1,15 @@
 import BGPMessages
 import NetworkAddresses
 
-/// The effects of messages and timers on a connection.
+/// Handling messages and timers on a connection.
+///
+/// In this table, `5/1` means that the connection is closed with a NOTIFICATION of that code and subcode.
 ///
 /// | | OPEN | KEEPALIVE | UPDATE, ROUTE-REFRESH | NOTIFICATION | hold timer |
 /// |---|---|---|---|---|---|
-/// | OpenSent | → OpenConfirm | 5/1 | 5/1 | ends | 4/0 |
-/// | OpenConfirm | 5/2 | → Established | 5/2 | ends | 4/0 |
-/// | Established | 5/3 | goes on | goes on | ends | 4/0 |
+/// | OpenSent | → OpenConfirm | 5/1 | 5/1 | close | 4/0 |
+/// | OpenConfirm | 5/2 | → Established | 5/2 | close | 4/0 |
+/// | Established | 5/3 | stay | stay | close | 4/0 |
 extension Peer {
   mutating func receive(
     _ bytes: [UInt8], on connection: ConnectionID, _ table: RouteTable, _ step: inout Step
@@ -15,7 +17,7 @@ extension Peer {
     guard let index = index(of: connection), connections[index].state != .connecting else { return }
     connections[index].lastReceived = step.now
     connections[index].stream.append(bytes)
-    // A message may end the connection.
+    // Look up the index each time, because handling a message may close the connection.
     while let index = self.index(of: connection) {
       do throws(NotificationMessage) {
         let format = connections[index].format
@@ -52,7 +54,7 @@ extension Peer {
     }
   }
 
-  /// RFC 6608
+  /// Closes the connection because a message is not allowed in the current state (RFC 6608).
   private mutating func refuse(
     _ state: NotificationMessage.UnexpectedIn, on index: Int, _ step: inout Step
   ) {
@@ -95,8 +97,9 @@ extension Peer {
     }
   }
 
-  /// Closes one of two connections after both OPENs: RFC 4271 §6.8, for equal identifiers RFC 6286 §2.3. This end also closes
-  /// the one that the peer should close, as some peers do not.
+  /// Closes one of two connections that have both received an OPEN (RFC 4271 §6.8; RFC 6286 §2.3 for equal
+  /// identifiers). This speaker closes the losing connection even if the peer is responsible for it, because some peers
+  /// fail to do so.
   private mutating func resolveCollision(
     of connection: Connection, _ agreement: SessionAgreement, _ step: inout Step
   ) {
@@ -109,8 +112,8 @@ extension Peer {
         let loser = staysOutgoing == connection.isOutgoing ? other : connection
         discard(loser.id, &step)
       case .established(let session):
-        // RFC 4724 §5: a peer that connects again has lost the session. A connection that it opened before the session was
-        // established is a collision, which ends no session (RFC 4271 §6.8).
+        // RFC 4724 §5: a peer that connects again has lost the session. However, a connection that it opened before the
+        // session was established is a collision, which does not close the session (RFC 4271 §6.8).
         if session.peerCapabilities.contains(where: \.isGracefulRestart),
           !connection.collides(with: other), let index = index(of: other.id)
         {
@@ -122,7 +125,7 @@ extension Peer {
     }
   }
 
-  /// Gives up a connection in favour of another one.
+  /// Closes a connection in favor of another one.
   private mutating func discard(_ connection: ConnectionID, _ step: inout Step) {
     guard let index = index(of: connection) else { return }
     remove(index, telling: .cease(.connectionCollision), &step)
@@ -190,7 +193,7 @@ extension Peer {
     {
       noteAttempt(.noAnswer, &step)
     }
-    // Pending bytes serve as a KEEPALIVE.
+    // When the send queue is full, the pending data serves as a KEEPALIVE.
     if connections[index].unsentBytes < Self.window { sendKeepalive(on: index, &step) }
     setKeepaliveTimer(connection, agreement, &step)
   }

@@ -3,7 +3,7 @@ import NetworkAddresses
 
 /// Sending routes to the peer.
 extension Peer {
-  /// The number of pending bytes up to which further UPDATEs are written.
+  /// The maximum backlog in bytes. No more UPDATEs are written while this many bytes are unsent.
   static let window = 256 << 10
   /// The approximate size of a batch in bytes.
   private static let batchSize = 64 << 10
@@ -39,7 +39,7 @@ extension Peer {
 
   // MARK: Next hops
 
-  /// Updates the addresses of this node, and sends routes with changed next hops again.
+  /// Updates this node's addresses and resends the routes whose next hop changed.
   mutating func take(
     _ addresses: ConnectionAddresses, of connection: ConnectionID, _ table: RouteTable
   ) {
@@ -56,11 +56,11 @@ extension Peer {
     {
       rib.repeatAll(family, in: table)
     }
-    // Routes may get a next hop that had none before.
+    // Routes that had no next hop may have one now.
     rib.markAll(in: table)
   }
 
-  /// Reports families whose routes wait for an address of this node, each once.
+  /// Reports each family whose routes are withheld for lack of a next hop, once per family.
   private mutating func reportNextHops(_ step: inout Step) {
     let missing = status.familiesWithoutNextHop.intersection(rib.unreachableFamilies)
     guard missing != status.withheldFamilies else { return }
@@ -71,13 +71,14 @@ extension Peer {
     status.withheldFamilies = missing
   }
 
-  /// New routes come before withdrawals, as one may replace the other.
+  /// Sends a batch. Announcements precede withdrawals, because a new route may replace a withdrawn route.
   private mutating func write(
     _ batch: AdjRIBOut.Batch, _ packer: consuming UpdatePacker, _ export: RouteExport,
     _ table: RouteTable, on index: Int, _ step: inout Step
   ) {
     for group in batch.announced where !export.write(group, of: table, to: &packer) {
-      // The attributes do not fit, as with hundreds of communities. The peer may have an older version of the route.
+      // The attributes do not fit in a message, for example with hundreds of communities. Withdraw the route, because
+      // the peer may have an older version of it.
       packer.withdraw(
         group.prefixes, of: group.family, usesOwnField: export.usesOwnField(group.family))
       rib.giveUp(group)

@@ -1,28 +1,31 @@
 import BGPMessages
 import NetworkAddresses
 
-/// One peer: its connections, the routes that it has from us, and the last failure.
+/// The state of one peer: its connections, the routes advertised to it, and the last failure.
 ///
-/// Each ``Connection`` has its own state machine (RFC 4271 §8.2.1, §8.2.2). The peer decides when to dial, which of two
-/// connections stays, and how long to wait after a failure.
+/// Each ``Connection`` has its own state machine (RFC 4271 §8.2.1, §8.2.2). This type decides when to connect, which of
+/// two connections to keep, and how long to wait after a failure.
 struct Peer: Sendable {
-  /// Times without a setting.
+  /// Built-in timeouts and delays.
   enum Times {
-    /// For an answer to a SYN. The kernel repeats it after 1 s and 3 s, so a peer that comes back is found soon.
+    /// The connect timeout. The kernel retransmits a SYN after 1 s and 3 s, so a recovered peer is detected quickly.
     static let connecting = Duration.seconds(5)
-    /// For a connection of the peer that was on its way when the session began: the kernel repeats a SYN after 1 s and 3 s.
+    /// How long after a session is established an incoming connection still counts as a collision. The peer's SYN may
+    /// have been in flight, and the kernel retransmits a SYN after 1 s and 3 s.
     static let collision = Duration.seconds(5)
-    /// For the peer to speak first.
+    /// How long to wait for the peer to send its OPEN first.
     static let openDelay = Duration.seconds(2)
-    /// For the peer's OPEN. RFC 4271 §8.2.2 suggests 4 minutes: too long when the peer has just died.
+    /// The timeout for the peer's OPEN. RFC 4271 §8.2.2 suggests 4 minutes, which is too long if the peer has just
+    /// failed.
     static let open = Duration.seconds(30)
-    /// From the peer's OPEN to its KEEPALIVE. After that time, the status reports it; only the hold timer ends the connection.
+    /// The expected maximum delay between the peer's OPEN and its KEEPALIVE. A longer delay is reported in the status,
+    /// but only the hold timer closes the connection.
     static let confirmation = Duration.seconds(3)
-    /// Between attempts, by default. Most refusals are temporary, so short pauses pay off.
+    /// The default delay between connection attempts. It is short because most failures are transient.
     static let retry = Duration.milliseconds(500)...(.seconds(1))
-    /// The same after a refusal that a user has to resolve.
+    /// The delay between connection attempts after a failure that a user has to resolve.
     static let retryAfterRefusal = Duration.seconds(3)...(.seconds(5))
-    /// RFC 9687 §3.2: at least that, and twice the hold time.
+    /// The minimum send hold time. The timer is also at least twice the hold time (RFC 9687 §3.2).
     static let sendHold = Duration.seconds(480)
   }
 
@@ -33,7 +36,7 @@ struct Peer: Sendable {
   var connections: [Connection] = []
   var lastConnectionNumber: UInt32 = 0
   var rib = AdjRIBOut()
-  /// Of an Established session.
+  /// How routes are encoded for the peer. Set only while the session is Established.
   var export: RouteExport?
   var hasSentEndOfRIB = false
   /// Whether messages were written since the last ``PeerReport/Event/synchronized``.
@@ -50,7 +53,7 @@ struct Peer: Sendable {
     status = PeerStatus(name: settings.name, port: settings.port, state: .idle, since: now)
   }
 
-  // MARK: What is
+  // MARK: State
 
   func index(of connection: ConnectionID) -> Int? {
     connections.firstIndex { $0.id == connection }

@@ -1,9 +1,10 @@
 package import NetworkAddresses
 
-/// A router to which this node keeps a session.
+/// The settings for a router with which this node maintains a session.
 ///
-/// Settings can change at any time. A session goes on unless the change concerns its OPEN or its connection. Then it
-/// restarts at once, and the peer keeps the routes meanwhile. A new hold time waits for the next session.
+/// Settings can change at any time. The session stays up unless the change affects its OPEN or its connection. In that
+/// case the session is reset immediately, and with graceful restart the peer retains the routes in the meantime. A new
+/// hold time takes effect with the next session.
 package struct PeerSettings: Sendable, Hashable {
   /// Which AS the peer may be in.
   package enum RemoteAS: Sendable, Hashable {
@@ -21,7 +22,7 @@ package struct PeerSettings: Sendable, Hashable {
     case interface(String)
   }
 
-  /// Names the peer in calls, reports and metrics; unique.
+  /// The unique name that identifies the peer in calls, reports and metrics.
   package var name: String
   package var endpoint: Endpoint
   package var port: UInt16 = 179
@@ -30,17 +31,17 @@ package struct PeerSettings: Sendable, Hashable {
   package var remoteAS: RemoteAS
   /// The BGP identifier ("router ID"): not zero, and normally the same for all peers.
   package var identifier: IPv4Address
-  /// The families whose routes may travel over the session.
+  /// The families whose routes may be advertised over the session.
   package var families: Set<AddressFamily>
-  /// 0 for no hold timer, or 3 s to 65535 s. The lower value of both sides counts.
+  /// The proposed hold time: 3 s to 65535 s, or 0 to disable the hold timer. The lower of the two proposals is used.
   package var holdTime = Duration.seconds(90)
-  /// Between two KEEPALIVEs; nil for a third of the hold time, which is also the most.
+  /// The interval between KEEPALIVEs. The default and the maximum is a third of the hold time.
   package var keepaliveInterval: Duration?
-  /// Between two attempts to connect; nil for half a second to a second.
+  /// The delay between connection attempts. The default is 0.5 s to 1 s.
   package var connectRetryTime: Duration?
-  /// The time for which the peer shall keep our routes while we restart (RFC 4724). Nil turns graceful restart off.
+  /// How long the peer should retain our routes while we restart (RFC 4724). Nil disables graceful restart.
   package var restartTime: Duration? = .seconds(15)
-  /// Whether the peer may connect, too. Otherwise only this end dials.
+  /// Whether the peer may also initiate the connection. If false, only this speaker does.
   package var acceptsConnections = false
   package var connection = ConnectionSettings()
 
@@ -52,7 +53,7 @@ package struct PeerSettings: Sendable, Hashable {
     package var device: String?
     /// The key of TCP MD5 signatures (RFC 2385), at most 80 bytes.
     package var password: BGPPassword?
-    /// The largest distance to the peer in hops, 1 to 254 (GTSM, RFC 5082). Nil checks nothing.
+    /// The maximum distance to the peer in hops, 1 to 254 (GTSM, RFC 5082). Nil disables the check.
     package var ttlSecurityHops: Int?
 
     package init() {}

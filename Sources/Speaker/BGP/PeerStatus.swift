@@ -1,43 +1,45 @@
 package import BGPMessages
 package import NetworkAddresses
 
-/// A peer at one moment, for status objects, metrics and users.
+/// A snapshot of a peer's state, for status objects, metrics and display.
 package struct PeerStatus: Sendable, Hashable {
   package var name: String
   /// The address of the peer. Nil while it is unknown on an unnumbered link.
   package var address: IPAddress?
   package var port: UInt16
   package var state: SessionState
-  /// When the state began.
+  /// When the peer entered the current state.
   package var since: ContinuousClock.Instant
-  /// The agreement of an Established session.
+  /// The negotiated parameters, while the session is Established.
   package var agreement: SessionAgreement?
-  /// Routes that the peer has from us.
+  /// The number of prefixes advertised to the peer.
   package var announcedPrefixes = 0
-  /// Routes whose announcement or withdrawal has not been written yet.
+  /// The number of prefixes whose announcement or withdrawal has not been written yet.
   package var pendingPrefixes = 0
-  /// Agreed families whose routes cannot be announced, as this node has no next hop for them.
+  /// Negotiated families whose routes cannot be advertised because this node has no next hop for them.
   package var familiesWithoutNextHop: Set<AddressFamily> = []
-  /// The families among them with routes that the peer does not get.
+  /// The subset of ``familiesWithoutNextHop`` for which routes are actually being withheld.
   package var withheldFamilies: Set<AddressFamily> = []
   package var counters = MessageCounters()
   /// The last failure: why there is no session, or why the previous one ended.
   package var lastFailure: SessionFailure?
   package var lastFailureTime: ContinuousClock.Instant?
-  /// The last NOTIFICATION that the peer sent since the last session began. Nil once the peer's program has ended.
+  /// The last NOTIFICATION received since a session was last established. Cleared once the peer's BGP process has
+  /// exited.
   package var lastNotification: NotificationMessage?
-  /// The last session or attempt ended as ``SessionFailure/noAnswer``. Some peers refuse connections for a while afterwards.
+  /// Whether the last session or attempt failed with ``SessionFailure/noAnswer``. Some peers reject connections for a
+  /// while afterward.
   package var wasUnheard = false
-  /// Since when every attempt has failed; nil with a session.
+  /// When the current run of failures began, or nil while the session is up.
   package var failingSince: ContinuousClock.Instant?
-  /// Whether BFD finds the path to the peer up, where FRR holds the session and reports it; nil otherwise.
+  /// Whether BFD reports the path to the peer as up. Nil unless FRR runs the session and reports a BFD state.
   package var isPathUp: Bool?
-  /// Why the peer cannot connect though ``PeerSettings/acceptsConnections`` says that it may. Nil where it can connect, or need
-  /// not.
+  /// Why the peer cannot connect even though ``PeerSettings/acceptsConnections`` allows it. Nil if the peer can connect
+  /// or does not need to.
   package var listeningProblem: String?
   /// The number of sessions that were established.
   package var sessionCount = 0
-  /// Whether ``counters`` and ``sessionCount`` count. False where FRR holds the session.
+  /// Whether ``counters`` and ``sessionCount`` are maintained. False if FRR runs the session.
   package var isCounted = true
 
   package init(name: String, port: UInt16, state: SessionState, since: ContinuousClock.Instant) {
@@ -47,25 +49,26 @@ package struct PeerStatus: Sendable, Hashable {
     self.since = since
   }
 
-  /// The failure that helps users most. Some peers send the reason once, and then close connections without one.
+  /// The failure that is most useful to show. Some peers send the reason once and then close later connections
+  /// silently.
   package var explainingFailure: SessionFailure? {
     guard lastFailure == .rejected || lastFailure == .connectionLost, let lastNotification else {
       return lastFailure == .rejected && wasUnheard ? .noAnswer : lastFailure
     }
-    // A plain Cease does not explain refusals after it, unless it has a text (RFC 9003).
+    // A plain Cease does not explain later rejections unless it includes a shutdown communication (RFC 9003).
     return lastFailure == .rejected && lastNotification.isFarewell
       ? .rejectedSince(lastNotification) : .notification(lastNotification)
   }
 }
 
 extension NotificationMessage {
-  /// Whether it is a Cease without a reason that lasts.
+  /// Whether this is a Cease that gives no persistent reason.
   fileprivate var isFarewell: Bool {
     code == 6 && cease != .maximumPrefixes && (text ?? "").isEmpty
   }
 }
 
-/// Messages and routes since the peer was added.
+/// Counts of messages and routes since the peer was added.
 package struct MessageCounters: Sendable, Hashable {
   package struct Direction: Sendable, Hashable {
     package var opens = 0
@@ -79,29 +82,29 @@ package struct MessageCounters: Sendable, Hashable {
 
   package var sent = Direction()
   package var received = Direction()
-  /// Routes that the peer announced. They are counted and not stored, so a repeated one counts again.
+  /// The number of routes that the peer announced. Routes are not stored, so a repeated route is counted again.
   package var receivedAnnouncements = 0
   package var receivedWithdrawals = 0
-  /// Malformed attributes (RFC 7606) in UPDATEs that did not end the session.
+  /// The number of malformed attributes (RFC 7606) in UPDATEs that did not reset the session.
   package var attributeErrors = 0
 
   package init() {}
 }
 
-/// An event of a peer.
+/// An event that concerns one peer.
 package struct PeerReport: Sendable, Hashable {
   package enum Event: Sendable, Hashable {
-    /// The agreement of both sides. Nil where another program holds the session.
+    /// A session was established with these parameters. They are nil if another process runs the session.
     case established(SessionAgreement?)
-    /// An Established session ended.
+    /// An Established session went down.
     case lost(SessionFailure)
-    /// An attempt failed in another way than the one before.
+    /// A connection attempt failed for a different reason than the previous attempt.
     case failed(SessionFailure)
     /// Routes of a family are not announced: this node has no next hop for them.
     case noNextHop(AddressFamily)
-    /// The peer has all routes and withdrawals.
+    /// All pending announcements and withdrawals have been sent to the peer.
     case synchronized
-    /// The peer cannot connect, as ``PeerStatus/listeningProblem`` says. This end goes on dialling.
+    /// The peer cannot connect; see ``PeerStatus/listeningProblem``. This speaker continues to initiate connections.
     case cannotAccept
   }
 
@@ -114,20 +117,21 @@ package struct PeerReport: Sendable, Hashable {
   }
 }
 
-/// A change of the path to a peer, as BFD reports it. A session that an administrator disabled is no such change.
+/// A change in the path to a peer, as reported by BFD. Administratively disabling a BFD session is not a path change.
 package enum PathChange: Sendable, Hashable {
   case up
   case down
-  /// The peer's BFD session restarted, as on some routers when the BGP session is established. Packets arrive.
+  /// The peer's BFD session restarted, but the path still works. Some routers do this when the BGP session is
+  /// established.
   case restarted
 }
 
-/// The ways in which all sessions end.
+/// How the speaker closes its sessions when it shuts down.
 package enum BGPShutdown: Sendable, Hashable {
-  /// The process restarts soon: peers keep the routes meanwhile, if they can.
+  /// The process is about to restart. Peers that support graceful restart retain the routes in the meantime.
   case restart
-  /// The node goes away: routers are asked to prefer other nodes first, then the routes are withdrawn.
+  /// The node is being taken out of service. Routes are first advertised with a lower preference and then withdrawn.
   case drain
-  /// The routes are to disappear at once.
+  /// The routes are withdrawn immediately.
   case goodbye
 }

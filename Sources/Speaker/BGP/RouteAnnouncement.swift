@@ -15,10 +15,10 @@ package struct RouteSource: Sendable, Hashable, Comparable {
   }
 }
 
-/// One prefix that a source announces, with attributes and peers.
+/// A prefix that a source announces, with its attributes and the peers that receive it.
 ///
-/// Several sources, or one source several times, may name the same prefix. A peer then gets one route with the union of
-/// their attributes: see ``AnnouncementAttributes/formUnion(_:)``.
+/// The same prefix may be announced by several sources, or several times by one source. A peer then receives a single
+/// route with the merged attributes; see ``AnnouncementAttributes/formUnion(_:)``.
 package struct RouteAnnouncement: Sendable, Hashable {
   package var prefix: CIDRBlock
   package var attributes: AnnouncementAttributes
@@ -36,21 +36,21 @@ package struct RouteAnnouncement: Sendable, Hashable {
 
 /// The attributes of a route that do not depend on the peer.
 package struct AnnouncementAttributes: Sendable, Hashable {
-  /// LOCAL_PREF on iBGP sessions, which always carry one; nil for 100.
+  /// The LOCAL_PREF, which is always sent on iBGP sessions. Nil means 100.
   package var localPref: UInt32?
-  /// MULTI_EXIT_DISC; nil sends none.
+  /// The MULTI_EXIT_DISC, or nil to omit the attribute.
   package var multiExitDiscriminator: UInt32?
-  /// The number of additional times that our AS number stands in the AS_PATH on eBGP sessions.
+  /// The number of extra times that the local ASN is prepended to the AS_PATH on eBGP sessions.
   package var asPathPrepend: Int
-  /// Sorted, each once.
+  /// The standard and large communities, sorted and without duplicates.
   package private(set) var communities: [BGPCommunity]
-  /// Sorted, each once.
+  /// The extended communities, sorted and without duplicates.
   package private(set) var extendedCommunities: [BGPExtendedCommunity]
-  /// The relative capacity of this node, more than 0: the number of ready endpoints. All nodes send it, or none: routers
-  /// ignore all weights when one next hop has none.
+  /// The relative capacity of this node: the number of ready endpoints, greater than 0. Either all nodes or none must
+  /// send it, because routers ignore all weights if one next hop has no weight.
   package var linkBandwidth: Int?
-  /// Asks routers to prefer other nodes before the withdrawal: with GRACEFUL_SHUTDOWN (RFC 8326), one more AS in the
-  /// path on eBGP, and the lowest LOCAL_PREF on iBGP. Not all routers support each of them.
+  /// Whether to lower the route's preference before it is withdrawn. This adds GRACEFUL_SHUTDOWN (RFC 8326), prepends
+  /// the ASN once more on eBGP, and sets the lowest LOCAL_PREF on iBGP, because not every router honors each mechanism.
   package var isDraining: Bool
 
   package init(
@@ -67,8 +67,8 @@ package struct AnnouncementAttributes: Sendable, Hashable {
     self.isDraining = isDraining
   }
 
-  /// Merges the attributes of another source for the same prefix, independently of the order: all communities, and of
-  /// the other attributes the values that routers prefer.
+  /// Merges in the attributes of another source for the same prefix. The result has all communities and, for the other
+  /// attributes, the value that routers prefer. The order of merging does not matter.
   package mutating func formUnion(_ other: Self) {
     localPref = [localPref, other.localPref].compactMap(\.self).max()
     multiExitDiscriminator = [multiExitDiscriminator, other.multiExitDiscriminator]
@@ -76,7 +76,7 @@ package struct AnnouncementAttributes: Sendable, Hashable {
     asPathPrepend = min(asPathPrepend, other.asPathPrepend)
     communities = Set(communities).union(other.communities).sorted()
     extendedCommunities = Set(extendedCommunities).union(other.extendedCommunities).sorted()
-    // Services with an address in common and endpoints on this node have the same endpoints.
+    // Services that share an address and use node-local endpoints have the same endpoints.
     linkBandwidth = [linkBandwidth, other.linkBandwidth].compactMap(\.self).max()
     isDraining = isDraining && other.isDraining
   }

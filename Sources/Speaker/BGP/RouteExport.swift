@@ -1,15 +1,15 @@
 import BGPMessages
 package import NetworkAddresses
 
-/// The addresses of both ends of a connection, and those of the interface that it uses here.
+/// The addresses of both ends of a connection, and the next hops that this node can use on it.
 package struct ConnectionAddresses: Sendable, Hashable {
   package var local: IPAddress
   package var remote: IPAddress
-  /// The next hop for the family of the connection: mostly ``local``. Nil when this node has none.
+  /// The next hop for the connection's own family, usually ``local``. Nil if this node has none.
   package var nextHop: IPAddress?
-  /// The next hop of IPv4 on connections of IPv6; nil where there is none.
+  /// The IPv4 next hop on an IPv6 connection, or nil if there is none.
   package var ipv4: IPv4Address?
-  /// The next hop of IPv6 on connections of IPv4, a global address.
+  /// The global IPv6 next hop on an IPv4 connection, or nil if there is none.
   package var ipv6: IPv6Address?
   /// The link-local address of the interface, if the peer is on the same link; nil otherwise.
   package var linkLocal: IPv6Address?
@@ -29,7 +29,7 @@ package struct ConnectionAddresses: Sendable, Hashable {
   var isOverIPv6: Bool { remote.family == .ipv6 }
 }
 
-/// The form of routes for one peer.
+/// Determines the next hops and path attributes with which routes are sent to one peer.
 struct RouteExport: Sendable, Hashable {
   let localAS: ASNumber
   let isInternal: Bool
@@ -38,7 +38,7 @@ struct RouteExport: Sendable, Hashable {
 
   /// GRACEFUL_SHUTDOWN (RFC 8326 §2).
   private static let gracefulShutdown = BGPCommunity.standard(65535, 0)
-  /// The bandwidth for one endpoint: one megabit per second, which routers print in a readable way.
+  /// The bandwidth per endpoint in bytes per second. It equals 1 Mbit/s, which routers display as a readable number.
   private static let bytesPerEndpoint: Float = 125_000
 
   init(_ agreement: SessionAgreement, localAS: ASNumber, addresses: ConnectionAddresses) {
@@ -63,7 +63,8 @@ struct RouteExport: Sendable, Hashable {
     return addresses.ipv4.map { .ipv4($0) }
   }
 
-  /// RFC 2545 §3. Some routers use the link-local address unchecked, so only a peer on the link gets it.
+  /// Returns the IPv6 next hop (RFC 2545 §3). Only an on-link peer gets the link-local address, because some routers
+  /// use it without validating it.
   private static func ipv6NextHop(_ addresses: ConnectionAddresses) -> NextHop? {
     guard addresses.local.family == .ipv6 else {
       return addresses.ipv6.map { .ipv6($0, linkLocal: addresses.linkLocal) }
@@ -85,15 +86,16 @@ struct RouteExport: Sendable, Hashable {
     Set(AddressFamily.allCases.filter { nextHop(for: $0) != nil })
   }
 
-  /// Whether prefixes are in the message's own field, and not in an attribute. They are withdrawn in the same place, even
-  /// when the next hop is gone.
+  /// Whether prefixes go in the UPDATE's NLRI and Withdrawn Routes fields rather than in a multiprotocol attribute.
+  /// Prefixes are withdrawn the same way, even after the next hop is gone.
   func usesOwnField(_ family: AddressFamily) -> Bool {
     guard family == .ipv4 else { return false }
     if case .ipv6? = nextHop(for: family) { return false }
     return true
   }
 
-  /// Returns false when nothing could be written: no route of this family goes to the peer, or the attributes leave no room.
+  /// Encodes the routes of a group. Returns false, and writes nothing, if the family has no next hop or the attributes
+  /// leave no room for a prefix.
   func write(
     _ group: AdjRIBOut.Batch.Group, of table: RouteTable, to packer: inout UpdatePacker
   ) -> Bool {
@@ -114,12 +116,12 @@ struct RouteExport: Sendable, Hashable {
       extendedCommunities.append(
         .linkBandwidth(Float(bandwidth) * Self.bytesPerEndpoint, of: localAS))
     }
-    // RFC 4271 §5.1.2: the path is empty inside an AS. A peer would take our number for a loop.
+    // RFC 4271 §5.1.2: the path is empty within an AS. The peer would treat our ASN as a loop.
     let pathLength = isInternal ? 0 : 1 + attributes.asPathPrepend + (attributes.isDraining ? 1 : 0)
     return PathAttributes(
       asPath: ASPath(sequence: Array(repeating: localAS, count: pathLength)),
       multiExitDiscriminator: attributes.multiExitDiscriminator,
-      // Some routers end an iBGP session because of a route without it.
+      // Some routers reset an iBGP session if a route has no LOCAL_PREF.
       localPref: isInternal ? (attributes.isDraining ? 0 : attributes.localPref ?? 100) : nil,
       communities: communities, extendedCommunities: extendedCommunities)
   }

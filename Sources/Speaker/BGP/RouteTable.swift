@@ -1,10 +1,10 @@
 import NetworkAddresses
 import OrderedCollections
 
-/// All routes that sources want announced, for all peers.
+/// The routes that all sources want to advertise, shared by all peers.
 ///
-/// Each prefix has a slot, a small number that stays the same as long as any source or peer has the prefix. ``AdjRIBOut``
-/// records what each peer has. Attributes and selections of peers are stored once, however many routes share them.
+/// Each prefix has a slot, a small integer that is stable as long as any source or peer has the prefix. ``AdjRIBOut``
+/// records what each peer has. Attributes and peer selections are stored once, no matter how many routes share them.
 struct RouteTable: Sendable {
   typealias Slot = UInt32
   typealias AttributesID = InternedValues<AnnouncementAttributes>.ID
@@ -39,18 +39,19 @@ struct RouteTable: Sendable {
     var claim: Claim
   }
 
-  /// Nil where a slot is free.
+  /// Indexed by slot. Free slots hold nil.
   private var entries: [Entry?] = []
-  /// The prefix of each slot. A free slot keeps its last one. A `Dictionary` of slots would need several times the memory.
+  /// The prefix of each slot. A free slot keeps its last prefix. A `Dictionary` would need several times the memory.
   private var prefixes: OrderedSet<CIDRBlock> = []
-  /// May include slots that their last prefix has taken again.
+  /// The free slots. The list may include slots that have since been reused by their previous prefix.
   private var freeSlots: [Int] = []
   private var unclaimed = 0
-  /// In no order. A `Dictionary` would need twice the memory for its empty buckets.
+  /// The routes of each source, in arbitrary order. A `Dictionary` would need twice the memory because of empty
+  /// buckets.
   private var sources: OrderedDictionary<RouteSource, [SourceRoute]> = [:]
   private var attributes = InternedValues<AnnouncementAttributes>()
   private(set) var selections = InternedValues<NameSelection>()
-  /// Whether all routes ask routers to prefer other nodes.
+  /// Whether all routes are advertised with a lower preference, so that routers prefer other nodes.
   var isDraining = false
 
   /// The number of slots, free ones included.
@@ -60,7 +61,7 @@ struct RouteTable: Sendable {
   func attributes(_ id: AttributesID) -> AnnouncementAttributes? { attributes[id] }
   func slots(of source: RouteSource) -> [Slot] { sources[source]?.map(\.slot) ?? [] }
 
-  /// The sources of each prefix, in order.
+  /// The sources of each slot, sorted.
   var sourcesBySlot: [Slot: [RouteSource]] {
     var found: [Slot: [RouteSource]] = [:]
     for (source, routes) in sources.sorted(by: { $0.key < $1.key }) {
@@ -85,14 +86,14 @@ struct RouteTable: Sendable {
     }
     guard old != new else { return [] }
     if new.isEmpty, let index = sources.index(forKey: source) {
-      // Only the last one is removed in constant time.
+      // Only the last element can be removed in constant time.
       sources.swapAt(index, sources.count - 1)
       sources.removeLast()
     } else {
       sources[source] = new
     }
     var changed: [Slot] = []
-    // Most changes concern a few of many routes.
+    // Most changes affect only a few of the source's routes.
     for index in 0..<max(old.count, new.count) {
       let (before, after) = (
         index < old.count ? old[index] : nil, index < new.count ? new[index] : nil
@@ -143,11 +144,11 @@ struct RouteTable: Sendable {
     if entries[Int(route.slot)]?.first == nil { unclaimed += 1 }
   }
 
-  // MARK: What a peer gets
+  // MARK: Routes for a peer
 
-  /// The attributes with which a peer should have a prefix; nil when it should have no route.
+  /// Returns the attributes to advertise to a peer for a prefix, or nil if the peer should have no route.
   ///
-  /// - Parameter selects: by selection, whether it has the peer.
+  /// - Parameter selects: Whether each selection includes the peer, indexed by selection ID.
   mutating func wanted(_ slot: Slot, selects: [Bool]) -> AttributesID? {
     guard let entry = entries[Int(slot)], let first = entry.first else { return nil }
     var result = selects[Int(first.selection)] ? first.attributes : nil
@@ -168,9 +169,9 @@ struct RouteTable: Sendable {
     return attributes.intern(union)
   }
 
-  // MARK: Tidying up
+  // MARK: Garbage collection
 
-  /// Whether enough prefixes and attributes are unused to be worth a search.
+  /// Whether enough prefixes and attributes may be unused to justify a scan.
   var needsTidying: Bool {
     unclaimed > max(4096, entries.count / 2) || attributes.count > max(4096, 2 * lastAttributeCount)
   }

@@ -1,7 +1,7 @@
 package import BGPMessages
 
 extension SessionFailure {
-  /// The NOTIFICATION for the peer. Nil when the connection is closed without one, or is gone.
+  /// The NOTIFICATION to send to the peer, or nil if the connection is closed without one or is already closed.
   package var notification: NotificationMessage? {
     switch self {
     case .notConnected, .rejected, .rejectedSince, .connectionLost, .notification, .replacedByPeer,
@@ -18,7 +18,7 @@ extension SessionFailure {
     }
   }
 
-  /// A word from a closed set, for events and metrics.
+  /// An identifier from a fixed set, for events and metrics.
   package var reason: String {
     switch self {
     case .notConnected: "notConnected"
@@ -42,7 +42,7 @@ extension SessionFailure {
 }
 
 extension SessionFailure: CustomStringConvertible {
-  /// One sentence, with the field to change where there is one.
+  /// A one-sentence explanation that names the field to change, if there is one.
   package var description: String {
     switch self {
     case .notConnected(let error): error.description
@@ -73,7 +73,7 @@ extension SessionFailure: CustomStringConvertible {
     }
   }
 
-  /// The advice to the user about a NOTIFICATION in answer to our OPEN or routes.
+  /// Returns troubleshooting advice for a NOTIFICATION received in response to our OPEN or routes.
   private static func advice(_ message: NotificationMessage) -> String {
     switch (message.code, message.subcode) {
     case (2, 2): "; the peer expects a different ASN: check spec.myASN and spec.localASN"

@@ -5,23 +5,24 @@ package import NetworkAddresses
 package enum SessionFailure: Error, Sendable, Hashable {
   /// The TCP connection failed.
   case notConnected(ConnectionError)
-  /// The peer accepted the connection and closed it before its OPEN, without a reason. It has no configuration for this
-  /// node, pauses after an error, or still holds our last session.
+  /// The peer accepted the connection, then closed it without sending an OPEN or a reason. The peer has no
+  /// configuration for this node, is backing off after an error, or still holds the previous session.
   case rejected
-  /// The same, after the peer ended a session with this Cease. The shutdown still lasts, or the peer has lost its
-  /// configuration.
+  /// Like ``rejected``, but after the peer closed a session with this Cease. The session is still shut down on the
+  /// peer, or the peer has lost its configuration.
   case rejectedSince(NotificationMessage)
-  /// The peer accepted the connection, and no OPEN came.
+  /// The peer accepted the connection but sent no OPEN.
   case noOpen
-  /// The peer's OPEN came, but no later answer. A peer with TTL security may drop all packets after the first ones.
+  /// The peer sent its OPEN but then stopped responding. A peer with TTL security may drop all packets after the first
+  /// few.
   case noAnswer
-  /// The connection ended without a NOTIFICATION.
+  /// The connection was closed without a NOTIFICATION.
   case connectionLost
-  /// The peer ended it with a NOTIFICATION.
+  /// The peer closed the session with this NOTIFICATION.
   case notification(NotificationMessage)
-  /// We ended it with this NOTIFICATION, because of an invalid message.
+  /// This speaker received an invalid message and closed the session with this NOTIFICATION.
   case invalidMessage(NotificationMessage)
-  /// The peer is in another AS than configured.
+  /// The peer's AS does not match the configuration.
   case unexpectedAS(ASNumber)
   /// The peer is in our AS and has our BGP identifier.
   case sameIdentifier(IPv4Address)
@@ -31,17 +32,17 @@ package enum SessionFailure: Error, Sendable, Hashable {
   case bfdDown
   /// The peer has restarted and lost this session.
   case replacedByPeer
-  /// Our settings changed.
+  /// The local settings changed.
   case settingsChanged
-  /// We ended it on purpose.
+  /// This speaker closed the session deliberately.
   case ended
-  /// FRR holds the session, and reports this text.
+  /// FRR runs the session and reported this reason.
   case reported(String)
 
   /// Why a connection could not be opened.
   package enum ConnectionError: Error, Sendable, Hashable {
     case refused
-    /// With a password on either side, the other side often has none, or another one.
+    /// The attempt timed out. If either side uses a password, a missing or mismatched password is a common cause.
     case timedOut
     case unreachable
     /// No router has sent a router advertisement on this link.
@@ -50,7 +51,7 @@ package enum SessionFailure: Error, Sendable, Hashable {
     case noSourceAddress(IPAddress)
     /// The node does not have this interface or VRF.
     case noDevice(String)
-    /// Another error of the system, in its words.
+    /// Any other system error, with its description.
     case system(String)
   }
 }

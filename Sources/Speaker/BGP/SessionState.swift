@@ -4,16 +4,16 @@ package import NetworkAddresses
 /// The states of a session (RFC 4271 §8.2.2).
 ///
 /// ```
-///  Idle ──▶ Connect ◀──▶ Active        no connection: dialling, or waiting for the next attempt or the peer's
+///  Idle ──▶ Connect ◀──▶ Active        no connection: connecting, or waiting to retry or for the peer to connect
 ///              │            │
-///              └─▶ OpenSent ◀┘          our OPEN is on its way
+///              └─▶ OpenSent ◀┘          our OPEN has been sent
 ///                     │
 ///                OpenConfirm            the peer's OPEN is accepted
 ///                     │
-///                Established            routes travel; every error leads back to Active
+///                Established            routes are sent; any error returns to Active
 /// ```
 package enum SessionState: String, Sendable, Hashable, CaseIterable {
-  /// No attempt is made: the speaker ends, or another one on this node has the sessions.
+  /// No connection is attempted, because the speaker is shutting down or another speaker on this node has the sessions.
   case idle = "Idle"
   case connect = "Connect"
   case active = "Active"
@@ -22,18 +22,18 @@ package enum SessionState: String, Sendable, Hashable, CaseIterable {
   case established = "Established"
 }
 
-/// The agreement of both sides of a session.
+/// The parameters that both sides negotiated for a session.
 package struct SessionAgreement: Sendable, Hashable {
   package var peerAS: ASNumber
   package var peerIdentifier: IPv4Address
   package var isInternal: Bool
-  /// Zero for no hold timer.
+  /// The negotiated hold time. Zero disables the hold timer.
   package var holdTime: Duration
   /// The families that both sides support.
   package var families: Set<AddressFamily>
-  /// IPv4 routes may have a next hop of IPv6 (RFC 8950).
+  /// Whether IPv4 routes may have an IPv6 next hop (RFC 8950).
   package var hasExtendedNextHop: Bool
-  /// The peer keeps our routes for a while when the connection breaks (RFC 4724).
+  /// Whether the peer temporarily retains our routes when the connection is lost (RFC 4724).
   package var keepsRoutes: Bool
   package var format: MessageFormat
   /// The capabilities in the peer's OPEN.
