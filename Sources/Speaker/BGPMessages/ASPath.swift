@@ -1,6 +1,6 @@
 package import NetworkAddresses
 
-/// AS_PATH (RFC 4271 §4.3): segments of a type, a count and AS numbers.
+/// The AS_PATH attribute (RFC 4271 §4.3). Each segment consists of a type, a count and AS numbers.
 package struct ASPath: Sendable, Hashable {
   package struct Segment: Sendable, Hashable {
     package enum Kind: UInt8, Sendable, Hashable, CaseIterable {
@@ -26,7 +26,7 @@ package struct ASPath: Sendable, Hashable {
     self.segments = segments
   }
 
-  /// One sequence; no segment at all without numbers (RFC 4271 §5.1.2).
+  /// Creates a path with one AS_SEQUENCE, or with no segments if `numbers` is empty (RFC 4271 §5.1.2).
   package init(sequence numbers: [ASNumber]) {
     segments = numbers.isEmpty ? [] : [Segment(.sequence, numbers)]
   }
@@ -35,7 +35,7 @@ package struct ASPath: Sendable, Hashable {
 // MARK: - Codec
 
 extension ASPath {
-  /// Nil for what RFC 7606 §7.2 calls malformed, and for AS 0 (RFC 7607 §2).
+  /// Decodes a path. Returns nil if it is malformed (RFC 7606 §7.2) or contains AS 0 (RFC 7607 §2).
   init?(decoding value: ArraySlice<UInt8>, fourOctets: Bool) {
     segments = []
     var reader = ByteReader(value)
@@ -62,7 +62,7 @@ extension ASPath {
     segments.reduce(0) { $0 + 2 + $1.numbers.count * (fourOctets ? 4 : 2) }
   }
 
-  /// A segment has at most 255 numbers. Sent paths are far shorter.
+  /// Encodes the path. A segment can hold at most 255 numbers, and the paths that we send are far shorter.
   func encode(fourOctets: Bool, into bytes: inout [UInt8]) {
     for segment in segments {
       bytes.append(segment.kind.rawValue)

@@ -1,4 +1,4 @@
-/// The path attributes that this module knows.
+/// The path attributes that this module recognizes.
 package enum AttributeType: UInt8, Sendable, Hashable, CaseIterable {
   case origin = 1
   case asPath = 2
@@ -20,27 +20,29 @@ package enum AttributeType: UInt8, Sendable, Hashable, CaseIterable {
   case largeCommunities = 32
 }
 
-/// The effect of an error in an UPDATE, the mildest first (RFC 7606 §2). Of several the strongest counts.
+/// How an error in an UPDATE is handled, from least to most severe (RFC 7606 §2). With several errors, the most severe
+/// applies.
 ///
-/// Disabling one family is left out: routers cannot be told of it, and sessions here carry few families.
+/// "AFI/SAFI disable" is not implemented, because it cannot be signaled to the router and our sessions carry few
+/// families.
 package enum ErrorHandling: Int, Sendable, Hashable, Comparable {
   /// The attribute is ignored.
   case attributeDiscard
-  /// The routes of the message count as withdrawn.
+  /// The routes in the message are treated as withdrawn.
   case treatAsWithdraw
-  /// The session ends with a NOTIFICATION.
+  /// The session is closed with a NOTIFICATION.
   case sessionReset
 
   package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
 }
 
-/// The correct form of a path attribute, and the effect of an error: RFC 7606 §7, with RFC 6793 §6 for numbers 17 and 18,
-/// and RFC 8092 §6 for 32.
+/// The valid form of a path attribute and how errors in it are handled. See RFC 7606 §7, RFC 6793 §6 for types 17 and
+/// 18, and RFC 8092 §6 for type 32.
 struct AttributeRule: Sendable, Hashable {
   enum Length: Sendable, Hashable {
     case any
     case exactly(Int)
-    /// Zero is none of them.
+    /// A nonzero multiple of the given length.
     case multiple(of: Int)
 
     func allows(_ length: Int) -> Bool {
@@ -52,12 +54,12 @@ struct AttributeRule: Sendable, Hashable {
     }
   }
 
-  /// Optional (0x80) and transitive (0x40). Others than these make a route unusable (RFC 7606 §3 c).
+  /// The expected Optional (0x80) and Transitive (0x40) bits. A mismatch makes the route unusable (RFC 7606 §3 c).
   var flags: UInt8
   var length: Length
-  /// For a wrong length or value.
+  /// How an invalid length or value is handled.
   var malformed: ErrorHandling
-  /// The attribute is valid inside an AS only, and is discarded on eBGP sessions.
+  /// Whether the attribute is valid only within an AS, and is therefore discarded on eBGP sessions.
   var isInternal = false
 
   static func rule(for type: AttributeType, _ format: MessageFormat) -> AttributeRule {

@@ -1,24 +1,24 @@
-/// A message of BGP-4 as it was received.
+/// A received BGP-4 message.
 ///
-/// This module is the codec: values to bytes and back, without sockets, clocks or states.
+/// This module is the codec. It converts between values and bytes, and has no sockets, clocks or session state.
 ///
 /// ```
 ///  bytes ─▶ MessageStream ─▶ RawMessage ─▶ BGPMessage        errors are the NOTIFICATION to send
 ///  bytes ◀─ OpenMessage, NotificationMessage, RouteRefreshMessage, KeepaliveMessage, UpdatePacker
 /// ```
 ///
-/// | RFC | What of it |
+/// | RFC | What is implemented |
 /// |---|---|
 /// | 4271 | all messages |
 /// | 4760, 2545, 8950 | IPv4 and IPv6 unicast, next hops of the other family |
 /// | 5492, 9072 | capabilities, long optional parameters |
-/// | 6793 | AS numbers of four octets, also towards peers that know two |
-/// | 7606 | what an error in an UPDATE leads to: ``AttributeRule`` |
+/// | 6793 | four-octet AS numbers, including with peers that support only two octets |
+/// | 7606 | UPDATE error handling; see ``AttributeRule`` |
 /// | 1997, 4360, 8092 | communities |
-/// | 2918, 4724, 8654, 9003 | route refresh, graceful restart, long messages, texts in a Cease |
-/// | 7911 | the capability is read; path identifiers are never agreed on |
+/// | 2918, 4724, 8654, 9003 | route refresh, graceful restart, extended messages, shutdown communication |
+/// | 7911 | the capability is parsed, but path identifiers are never negotiated |
 ///
-/// Received routes are counted, not used. So AS4_PATH is checked and not merged, and unknown attributes are dropped.
+/// Received routes are only counted, so AS4_PATH is validated but not merged, and unknown attributes are dropped.
 package enum BGPMessage: Sendable, Hashable {
   case open(OpenMessage)
   case update(ReceivedUpdate)
@@ -26,7 +26,9 @@ package enum BGPMessage: Sendable, Hashable {
   case keepalive
   case routeRefresh(RouteRefreshMessage)
 
-  /// - Throws: the NOTIFICATION to answer with.
+  /// Decodes the body of a message.
+  ///
+  /// - Throws: The NOTIFICATION to send in response.
   package init(
     decoding message: RawMessage, format: MessageFormat
   ) throws(NotificationMessage) {
@@ -40,13 +42,13 @@ package enum BGPMessage: Sendable, Hashable {
   }
 }
 
-/// The parts of the agreement of both sides that change the encoding of messages.
+/// The negotiated session parameters that affect how messages are encoded.
 package struct MessageFormat: Sendable, Hashable {
-  /// AS_PATH and AGGREGATOR have numbers of four octets (RFC 6793 §4.1).
+  /// Whether AS_PATH and AGGREGATOR use four-octet AS numbers (RFC 6793 §4.1).
   package var hasFourOctetASNumbers: Bool
   /// UPDATE, NOTIFICATION and ROUTE-REFRESH may be longer than 4096 bytes (RFC 8654 §4).
   package var hasExtendedMessages: Bool
-  /// Both sides are in one AS.
+  /// Whether both sides are in the same AS.
   package var isInternal: Bool
 
   package init(
@@ -57,7 +59,7 @@ package struct MessageFormat: Sendable, Hashable {
     self.isInternal = isInternal
   }
 
-  /// In bytes, the header included.
+  /// The maximum message length in bytes, including the header.
   package var maximumLength: Int { hasExtendedMessages ? 65535 : 4096 }
 }
 

@@ -1,4 +1,4 @@
-/// Reads numbers in network byte order, one after the other. Nil when the bytes end too early; then nothing is taken.
+/// Reads integers sequentially in network byte order. A read past the end returns nil and consumes nothing.
 struct ByteReader {
   private let bytes: ArraySlice<UInt8>
   private var position: Int
@@ -41,7 +41,7 @@ struct ByteReader {
     return bytes[position..<position + count]
   }
 
-  /// Takes all that is left.
+  /// Consumes and returns all remaining bytes.
   mutating func takeRest() -> ArraySlice<UInt8> {
     defer { position = bytes.endIndex }
     return bytes[position...]
@@ -54,7 +54,7 @@ extension [UInt8] {
     Swift.withUnsafeBytes(of: value.bigEndian) { append(contentsOf: $0) }
   }
 
-  /// Puts a number in network byte order where room was left for it.
+  /// Overwrites a two-byte placeholder with a value in network byte order.
   mutating func replace(at offset: Int, network value: UInt16) {
     self[offset] = UInt8(value >> 8)
     self[offset + 1] = UInt8(truncatingIfNeeded: value)

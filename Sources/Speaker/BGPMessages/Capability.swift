@@ -6,7 +6,7 @@ package enum Capability: Sendable, Hashable {
   case multiprotocol(RouteFamily)
   /// RFC 2918.
   case routeRefresh
-  /// IPv4 unicast routes with next hops of IPv6 (RFC 8950 §4). Other pairs are not kept.
+  /// IPv4 unicast routes with IPv6 next hops (RFC 8950 §4). Other combinations of families are ignored.
   case extendedNextHop
   /// RFC 8654.
   case extendedMessage
@@ -15,10 +15,10 @@ package enum Capability: Sendable, Hashable {
   case fourOctetASNumber(ASNumber)
   /// Path identifiers (RFC 7911 §4).
   case additionalPaths([AdditionalPaths])
-  /// Unknown, or known and malformed: no capability is worth refusing a session.
+  /// An unknown or malformed capability. Neither is a reason to reject a session.
   case other(code: UInt8, value: [UInt8])
 
-  /// RFC 7911 §4: AFI, SAFI, and 1 to receive, 2 to send, 3 for both.
+  /// An ADD-PATH entry (RFC 7911 §4): AFI, SAFI, and a direction of 1 (receive), 2 (send) or 3 (both).
   package struct AdditionalPaths: Sendable, Hashable {
     package var family: RouteFamily
     package var direction: UInt8
@@ -29,7 +29,8 @@ package enum Capability: Sendable, Hashable {
     }
   }
 
-  /// Keep our routes while we restart (RFC 4724 §3): four bits of flags, 12 bits of seconds, then families.
+  /// The Graceful Restart capability (RFC 4724 §3): 4 flag bits, a 12-bit restart time in seconds, and a list of
+  /// families.
   package struct GracefulRestart: Sendable, Hashable {
     /// The R bit: the speaker has just restarted, so peers need not wait for its End-of-RIB.
     package var isRestarting: Bool
@@ -77,7 +78,7 @@ package enum Capability: Sendable, Hashable {
 // MARK: - Decoding
 
 extension Capability {
-  /// Nil when the bytes end inside the capability.
+  /// Reads one capability. Returns nil if it is truncated.
   init?(reading reader: inout ByteReader) {
     guard let code = reader.uint8(), let length = reader.uint8(),
       let value = reader.take(Int(length))

@@ -1,4 +1,4 @@
-/// The header of each message (RFC 4271 §4.1): 16 bytes of ones, the length of the whole message in two bytes, the type.
+/// The message header (RFC 4271 §4.1): a 16-byte marker of all ones, the two-byte total length, and the type.
 package enum MessageHeader {
   package static let length = 19
 
@@ -17,10 +17,10 @@ package enum MessageType: UInt8, Sendable, Hashable, CaseIterable {
   /// RFC 2918.
   case routeRefresh = 5
 
-  /// The lengths that a message may have, the header included.
+  /// Returns the valid lengths of this message type, including the header.
   fileprivate func lengths(_ format: MessageFormat) -> ClosedRange<Int> {
     switch self {
-    // RFC 8654 §4: an OPEN never gets longer.
+    // RFC 8654 §4: extended messages do not apply to OPEN.
     case .open: 29...4096
     case .update: 23...format.maximumLength
     case .notification: 21...format.maximumLength
@@ -30,7 +30,7 @@ package enum MessageType: UInt8, Sendable, Hashable, CaseIterable {
   }
 }
 
-/// A message with a checked header and an unread body.
+/// A message whose header has been validated and whose body has not been parsed yet.
 package struct RawMessage: Sendable, Hashable {
   package var type: MessageType
   package var body: ArraySlice<UInt8>
@@ -50,7 +50,7 @@ package struct MessageStream: Sendable {
 
   package init() {}
 
-  /// Appends received bytes. The caller takes all messages out with ``next(_:)`` before the next call.
+  /// Appends received bytes. The caller must drain all messages with ``next(_:)`` before appending again.
   package mutating func append(_ bytes: [UInt8]) {
     guard start < buffer.count else {
       buffer = bytes
@@ -62,9 +62,9 @@ package struct MessageStream: Sendable {
     buffer.append(contentsOf: bytes)
   }
 
-  /// The next message; nil when bytes are missing.
+  /// Returns the next message, or nil if more bytes are needed.
   ///
-  /// - Throws: the NOTIFICATION to answer with. The stream is useless afterwards.
+  /// - Throws: The NOTIFICATION to send in response. The stream cannot be used afterward.
   package mutating func next(_ format: MessageFormat) throws(NotificationMessage) -> RawMessage? {
     var header = ByteReader(buffer[start...])
     guard let marker = header.take(16), let length = header.uint16(), let number = header.uint8()

@@ -1,18 +1,18 @@
 package import NetworkAddresses
 
-/// A message to a monitoring station (BMP, RFC 7854). Stations never answer, so there is only an encoder.
+/// A message to a monitoring station (BMP, RFC 7854). Stations never respond, so there is no decoder.
 ///
-/// Each message begins with the version 3, its whole length in four bytes, and its type.
+/// Each message begins with the version (3), the four-byte total length, and the type.
 package enum MonitoringMessage: Sendable, Hashable {
   case initiation(systemName: String, description: String)
   case peerUp(Peer, Opening)
   case peerDown(Peer, PeerEnd)
-  /// A whole UPDATE that was sent to the peer: Adj-RIB-Out after all policies (RFC 8671).
+  /// A complete UPDATE that was sent to the peer, reported as post-policy Adj-RIB-Out (RFC 8671).
   case announced(Peer, update: ArraySlice<UInt8>)
   case termination
 
-  /// The per-peer header (RFC 7854 §4.2), 42 bytes: type, flags, distinguisher 8, address 16, AS 4, identifier 4, seconds 4,
-  /// microseconds 4.
+  /// The 42-byte per-peer header (RFC 7854 §4.2): type (1 byte), flags (1), distinguisher (8), address (16), AS (4),
+  /// identifier (4), seconds (4) and microseconds (4).
   package struct Peer: Sendable, Hashable {
     package var address: IPAddress
     package var asNumber: ASNumber
@@ -33,7 +33,7 @@ package enum MonitoringMessage: Sendable, Hashable {
     }
   }
 
-  /// The beginning of a session (RFC 7854 §4.10). Both OPEN messages are whole, with their headers.
+  /// The body of a Peer Up notification (RFC 7854 §4.10). Both OPEN messages include their headers.
   package struct Opening: Sendable, Hashable {
     package var localAddress: IPAddress
     package var localPort: UInt16
@@ -53,11 +53,11 @@ package enum MonitoringMessage: Sendable, Hashable {
     }
   }
 
-  /// The reason for the end of a session (RFC 7854 §4.9).
+  /// The reason in a Peer Down notification (RFC 7854 §4.9).
   package enum PeerEnd: Sendable, Hashable {
-    /// We ended it; nil without a NOTIFICATION.
+    /// This speaker closed the session, with or without a NOTIFICATION.
     case local(NotificationMessage?)
-    /// The peer ended it, or is gone.
+    /// The peer closed the session, or the connection was lost.
     case remote(NotificationMessage?)
   }
 }
@@ -94,7 +94,7 @@ extension MonitoringMessage {
         body.append(1)
         notification.encode(into: &body)
       case .local(nil):
-        // With the number of an event of the state machine; 0 names none.
+        // Reason 2 is followed by an FSM event code, where 0 means that no event applies.
         body += [2, 0, 0]
       case .remote(let notification?):
         body.append(3)
@@ -130,9 +130,12 @@ extension MonitoringMessage {
 }
 
 extension MonitoringMessage.Peer {
-  /// - Parameter isAnnounced: whether the message is about announced routes. The flag has no meaning in others (RFC 8671 §4).
+  /// Encodes the per-peer header.
+  ///
+  /// - Parameter isAnnounced: Whether the message contains advertised routes. The O flag has no meaning in other
+  ///   messages (RFC 8671 §4).
   fileprivate func encode(isAnnounced: Bool, into bytes: inout [UInt8]) {
-    // V: IPv6; L: after policies; A: AS numbers of two octets; O: Adj-RIB-Out.
+    // Flags: V is IPv6, L is post-policy, A is two-octet AS numbers, and O is Adj-RIB-Out.
     let flags: UInt8 =
       (address.family == .ipv6 ? 0x80 : 0) | (isAnnounced ? 0x50 : 0)
       | (hasFourOctetASNumbers ? 0 : 0x20)

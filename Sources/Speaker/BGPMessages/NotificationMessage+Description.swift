@@ -1,5 +1,5 @@
 extension NotificationMessage: CustomStringConvertible {
-  /// The name in the registries, the numbers, and the text of the other end: `Cease: Administrative Shutdown (6/2):
+  /// The IANA name, the code and subcode, and the sender's text, for example `Cease: Administrative Shutdown (6/2):
   /// "maintenance"`.
   package var description: String {
     let numbers = "(\(code)/\(subcode))"

@@ -1,8 +1,8 @@
 import NetworkAddresses
 
-/// Says why a session ends (RFC 4271 §4.5): code, subcode, data.
+/// A NOTIFICATION message (RFC 4271 §4.5), whose code, subcode and data give the reason for closing a session.
 ///
-/// Decoders throw the NOTIFICATION with which to answer invalid bytes.
+/// On invalid input, the decoders throw the NOTIFICATION to send in response.
 package struct NotificationMessage: Error, Sendable, Hashable {
   package var code: UInt8
   package var subcode: UInt8
@@ -21,7 +21,7 @@ package struct NotificationMessage: Error, Sendable, Hashable {
     data = Array(reader.takeRest())
   }
 
-  /// Data that does not fit into a message is cut off.
+  /// Encodes the message, truncating data that does not fit.
   package func encode(into bytes: inout [UInt8]) {
     let data = data.prefix(4096 - MessageHeader.length - 2)
     MessageHeader.encode(.notification, bodyLength: 2 + data.count, into: &bytes)
@@ -65,7 +65,7 @@ extension NotificationMessage {
   /// RFC 9687.
   package static let sendHoldTimerExpired = Self(code: 8, subcode: 0)
 
-  /// A message arrived that is not allowed in the present state (RFC 6608).
+  /// The state in which an unexpected message arrived (RFC 6608).
   package enum UnexpectedIn: UInt8, Sendable {
     case openSent = 1
     case openConfirm = 2
@@ -98,7 +98,10 @@ extension NotificationMessage {
     }
   }
 
-  /// - Parameter text: for the operators of the other end, at most 255 bytes. Only a shutdown and a reset carry a text.
+  /// Returns a Cease NOTIFICATION.
+  ///
+  /// - Parameter text: A message for the peer's operators, at most 255 bytes. It is included only for an administrative
+  ///   shutdown or reset.
   package static func cease(_ reason: Cease, text: String = "") -> Self {
     var message = Self(code: 6, subcode: reason.rawValue)
     let text = Array(text.utf8)
@@ -110,10 +113,10 @@ extension NotificationMessage {
 
   package var cease: Cease? { code == 6 ? Cease(rawValue: subcode) : nil }
 
-  /// The shutdown text of the other end (RFC 9003 §2). Characters that could confuse a terminal or a log are replaced.
+  /// The sender's shutdown communication (RFC 9003 §2). Characters that could corrupt a terminal or a log are replaced.
   package var text: String? {
     if cease == .hardReset {
-      // RFC 8538 §3.1: the reason is inside.
+      // RFC 8538 §3.1: a Hard Reset encapsulates the actual reason.
       guard data.count > 2, data[0] != 6 || data[1] != Cease.hardReset.rawValue else { return nil }
       return Self(code: data[0], subcode: data[1], data: Array(data[2...])).text
     }

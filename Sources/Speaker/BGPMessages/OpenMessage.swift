@@ -1,8 +1,8 @@
 package import NetworkAddresses
 
-/// Begins a session (RFC 4271 §4.2): version, AS, hold time, identifier, optional parameters.
+/// An OPEN message (RFC 4271 §4.2): version, AS, hold time, identifier and optional parameters.
 package struct OpenMessage: Sendable, Hashable {
-  /// The AS number as far as two octets hold it. ``asNumber`` has the real one.
+  /// The two-octet My Autonomous System field. Use ``asNumber`` for the full AS number.
   package var twoOctetASNumber: UInt16
   /// In seconds: 0 for no hold timer, or at least 3.
   package var holdTime: UInt16
@@ -10,7 +10,7 @@ package struct OpenMessage: Sendable, Hashable {
   package var identifier: IPv4Address
   package var capabilities: [Capability]
 
-  /// A speaker that knows AS numbers of four octets.
+  /// Creates an OPEN message that includes the four-octet AS number capability.
   package init(
     asNumber: ASNumber, holdTime: UInt16, identifier: IPv4Address, capabilities: [Capability]
   ) {
@@ -20,7 +20,7 @@ package struct OpenMessage: Sendable, Hashable {
     self.capabilities = capabilities + [.fourOctetASNumber(asNumber)]
   }
 
-  /// The number in the capability counts where there is one (RFC 6793 §4.1).
+  /// The sender's AS number, taken from the four-octet capability if present (RFC 6793 §4.1).
   package var asNumber: ASNumber {
     for case .fourOctetASNumber(let number) in capabilities { return number }
     return ASNumber(UInt32(twoOctetASNumber))
@@ -28,14 +28,14 @@ package struct OpenMessage: Sendable, Hashable {
 
   private static let version: UInt8 = 4
   private static let capabilitiesParameter: UInt8 = 2
-  /// As length and first type, it announces lengths of two bytes (RFC 9072 §2).
+  /// In the length field and the first type field, this value indicates two-byte parameter lengths (RFC 9072 §2).
   private static let extendedMark: UInt8 = 255
 }
 
 // MARK: - Decoding
 
 extension OpenMessage {
-  /// Checks everything that the message alone allows (RFC 4271 §6.2).
+  /// Decodes an OPEN and performs all checks that do not depend on the configuration (RFC 4271 §6.2).
   init(decoding body: ArraySlice<UInt8>) throws(NotificationMessage) {
     var reader = ByteReader(body)
     guard let version = reader.uint8(), let number = reader.uint16(),
@@ -84,7 +84,8 @@ extension OpenMessage {
 // MARK: - Encoding
 
 extension OpenMessage {
-  /// All capabilities go into one parameter. Those that do not fit into its 253 bytes are left out, the last first.
+  /// Encodes the message with all capabilities in one parameter. A capability that would exceed its 253 bytes is
+  /// omitted.
   package func encode(into bytes: inout [UInt8]) {
     var encoded: [UInt8] = []
     for capability in capabilities {

@@ -1,6 +1,6 @@
 package import NetworkAddresses
 
-/// The path attributes of an UPDATE (RFC 4271 §5), without the two attributes that carry routes themselves.
+/// The path attributes of an UPDATE (RFC 4271 §5), except MP_REACH_NLRI and MP_UNREACH_NLRI.
 package struct PathAttributes: Sendable, Hashable {
   package enum Origin: UInt8, Sendable, Hashable, CaseIterable {
     case igp = 0
@@ -20,7 +20,7 @@ package struct PathAttributes: Sendable, Hashable {
 
   package var origin: Origin?
   package var asPath: ASPath?
-  /// NEXT_HOP, for the routes in the message's own field.
+  /// The NEXT_HOP attribute, which applies to the routes in the NLRI field.
   package var nextHop: IPv4Address?
   package var multiExitDiscriminator: UInt32?
   package var localPref: UInt32?
@@ -44,14 +44,14 @@ package struct PathAttributes: Sendable, Hashable {
     self.extendedCommunities = extendedCommunities
   }
 
-  /// No attribute at all, as in a message that only withdraws.
+  /// An empty set of attributes, as in a message that contains only withdrawals.
   package static let none = PathAttributes(origin: nil, asPath: nil)
 }
 
 // MARK: - Encoding
 
 extension PathAttributes {
-  /// Sorted by type, as RFC 4271 §5 recommends.
+  /// Encodes the attributes in ascending order of type, as RFC 4271 §5 recommends.
   func encode(_ format: MessageFormat, into bytes: inout [UInt8]) {
     if let origin {
       bytes.appendHeader(of: .origin, length: 1)
@@ -72,7 +72,7 @@ extension PathAttributes {
     }
     encodeCommunities(into: &bytes)
     guard !hasFourOctets else { return encodeLargeCommunities(into: &bytes) }
-    // RFC 6793 §4.2.2: longer numbers go into AS4_PATH.
+    // RFC 6793 §4.2.2: AS numbers that do not fit in two octets go in AS4_PATH.
     if let asPath, asPath.needsFourOctets {
       bytes.appendHeader(of: .as4Path, length: asPath.encodedLength(fourOctets: true))
       asPath.encode(fourOctets: true, into: &bytes)
@@ -112,7 +112,7 @@ extension PathAttributes {
 }
 
 extension [UInt8] {
-  /// Flags, type and length; the length takes two bytes where it has to (RFC 4271 §4.3).
+  /// Appends an attribute's flags, type and length, using the extended length if necessary (RFC 4271 §4.3).
   mutating func appendHeader(of type: AttributeType, length: Int) {
     let flags = AttributeRule.rule(for: type, MessageFormat()).flags
     if let short = UInt8(exactly: length) {
@@ -142,7 +142,7 @@ extension [UInt8] {
 // MARK: - Decoding
 
 extension PathAttributes {
-  /// Takes the value of an attribute whose length was checked. False when the value is malformed.
+  /// Decodes and stores an attribute whose length has been validated. Returns false if the value is malformed.
   mutating func take(
     _ type: AttributeType, _ value: ArraySlice<UInt8>, _ format: MessageFormat
   ) -> Bool {
@@ -187,6 +187,6 @@ extension PathAttributes {
 }
 
 extension IPv4Address {
-  /// RFC 4271 §6.3: a next hop is the address of a host.
+  /// Whether this is a valid host address, as RFC 4271 §6.3 requires of a next hop.
   fileprivate var isUsableNextHop: Bool { rawValue != 0 && !isLoopback && rawValue >> 29 != 7 }
 }

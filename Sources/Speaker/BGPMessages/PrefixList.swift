@@ -1,6 +1,6 @@
 package import NetworkAddresses
 
-/// Prefixes of one family as messages carry them: the length in bits, then as many bytes as that needs (RFC 4271 §4.3).
+/// Prefixes of one family in wire format: a length in bits followed by the significant address bytes (RFC 4271 §4.3).
 package struct PrefixList: Sendable, Hashable {
   package let family: AddressFamily
   package private(set) var count = 0
@@ -10,13 +10,13 @@ package struct PrefixList: Sendable, Hashable {
     self.family = family
   }
 
-  /// - Parameter prefixes: of the family; others are left out.
+  /// Creates a list from the prefixes that belong to `family`, ignoring all others.
   package init(_ family: AddressFamily, _ prefixes: some Sequence<CIDRBlock>) {
     self.family = family
     for prefix in prefixes where prefix.family == family { append(prefix) }
   }
 
-  /// Nil for a length that the family does not have, or one that needs more bytes than there are.
+  /// Decodes a list. Returns nil if a prefix is too long for the family or is truncated.
   init?(_ family: AddressFamily, decoding encoded: ArraySlice<UInt8>) {
     self.family = family
     bytes = Array(encoded)
@@ -32,7 +32,7 @@ package struct PrefixList: Sendable, Hashable {
 
   package var isEmpty: Bool { count == 0 }
 
-  /// The length of a prefix in bytes.
+  /// Returns the encoded length of a prefix in bytes.
   static func encodedLength(of prefix: CIDRBlock) -> Int { 1 + (prefix.prefixLength + 7) / 8 }
 
   /// Adds a prefix of the list's family.

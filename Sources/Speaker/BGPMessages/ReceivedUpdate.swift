@@ -1,13 +1,13 @@
 import NetworkAddresses
 
-/// An UPDATE from the network, with its errors (RFC 7606).
+/// A received UPDATE, together with the errors found in it (RFC 7606).
 package struct ReceivedUpdate: Sendable, Hashable {
   package private(set) var message = UpdateMessage()
   package private(set) var errors: [AttributeError] = []
 
-  /// An attribute that violates its rule, and the consequence.
+  /// A malformed attribute and how the error is handled.
   package struct AttributeError: Sendable, Hashable {
-    /// 0 for an error of the list of attributes.
+    /// The attribute type code, or 0 if the attribute list itself is malformed.
     package var type: UInt8
     package var handling: ErrorHandling
 
@@ -17,10 +17,12 @@ package struct ReceivedUpdate: Sendable, Hashable {
     }
   }
 
-  /// The announced routes count as withdrawn.
+  /// Whether the announced routes are treated as withdrawn.
   package var isTreatedAsWithdraw: Bool { errors.contains { $0.handling == .treatAsWithdraw } }
 
-  /// - Throws: the NOTIFICATION to answer with, for errors that make the message unreadable.
+  /// Decodes the body of an UPDATE.
+  ///
+  /// - Throws: The NOTIFICATION to send in response, if an error makes the message impossible to parse.
   init(decoding body: ArraySlice<UInt8>, format: MessageFormat) throws(NotificationMessage) {
     var reader = ByteReader(body)
     // RFC 4271 §6.3, RFC 7606 §3 b
@@ -96,7 +98,8 @@ package struct ReceivedUpdate: Sendable, Hashable {
     note(type, rule.malformed)
   }
 
-  /// False when the attribute is malformed. Routes of other families than unicast are skipped, as no session agrees on them.
+  /// Decodes MP_REACH_NLRI and returns false if it is malformed. Families other than IPv4 and IPv6 unicast are skipped,
+  /// because they are never negotiated.
   private mutating func takeReachable(_ value: ArraySlice<UInt8>) -> Bool {
     var reader = ByteReader(value)
     guard let family = reader.routeFamily(), let length = reader.uint8(),

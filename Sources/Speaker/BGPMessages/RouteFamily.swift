@@ -1,6 +1,6 @@
 package import NetworkAddresses
 
-/// The kind of routes: AFI and SAFI (RFC 4760 §3).
+/// An address family, identified by AFI and SAFI (RFC 4760 §3).
 package struct RouteFamily: Sendable, Hashable {
   package var afi: UInt16
   package var safi: UInt8
@@ -10,12 +10,12 @@ package struct RouteFamily: Sendable, Hashable {
     self.safi = safi
   }
 
-  /// Unicast routes.
+  /// Creates the unicast family for an IP version.
   package init(_ family: AddressFamily) {
     self.init(afi: family == .ipv4 ? 1 : 2, safi: 1)
   }
 
-  /// Nil unless these are unicast routes of IPv4 or IPv6.
+  /// The IP version if this is IPv4 or IPv6 unicast, and nil otherwise.
   package var unicast: AddressFamily? {
     AddressFamily.allCases.first { RouteFamily($0) == self }
   }

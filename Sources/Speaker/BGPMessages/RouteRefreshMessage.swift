@@ -1,7 +1,8 @@
-/// Asks for all routes of a family again (RFC 2918 §3): AFI in two bytes, subtype, SAFI.
+/// A request to resend all routes of a family (RFC 2918 §3): a two-byte AFI, a subtype and a SAFI.
 package struct RouteRefreshMessage: Sendable, Hashable {
   package var family: RouteFamily
-  /// 0 for a request. Others are for peers with enhanced route refresh (RFC 7313), which is never agreed on.
+  /// The subtype, which is 0 for a request. Other values belong to enhanced route refresh (RFC 7313), which is never
+  /// negotiated.
   package var subtype: UInt8
 
   package init(family: RouteFamily, subtype: UInt8 = 0) {

@@ -1,9 +1,10 @@
 package import NetworkAddresses
 
-/// Announces and withdraws routes (RFC 4271 §4.3).
+/// An UPDATE message, which announces and withdraws routes (RFC 4271 §4.3).
 ///
-/// IPv4 routes have fields of their own: `withdrawn` and `announced`, whose next hop is an attribute. All others, and IPv4
-/// routes with a next hop of IPv6, travel inside two attributes (RFC 4760): `unreachable` and `reachable`.
+/// IPv4 routes use the dedicated fields `withdrawn` and `announced`, with the next hop in an attribute. All other
+/// routes, including IPv4 routes with an IPv6 next hop, use the multiprotocol attributes (RFC 4760) `unreachable` and
+/// `reachable`.
 package struct UpdateMessage: Sendable, Hashable {
   package var withdrawn = PrefixList(.ipv4)
   package var unreachable: PrefixList?
@@ -24,14 +25,14 @@ package struct UpdateMessage: Sendable, Hashable {
 
   package init() {}
 
-  /// Says that all routes of a family have been announced (RFC 4724 §2).
+  /// Returns the End-of-RIB marker, which signals that all routes of a family have been sent (RFC 4724 §2).
   package static func endOfRIB(_ family: AddressFamily) -> UpdateMessage {
     var message = UpdateMessage()
     if family != .ipv4 { message.unreachable = PrefixList(family) }
     return message
   }
 
-  /// The family whose End-of-RIB this is.
+  /// The family for which this message is the End-of-RIB marker, or nil if it is an ordinary UPDATE.
   package var endOfRIB: AddressFamily? {
     guard withdrawn.isEmpty, announced.isEmpty, reachable == nil, attributes == .none else {
       return nil
@@ -51,14 +52,16 @@ package enum NextHop: Sendable, Hashable {
 // MARK: - Encoding
 
 extension UpdateMessage {
-  /// The caller keeps the message short enough; ``UpdatePacker`` does.
+  /// Encodes the message. The caller must keep it within the maximum length, as ``UpdatePacker`` does.
   package func encode(_ format: MessageFormat, into bytes: inout [UInt8]) {
     var encoded: [UInt8] = []
     attributes.encode(format, into: &encoded)
     encode(attributes: encoded, into: &bytes)
   }
 
-  /// - Parameter encoded: what ``attributes`` says.
+  /// Encodes the message with attributes that are already encoded.
+  ///
+  /// - Parameter encoded: The wire format of ``attributes``.
   func encode(attributes encoded: [UInt8], into bytes: inout [UInt8]) {
     let start = bytes.count
     MessageHeader.encode(.update, bodyLength: 0, into: &bytes)

@@ -1,15 +1,15 @@
 package import NetworkAddresses
 
-/// Writes routes into as few UPDATE messages as possible, none longer than the peer takes.
+/// Packs routes into as few UPDATE messages as possible, within the peer's maximum message length.
 package struct UpdatePacker: Sendable {
   private let format: MessageFormat
   package private(set) var bytes: [UInt8] = []
   /// The number of UPDATEs in ``bytes``.
   package private(set) var messageCount = 0
 
-  /// A message without routes and attributes.
+  /// The length of an UPDATE with no routes or attributes.
   private static let emptyLength = MessageHeader.length + 4
-  /// The header of an attribute whose length takes two bytes.
+  /// The length of an attribute header with a two-byte length field.
   private static let longHeaderLength = 4
 
   package init(_ format: MessageFormat) {
@@ -19,9 +19,9 @@ package struct UpdatePacker: Sendable {
   /// Announces prefixes of one family.
   ///
   /// - Parameters:
-  ///   - attributes: without a next hop.
-  ///   - nextHop: one of IPv4 puts the prefixes into the message's own field, which only IPv4 prefixes have.
-  /// - Returns: false when the attributes leave no room for a prefix. Then no message is written.
+  ///   - attributes: The path attributes, without a next hop.
+  ///   - nextHop: The next hop. An IPv4 next hop selects the NLRI field, which can hold only IPv4 prefixes.
+  /// - Returns: False if the attributes leave no room for a prefix, in which case nothing is written.
   package mutating func announce(
     _ prefixes: [CIDRBlock], of family: AddressFamily, attributes: PathAttributes, nextHop: NextHop
   ) -> Bool {
@@ -53,7 +53,7 @@ package struct UpdatePacker: Sendable {
 
   /// Withdraws prefixes of one family.
   ///
-  /// - Parameter usesOwnField: the message's own field, which only IPv4 prefixes have, and not an attribute.
+  /// - Parameter usesOwnField: Whether to use the IPv4-only Withdrawn Routes field instead of MP_UNREACH_NLRI.
   package mutating func withdraw(
     _ prefixes: [CIDRBlock], of family: AddressFamily, usesOwnField: Bool
   ) {
