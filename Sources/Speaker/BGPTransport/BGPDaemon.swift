@@ -8,48 +8,49 @@ import NetworkAddresses
 import ServiceLifecycle
 import Synchronization
 
-/// Announces routes to routers over BGP.
+/// Advertises routes to routers over BGP.
 ///
-/// All sessions live on one event loop of their own. Every call returns at once, and no peer waits for another: for a slow
-/// peer, the daemon keeps a list of changed prefixes.
+/// All sessions run on one dedicated event loop. Setters return immediately, and a slow peer never blocks other peers,
+/// because the daemon only keeps a list of the prefixes that have changed for it.
 ///
 /// ```
 /// setPeers, setRoutes …            at any time, also before run()
-/// completeInitialRoutes            once all sources have been named after the start of the process
+/// completeInitialRoutes            after startup, once the routes of all sources have been set
 /// end(.restart | .drain | .goodbye)
 /// ```
 package final class BGPDaemon: ServiceLifecycle.Service {
   package struct Configuration: Sendable {
-    /// The port on which the daemon listens while a peer may connect. Nil never listens.
+    /// The port on which to listen while any peer is allowed to connect. Nil disables listening.
     package var listeningPort: UInt16? = 179
     /// The network namespace of all sockets; nil for the process's own.
     package var namespace: NetworkNamespace?
-    /// Daemons with the same name exclude each other, as they would end each other's sessions.
+    /// The name of a lock that keeps two daemons from running at once, since they would reset each other's sessions.
     package var lockName: String? = "metallb-bgp"
-    /// The station that gets a copy of all routes (BMP, RFC 7854). Nil for none.
+    /// The station that receives a copy of all advertised routes (BMP, RFC 7854), if any.
     package var monitoringStation: MonitoringStation?
 
     package init() {}
   }
 
-  /// The changes that the event loop has not taken yet.
+  /// The changes that the event loop has not applied yet.
   private struct Wishes {
     var peers: [PeerSettings]?
     var mobility: AddressMobility?
     var routes: [(source: RouteSource, announcements: [RouteAnnouncement])] = []
     var hasAllRoutes = false
     var pathChanges: [(peer: String, change: PathChange)] = []
-    /// The delay with which the event loop was asked to take them; nil if it was not.
+    /// The delay with which applying the changes was scheduled, or nil if it is not scheduled.
     var delay: TimeAmount?
     var loop: BGPLoop?
-    /// Until ``completeInitialRoutes()``.
+    /// True until ``completeInitialRoutes()`` is called.
     var isStarting = true
   }
 
-  /// The time for which routes are collected at a start. Thousands come one by one then, and each would be an UPDATE of its own.
+  /// How long routes are batched during startup, when thousands arrive one by one and would each need a separate
+  /// UPDATE.
   private static let initialBatchTime = TimeAmount.milliseconds(20)
 
-  /// The events of peers, for one consumer. A slow consumer loses the oldest; ``peers`` always has the present state.
+  /// The peer events, for a single consumer. A slow consumer loses the oldest events, but ``peers`` is always current.
   package let reports: AsyncStream<PeerReport>
   private let reporting: AsyncStream<PeerReport>.Continuation
   private let configuration: Configuration
@@ -70,10 +71,10 @@ package final class BGPDaemon: ServiceLifecycle.Service {
   /// All peers, sorted by name. States are up to date, counters may be a quarter of a second old.
   package var peers: [PeerStatus] { statuses.withLock { $0 } }
 
-  // MARK: Wishes
+  // MARK: Desired state
 
-  /// Replaces the settings of all peers. Sessions of removed peers end. Of the others, only those reconnect whose
-  /// connection or OPEN changes.
+  /// Replaces the settings of all peers. Sessions of removed peers are closed. Other sessions are reset only if the
+  /// change affects their connection or OPEN.
   package func setPeers(_ peers: [PeerSettings]) {
     wish { $0.peers = peers }
   }
@@ -88,19 +89,19 @@ package final class BGPDaemon: ServiceLifecycle.Service {
     wish(delayAtStart: Self.initialBatchTime) { $0.routes.append((source, announcements)) }
   }
 
-  /// Notes that the routes of every source are known. Each router then gets End-of-RIB, also without routes, and drops
-  /// the stale routes of the previous process.
+  /// Records that the routes of every source have been set. Each router then receives End-of-RIB, even if there are no
+  /// routes, and drops the stale routes of the previous process.
   package func completeInitialRoutes() {
     wish { ($0.hasAllRoutes, $0.isStarting) = (true, false) }
   }
 
-  /// Handles a change of a BFD session. Down ends the BGP session; up only starts the next attempt to connect at once. A
-  /// session that the other side disabled (AdminDown) is not down.
+  /// Handles a BFD state change. Down closes the BGP session, and up triggers an immediate connection attempt. A BFD
+  /// session that the peer disabled (AdminDown) does not count as down.
   package func bfdChanged(peer: String, to change: PathChange) {
     wish { $0.pathChanges.append((peer, change)) }
   }
 
-  /// Records a change. The event loop takes all recorded changes together.
+  /// Records a change. The event loop applies all recorded changes together.
   private func wish(delayAtStart: TimeAmount = .zero, _ change: (inout Wishes) -> Void) {
     let call: (BGPLoop, TimeAmount)? = wishes.withLock { wishes in
       change(&wishes)
@@ -113,7 +114,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
     loop.eventLoop.scheduleTask(in: delay) { loop.assumeIsolated { self.grant($0) } }
   }
 
-  /// The loop, once it has taken all changes so far; nil while it does not run.
+  /// Applies all pending changes and returns the loop, or nil if the loop is not running.
   private func updatedLoop() async -> BGPLoop? {
     guard let loop = wishes.withLock(\.loop) else { return nil }
     await grant(loop)
@@ -132,29 +133,30 @@ package final class BGPDaemon: ServiceLifecycle.Service {
     for (peer, change) in new.pathChanges { loop.bfdChanged(peer: peer, to: change) }
   }
 
-  // MARK: Answers
+  // MARK: Queries
 
-  /// The peers that have at least one route of each source.
+  /// Returns, for each source, the peers to which at least one of its routes is advertised.
   package func peers(announcing sources: [RouteSource]) async -> [RouteSource: Set<String>] {
     await updatedLoop()?.peers(announcing: sources) ?? [:]
   }
 
-  /// The routes that each peer has from us, by its name.
+  /// Returns the advertised routes, keyed by peer name.
   package func announcedRoutes() async -> [String: [AnnouncedRoute]] {
     await updatedLoop()?.announcedRoutes ?? [:]
   }
 
-  /// Ends all sessions in one of three ways, and begins no new ones. Returns when that is done, or the time is up.
+  /// Closes all sessions and stops opening new ones. Returns when they are closed or `duration` has elapsed.
   ///
-  /// BFD must not end before this returns: some routers drop the routes that they keep for us when BFD ends before the
-  /// connection.
+  /// BFD must keep running until this method returns. Some routers drop the routes that they would otherwise retain if
+  /// BFD stops before the connection is closed.
   package func end(_ ending: BGPShutdown, within duration: Duration) async {
     await updatedLoop()?.end(ending, within: duration)
   }
 
-  // MARK: Life
+  // MARK: Lifecycle
 
-  /// Holds the sessions until graceful shutdown. Sessions that ``end(_:within:)`` has not ended then end as for a restart.
+  /// Runs the sessions until graceful shutdown, then closes any that ``end(_:within:)`` has not closed, as for a
+  /// restart.
   ///
   /// Throws when the network namespace cannot be entered.
   package func run() async throws {
@@ -175,7 +177,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
     await withTaskGroup { tasks in
       tasks.addTask { await loop.findRouters() }
       tasks.addTask { await loop.followAddresses(addresses) }
-      // Throws when the task is cancelled, which ends the sessions in the same way.
+      // This throws if the task is canceled, in which case the sessions are closed in the same way.
       try? await gracefulShutdown()
       await loop.end(.restart, within: Self.endingTime)
       await loop.close()
@@ -186,6 +188,6 @@ package final class BGPDaemon: ServiceLifecycle.Service {
     try await group.shutdownGracefully()
   }
 
-  /// For the last bytes to leave.
+  /// How long to wait for the remaining bytes to be sent at shutdown.
   private static let endingTime = Duration.seconds(1)
 }

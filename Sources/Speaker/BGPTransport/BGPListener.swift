@@ -4,11 +4,11 @@ import NIOCore
 import NIOPosix
 import NetworkAddresses
 
-/// The socket to which the peers of one VRF may connect, with the TCP MD5 keys of all that have one. It exists only while a
-/// peer needs it: other programs of the node may need the port, such as Calico's BIRD.
+/// The listening socket for the peers of one VRF, with their TCP MD5 keys. It exists only while a peer needs it,
+/// because other processes on the node, such as Calico's BIRD, may need the port.
 struct BGPListener {
   private(set) var channel: (any Channel)?
-  /// Why there is no socket. There is no second attempt: a program that restarts must find its port free.
+  /// Why listening failed. It is not retried, because a process that owns the port must find it free after a restart.
   var problem: String?
   private var keys: [TCPSignature.Peers: BGPPassword] = [:]
 
@@ -19,7 +19,7 @@ struct BGPListener {
     try setKeys(wanted)
   }
 
-  /// Updates the keys of the socket. A key that the kernel refuses does not affect others.
+  /// Updates the keys of the socket. If the kernel rejects a key, the other keys are still applied.
   mutating func setKeys(_ wanted: [TCPSignature.Peers: BGPPassword]) throws {
     guard let channel else {
       keys = wanted
@@ -50,9 +50,10 @@ struct BGPListener {
 }
 
 extension PeerSettings {
-  /// The addresses for which the listener needs the key. Nil without a key, or while the router's address is unknown.
+  /// Returns the addresses for which the listener needs the key, or nil if there is no key or the address is not yet
+  /// known.
   ///
-  /// - Parameter vrf: the index of the peer's VRF, where the listener has connections of several; else 0.
+  /// - Parameter vrf: The interface index of the peer's VRF if the listener serves several VRFs, and 0 otherwise.
   func signedPeers(
     _ links: [String: LinkRouterDiscovery.Link], vrf: Int32
   ) -> TCPSignature.Peers? {

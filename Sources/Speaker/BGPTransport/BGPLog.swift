@@ -1,7 +1,7 @@
 import BGP
 import Logging
 
-/// Logs the events of sessions, with the texts and event names that the documentation of MetalLB mentions.
+/// Logs session events, using the messages and event names that appear in the MetalLB documentation.
 struct BGPLog {
   private let logger: Logger
 
@@ -39,7 +39,9 @@ struct BGPLog {
     }
   }
 
-  /// - Parameter device: the VRF; nil for the node's own routing table.
+  /// Logs a failure to listen.
+  ///
+  /// - Parameter device: The VRF, or nil for the default VRF.
   func cannotListen(on device: String?, _ reason: String) {
     var facts: Logger.Metadata = [Key.reason: "\(reason)"]
     facts[Key.vrf] = device.map { "\($0)" }

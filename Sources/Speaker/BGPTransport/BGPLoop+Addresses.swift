@@ -4,7 +4,7 @@ import Logging
 import NIOCore
 import NetworkAddresses
 
-/// Follows the addresses of this node, from which the next hops of its routes are chosen.
+/// Tracking this node's addresses, from which next hops are selected.
 extension BGPLoop {
   /// Updates which addresses belong to this node.
   func setAddressMobility(_ mobility: AddressMobility) {
@@ -13,7 +13,7 @@ extension BGPLoop {
     chooseNextHops()
   }
 
-  /// Follows the interfaces until the calling task is cancelled.
+  /// Watches the interfaces until the calling task is canceled.
   func followAddresses(_ watch: InterfaceWatch) async {
     await withTaskGroup { [log] tasks in
       tasks.addTask {
@@ -27,7 +27,9 @@ extension BGPLoop {
     }
   }
 
-  /// - Parameter interfaces: the present interfaces; nil reads them.
+  /// Updates the next hops of all connections.
+  ///
+  /// - Parameter interfaces: The current interfaces, or nil to read them from the kernel.
   private func chooseNextHops(_ interfaces: [NetworkInterface]? = nil) {
     let open = connections.open
     guard !open.isEmpty, let interfaces = interfaces ?? (try? NetworkInterface.all()) else {
@@ -36,7 +38,9 @@ extension BGPLoop {
     for (id, channel) in open { chooseNextHops(of: id, channel, interfaces) }
   }
 
-  /// - Parameter interfaces: the present interfaces; nil reads them.
+  /// Updates the next hops of one connection.
+  ///
+  /// - Parameter interfaces: The current interfaces, or nil to read them from the kernel.
   func chooseNextHops(
     of id: ConnectionID, _ channel: any Channel, _ interfaces: [NetworkInterface]? = nil
   ) {

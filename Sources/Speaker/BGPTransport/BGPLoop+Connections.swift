@@ -5,12 +5,12 @@ import NIOPosix
 import NetworkAddresses
 
 extension BGPLoop {
-  /// The time in which a closed connection may deliver its last bytes.
+  /// How long a closing connection has to deliver its remaining bytes.
   private static let closingTime = TimeAmount.seconds(1)
 
   // MARK: Opening
 
-  /// Dials a peer, and reports the result to the core.
+  /// Connects to a peer and reports the result to the engine.
   func connect(_ id: ConnectionID, _ settings: PeerSettings) {
     let target: ConnectionTarget
     do {
@@ -19,10 +19,10 @@ extension BGPLoop {
       return tell { $0.closed(id, error, now: $1) }
     }
     ClientBootstrap(group: eventLoop)
-      // A change of routes is one small segment, which must not wait for an acknowledgement.
+      // A route change is a single small segment, which must not be delayed until an acknowledgment arrives.
       .channelOption(.tcpOption(.tcp_nodelay), value: 1)
       .channelInitializer { channel in
-        // Registered before it is connected, so that it can be closed.
+        // Register the channel before it connects, so that the attempt can be canceled.
         self.assumeIsolated { $0.connections.add(id, channel) }
         return target.prepare(channel).flatMapThrowing {
           let handler = ConnectionHandler(loop: self, connection: id)
@@ -51,7 +51,7 @@ extension BGPLoop {
     checkEnd()
   }
 
-  /// Takes a connection that a peer opened. Nil when no peer with this address may connect.
+  /// Accepts an incoming connection. Returns nil if no peer with this address is allowed to connect.
   func accept(_ channel: any Channel) -> ConnectionID? {
     guard let addresses = addresses(of: channel, nil) else { return nil }
     let interface = InterfaceAddresses.interface(of: addresses.local)
@@ -65,12 +65,12 @@ extension BGPLoop {
       connections.add(answer.connection, channel)
       connection = answer.connection
       let settings = engine.settings(of: answer.connection.peer)?.connection
-      // The device is that of the listener.
+      // The socket inherits its device from the listener.
       let options = TCPOptions(ttlSecurityHops: settings.flatMap { TCPOptions($0).ttlSecurityHops })
       try? channel.withDescriptor { try options.apply(to: $0) }
       return answer.actions
     }
-    // The next hops depend on the settings, which are known only now.
+    // The next hops depend on the peer's settings, which were not known until now.
     if let connection { chooseNextHops(of: connection, channel) }
     return connection
   }
@@ -84,8 +84,8 @@ extension BGPLoop {
     }
   }
 
-  /// Closes a connection after the pending bytes, and reads until the peer has closed it, too. The kernel resets a connection
-  /// that is closed with unread bytes, and the reset may overtake the NOTIFICATION.
+  /// Closes a connection after writing the pending bytes, and keeps reading until the peer also closes it. The kernel
+  /// resets a connection that is closed with unread data, and the reset could overtake the NOTIFICATION.
   func finish(_ id: ConnectionID) {
     guard let channel = connections.beginClosing(id) else { return }
     guard channel.isActive else { return channel.close(promise: nil) }
@@ -95,7 +95,7 @@ extension BGPLoop {
     eventLoop.scheduleTask(in: Self.closingTime) { channel.close(promise: nil) }
   }
 
-  // MARK: What the handler tells
+  // MARK: Channel handler events
 
   func read(_ bytes: [UInt8], on id: ConnectionID) {
     tell { $0.received(bytes, on: id, now: $1) }
@@ -112,7 +112,7 @@ final class ConnectionHandler: ChannelInboundHandler {
   typealias InboundIn = ByteBuffer
 
   private let loop: BGPLoop
-  /// Nil until a connection that a peer opened is accepted.
+  /// The connection's ID. For an incoming connection, it is nil until the engine accepts the connection.
   private var connection: ConnectionID?
 
   init(loop: BGPLoop, connection: ConnectionID? = nil) {

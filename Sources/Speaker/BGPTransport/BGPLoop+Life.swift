@@ -8,7 +8,7 @@ import NIOPosix
 import NetworkAddresses
 
 extension BGPLoop {
-  /// The interval between attempts to get the lock of another speaker.
+  /// The interval between attempts to acquire the lock while another speaker holds it.
   private static let lockInterval = TimeAmount.milliseconds(100)
 
   /// Starts the loop. It stays idle without peers.
@@ -17,10 +17,10 @@ extension BGPLoop {
     begin()
   }
 
-  /// Starts to connect once there are peers, and no other speaker of the network namespace has sessions.
+  /// Starts connecting once there are peers and no other speaker in the network namespace has sessions.
   ///
-  /// Two speakers with one address would end each other's sessions again and again: a router closes the old session when a
-  /// new connection arrives.
+  /// Two speakers with the same address would keep resetting each other's sessions, because a router closes the old
+  /// session when a new connection arrives.
   func begin() {
     guard let configuration, !isClosed, !hasEnded, !isLooking, !peers.isEmpty else { return }
     if let name = configuration.lockName {
@@ -48,7 +48,7 @@ extension BGPLoop {
     tell { $0.start(now: $1) }
   }
 
-  /// Releases the lock after the last peer is removed, for another speaker.
+  /// Releases the lock after the last peer is removed, so that another speaker can acquire it.
   func pause() {
     isLooking = false
     waiting?.cancel()
@@ -71,21 +71,21 @@ extension BGPLoop {
       listeners[device]?.close()
       listeners.removeValue(forKey: device)
     }
-    // The node's own routing table comes first: a listener on an interface that is no VRF would block its port.
+    // The default VRF comes first, because a listener bound to a non-VRF interface would block its port.
     let new = wanted.subtracting(listeners.keys).sorted { ($0 ?? "") < ($1 ?? "") }
     for device in new { listeners[device] = BGPListener() }
     updateKeys()
     for device in new { listen(on: device) }
   }
 
-  /// Tries once. The port may belong to a routing daemon that restarts, and that could not get it back.
+  /// Tries to listen, without retrying. The port may belong to a routing daemon that would lose it during a restart.
   private func listen(on device: String?, at host: String = "::") {
     guard let port = configuration?.listeningPort else { return }
     ServerBootstrap(group: eventLoop)
       .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
       .serverChannelInitializer { channel in
         channel.eventLoop.makeCompletedFuture {
-          // Pauses when the process has no descriptors left.
+          // Pauses accepting when the process runs out of file descriptors.
           try channel.pipeline.syncOperations.addHandler(AcceptBackoffHandler())
           try channel.withDescriptor { try TCPOptions(device: device).apply(to: $0) }
           // The keys are set before listening, so that no unsigned connection is accepted.
@@ -108,7 +108,7 @@ extension BGPLoop {
         self.assumeIsolated { loop in
           switch result {
           case .success(let channel):
-            // The last peer of the VRF may have gone meanwhile.
+            // The last peer in the VRF may have been removed in the meantime.
             if loop.listeners[device]?.channel !== channel { channel.close(promise: nil) }
           // A kernel without IPv6.
           case .failure(let error as IOError) where error.errnoCode == EAFNOSUPPORT && host == "::":
@@ -141,7 +141,7 @@ extension BGPLoop {
   private static let keyMessage: Logger.Message =
     "cannot accept connections from a password-protected BGP peer"
 
-  /// The passwords or neighbours changed.
+  /// Updates the TCP MD5 keys of the listeners after passwords or neighbors have changed.
   func updateKeys() {
     for device in listeners.keys {
       var keys: [TCPSignature.Peers: BGPPassword] = [:]
@@ -157,7 +157,7 @@ extension BGPLoop {
     }
   }
 
-  /// Follows the routers on unnumbered links until the calling task is cancelled.
+  /// Tracks the routers on unnumbered links until the calling task is canceled.
   func findRouters() async {
     await withTaskGroup { [discovery, log] tasks in
       tasks.addTask {

@@ -10,7 +10,7 @@ import Timekeeping
 package struct MonitoringStation: Sendable, Hashable {
   package var address: IPAddress
   package var port: UInt16
-  /// The name of this speaker at the station: that of the node.
+  /// The name under which this speaker appears at the station, which is the node name.
   package var systemName: String
   package var version: String
 
@@ -21,6 +21,8 @@ package struct MonitoringStation: Sendable, Hashable {
     self.version = version
   }
 
+  /// Parses the address of a station. Returns nil if it is invalid.
+  ///
   /// - Parameter text: `192.0.2.1:5000` or `[2001:db8::1]:5000`.
   package init?(_ text: String, systemName: String, version: String = "") {
     guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[text.index(after: colon)...])
@@ -32,23 +34,23 @@ package struct MonitoringStation: Sendable, Hashable {
   }
 }
 
-/// The connection to a monitoring station, and the sessions that it knows.
+/// The connection to a monitoring station, and the sessions that have been reported to it.
 struct MonitoringExport {
   let station: MonitoringStation
   var channel: (any Channel)?
-  /// By the name of the peer.
+  /// Keyed by peer name.
   var sessions: [String: MonitoredSession] = [:]
-  /// Bytes that the kernel has not taken.
+  /// The number of bytes that the kernel has not accepted yet.
   var unsentBytes = 0
   var failures = 0
 }
 
 /// Sends a copy of all announced routes to a monitoring station.
 ///
-/// Sessions never wait for the station. A station that reads too slowly loses its connection, and gets all routes again with
-/// the next one.
+/// Sessions never wait for the station. A station that reads too slowly is disconnected, and receives all routes again
+/// on the next connection.
 extension BGPLoop {
-  /// Enough for two full tables of a large cluster.
+  /// The maximum backlog in bytes, which is enough for two full tables of a large cluster.
   private static let monitoringLimit = 32 << 20
   private static let stationRetry = Backoff(initial: .seconds(1), cap: .seconds(60), jitter: 0.5)
 
@@ -120,7 +122,7 @@ extension BGPLoop {
     }
   }
 
-  /// The connection to the station ended.
+  /// Handles the loss of the connection to the station.
   func stationClosed(_ channel: any Channel) {
     guard monitoring?.channel === channel else { return }
     retryStation(nil)
@@ -136,7 +138,7 @@ extension BGPLoop {
     }
   }
 
-  // MARK: News
+  // MARK: Events
 
   /// Sends the station a copy of the UPDATEs for a peer.
   func tellStation(_ messages: [UInt8], on connection: ConnectionID) {
@@ -193,7 +195,7 @@ extension BGPLoop {
   }
 }
 
-/// Tells the loop when a station closes its connection. What a station sends is dropped.
+/// Notifies the loop when a station closes its connection. Data from the station is discarded.
 private final class StationHandler: ChannelInboundHandler {
   typealias InboundIn = ByteBuffer
 
@@ -214,7 +216,7 @@ private final class StationHandler: ChannelInboundHandler {
 }
 
 extension MonitoringMessage.Peer {
-  /// The same peer at this moment.
+  /// A copy of the header with the current time as its timestamp.
   fileprivate var now: Self {
     var copy = self
     copy.time = TimeSource.system.sinceEpoch

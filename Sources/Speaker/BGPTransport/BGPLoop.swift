@@ -20,7 +20,7 @@ actor BGPLoop {
   private var engine = BGPEngine()
   private var generator = SystemRandomNumberGenerator()
   private var timers: [BGPEngine.Timer: Scheduled<Void>] = [:]
-  /// Actions that wait for earlier ones.
+  /// Actions that are queued behind earlier actions.
   private var actions: [BGPEngine.Action] = []
   private var isPerforming = false
   private var reports: [PeerReport] = []
@@ -35,11 +35,11 @@ actor BGPLoop {
   var lock: NamespaceLock?
   /// The next attempt to get the lock.
   var waiting: Scheduled<Void>?
-  /// Whether the loop connects to peers: there are some, and this speaker has the lock.
+  /// Whether the loop connects to peers, which requires that peers exist and that this speaker holds the lock.
   var isLooking = false
-  /// By VRF; nil for the node's own routing table. None where the speaker only dials.
+  /// The listeners, keyed by VRF, with nil for the default VRF. A VRF has no listener unless a peer in it may connect.
   var listeners: [String?: BGPListener] = [:]
-  /// The kernel hands connections of all VRFs to the one listener (`net.ipv4.tcp_l3mdev_accept`).
+  /// Whether the kernel delivers connections from all VRFs to a single listener (`net.ipv4.tcp_l3mdev_accept`).
   var acceptsFromAllVRFs = false
   private(set) var peers: [PeerSettings] = []
   var mobility = AddressMobility()
@@ -49,7 +49,7 @@ actor BGPLoop {
   private(set) var isClosed = false
   var monitoring: MonitoringExport?
 
-  /// The age that counters may have. Events of sessions are published at once.
+  /// The maximum age of published counters. Session events are published immediately.
   private static let publishingInterval = TimeAmount.milliseconds(250)
 
   init(
@@ -64,9 +64,9 @@ actor BGPLoop {
     log = BGPLog(logger: logger)
   }
 
-  // MARK: Life
+  // MARK: Lifecycle
 
-  /// Ends all sessions. Returns when that is done, or the time is up.
+  /// Closes all sessions. Returns when they are closed or `duration` has elapsed.
   func end(_ ending: BGPShutdown, within duration: Duration) async {
     guard !isClosed else { return }
     // Connections need a moment to close.
@@ -133,7 +133,7 @@ actor BGPLoop {
     tell { $0.bfdChanged(peer: peer, to: change, now: $1) }
   }
 
-  /// This node's end of a connection; nil before it is established, and after its end.
+  /// Returns the addresses and settings of a connection, or nil if it is not yet connected or already closed.
   func end(of id: ConnectionID) -> (addresses: ConnectionAddresses, settings: PeerSettings)? {
     guard let addresses = engine.addresses(of: id), let settings = engine.settings(of: id.peer)
     else { return nil }
@@ -144,7 +144,7 @@ actor BGPLoop {
     engine.monitoredSession(of: peer)
   }
 
-  /// The peers with an Established session, and the UPDATEs that describe what each has from us.
+  /// Returns the Established sessions, each with the UPDATEs for the routes advertised on it.
   func monitoredRoutes() -> [(session: MonitoredSession, name: String, updates: [UInt8])] {
     engine.statuses.compactMap { peer in
       engine.monitoredSession(of: peer.name).map {
@@ -159,13 +159,13 @@ actor BGPLoop {
 
   var announcedRoutes: [String: [AnnouncedRoute]] { engine.announcedRoutes }
 
-  /// Passes an event to the core, and performs the resulting actions after earlier ones.
+  /// Passes an event to the engine and performs the resulting actions after any that are already queued.
   func tell(_ event: (inout BGPEngine, ContinuousClock.Instant) -> [BGPEngine.Action]) {
     guard !isClosed else { return }
     actions += event(&engine, .now)
     guard !isPerforming else { return }
     isPerforming = true
-    // An action may cause the next event.
+    // An action may trigger another event, which appends more actions.
     var next = 0
     while next < actions.count {
       perform(actions[next])
@@ -215,7 +215,7 @@ actor BGPLoop {
     }
   }
 
-  /// Reports events that the core does not know of.
+  /// Publishes events that do not originate in the engine.
   func report(_ news: [PeerReport]) {
     reports += news
     publish()

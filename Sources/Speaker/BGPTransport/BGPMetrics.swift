@@ -2,7 +2,7 @@ import BGP
 import CoreMetrics
 import LinuxNetwork
 
-/// The metrics of sessions, under the names that upstream has in native and in FRR mode. Used on the event loop.
+/// The session metrics, with the names that upstream uses in native and FRR mode. Use only on the event loop.
 struct BGPMetrics {
   private struct Series {
     /// The label `peer`: `ADDRESS:PORT`.
@@ -20,7 +20,7 @@ struct BGPMetrics {
     self.factory = factory
   }
 
-  /// Updates the series of all peers, and removes those of former ones.
+  /// Updates the series of all peers and deletes the series of removed peers.
   mutating func update(_ statuses: [PeerStatus]) {
     let names = Set(statuses.map(\.name))
     for name in peers.keys where !names.contains(name) { remove(name) }

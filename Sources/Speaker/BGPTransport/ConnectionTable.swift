@@ -5,7 +5,7 @@ import NIOCore
 struct ConnectionTable {
   private struct Entry {
     var channel: any Channel
-    /// Whether the core has closed it.
+    /// Whether the engine has closed the connection.
     var isClosing = false
   }
 
@@ -13,7 +13,7 @@ struct ConnectionTable {
 
   var isEmpty: Bool { entries.isEmpty }
 
-  /// Nil also while it is being closed.
+  /// The channel of a connection, or nil if the connection is unknown or is being closed.
   subscript(id: ConnectionID) -> (any Channel)? {
     entries[id].flatMap { $0.isClosing ? nil : $0.channel }
   }
@@ -32,7 +32,7 @@ struct ConnectionTable {
     return self[id]
   }
 
-  /// Removes a connection that ended. False when the core closed it, and need not be told.
+  /// Removes a closed connection. Returns false if the engine closed it and therefore does not need to be notified.
   mutating func remove(_ id: ConnectionID) -> Bool {
     entries.removeValue(forKey: id).map { !$0.isClosing } ?? false
   }

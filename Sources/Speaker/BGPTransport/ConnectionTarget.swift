@@ -6,7 +6,7 @@ import NIOCore
 import NIOPosix
 import NetworkAddresses
 
-/// The address to dial, and the socket options to set before.
+/// The address to connect to, and the socket options to set before connecting.
 struct ConnectionTarget: Sendable {
   let address: SocketAddress
   private let peer: IPAddress
@@ -40,7 +40,8 @@ struct ConnectionTarget: Sendable {
     }
   }
 
-  /// Sets the options of a socket: the device first, as an address may exist in its VRF only.
+  /// Sets the socket options and binds the source address. The device is set first, because the address may exist only
+  /// in its VRF.
   func prepare(_ channel: any Channel) -> EventLoopFuture<Void> {
     do {
       try channel.withDescriptor { descriptor in
@@ -67,7 +68,7 @@ extension TCPOptions {
 }
 
 extension Channel {
-  /// Lends the socket. Only on the event loop.
+  /// Calls `body` with the socket's file descriptor. Must be called on the event loop.
   func withDescriptor(_ body: (Int32) throws -> Void) throws {
     _ = try pipeline.syncOperations.withUnsafeTransportIfAvailable {
       (descriptor: NIOBSDSocket.Handle) in try body(descriptor)
@@ -82,7 +83,7 @@ extension SocketAddress {
     guard scope != 0, case .v6(let plain) = self else { return }
     var raw = plain.address
     withUnsafeMutableBytes(of: &raw) {
-      // The scope follows family, port, flow and address.
+      // In `sockaddr_in6`, the scope ID follows the family, port, flow info and address.
       $0.storeBytes(of: UInt32(truncatingIfNeeded: scope), toByteOffset: 24, as: UInt32.self)
     }
     self.init(raw)
@@ -90,7 +91,7 @@ extension SocketAddress {
 }
 
 extension SessionFailure.ConnectionError {
-  /// The error of an attempt to connect.
+  /// Converts the error from a connection attempt.
   init(_ error: any Error, _ settings: PeerSettings) {
     let code: Int32
     switch error {

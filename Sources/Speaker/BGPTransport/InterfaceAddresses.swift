@@ -3,14 +3,14 @@ import LinuxNetwork
 import NIOCore
 import NetworkAddresses
 
-/// Interfaces by their addresses and names.
+/// Looks up interfaces by address or name.
 enum InterfaceAddresses {
   /// The name of the interface that has an address; nil when there is none.
   static func interface(of address: IPAddress) -> String? {
     (try? System.enumerateDevices())?.first { $0.address?.ip == address }?.name
   }
 
-  /// The kernel's number for an interface; nil when there is none.
+  /// Returns the index of an interface, or nil if the interface does not exist.
   static func index(of name: String) -> Int? {
     (try? System.enumerateDevices())?.first { $0.name == name }?.interfaceIndex
   }
@@ -32,14 +32,14 @@ extension LocalAddress {
 }
 
 extension PeerLink {
-  /// Asks the kernel of the calling thread's network namespace.
+  /// Looks up the route to the peer in the calling thread's network namespace.
   ///
   /// - Parameter device: the VRF or interface that the connection has to use.
   init(
     from local: IPAddress, to remote: IPAddress, device: String?, _ interfaces: [NetworkInterface]
   ) {
     let own = interfaces.first { $0.addresses.contains { $0.address == local } }
-    // A link-local address belongs to the link of the session.
+    // A link-local peer is always on the same link as the session's local address.
     if !remote.isLinkLocal, let route = Self.route(from: local, to: remote, device, interfaces),
       let interface = interfaces.first(where: { $0.index == route.interface })
     {
@@ -61,7 +61,7 @@ extension PeerLink {
 }
 
 extension SocketAddress {
-  /// Also converts an IPv4-mapped address of an IPv6 socket (RFC 4291 §2.5.5.2).
+  /// The IP address. An IPv4-mapped address (RFC 4291 §2.5.5.2) is converted to IPv4.
   var ip: IPAddress? {
     // sockaddr_in: family, port, address; sockaddr_in6: family, port, flow, address.
     let place: Range<Int>
