@@ -2,11 +2,11 @@ import BGP
 import NetworkAddresses
 
 extension AnnouncementAttributes {
-  /// Lines of a route map's entry for one neighbour.
+  /// Returns the `set` lines of a route map entry for one neighbor.
   ///
   /// - Parameters:
-  ///   - asn: our AS number, as the neighbour sees it.
-  ///   - isInternal: whether the neighbour is in our AS. Only then the preference is sent, and our number is not in the path.
+  ///   - asn: The local ASN, as the neighbor sees it.
+  ///   - isInternal: Whether the session is iBGP. Local preference is set only for iBGP, and prepending only for eBGP.
   func frrLines(asn: UInt32, isInternal: Bool) -> [String] {
     var lines: [String] = []
     if isInternal, let localPref = isDraining ? 0 : localPref {
@@ -15,7 +15,7 @@ extension AnnouncementAttributes {
     if let metric = multiExitDiscriminator { lines.append(" set metric \(metric)") }
     let copies = isInternal ? 0 : asPathPrepend + (isDraining ? 1 : 0)
     if copies > 0 {
-      // The path is empty here: FRR prepends our number later.
+      // The path is still empty at this point, because FRR prepends the local ASN later.
       let path = Array(repeating: "\(asn)", count: copies).joined(separator: " ")
       lines.append(" set as-path prepend \(path)")
     }
@@ -35,7 +35,7 @@ extension AnnouncementAttributes {
         lines.append(" set extcommunity \(kind) \(texts.joined(separator: " "))")
       }
     }
-    // In megabits per second: one for each endpoint.
+    // The unit is Mbit/s, and each endpoint counts as 1 Mbit/s.
     if let linkBandwidth {
       lines.append(" set extcommunity bandwidth \(min(linkBandwidth, 25_600))")
     }
@@ -50,7 +50,7 @@ extension AnnouncementAttributes {
 }
 
 extension BGPCommunity {
-  /// In FRR's own spelling, as its tool takes another one for a change.
+  /// The standard community as FRR prints it. FRR's reload tool would treat any other spelling as a change.
   fileprivate var frrStandardText: String? {
     guard case .standard(let first, let second) = self else { return nil }
     let name = first == 65_535 ? Self.frrNames[second] : nil
@@ -62,7 +62,7 @@ extension BGPCommunity {
     return "\(first):\(second):\(third)"
   }
 
-  /// Of well-known communities, by their second number.
+  /// FRR's names for well-known communities, keyed by the low 16 bits.
   private static let frrNames: [UInt16: String] = [
     0: "graceful-shutdown", 1: "accept-own", 6: "llgr-stale", 7: "no-llgr", 666: "blackhole",
     65_281: "no-export", 65_282: "no-advertise", 65_283: "local-AS", 65_284: "no-peer",
@@ -70,7 +70,7 @@ extension BGPCommunity {
 }
 
 extension BGPExtendedCommunity {
-  /// The word for its kind, and its two numbers; nil for one that has no text.
+  /// FRR's keyword and value for the community, or nil if it has no textual form.
   fileprivate var frrText: (kind: String, value: String)? {
     let kind: String
     switch rawValue >> 48 & 0xFF {

@@ -1,7 +1,7 @@
 /// Brings up sessions that FRR 10.2 and 10.3 would never start.
 ///
-/// These releases hold a BGP session back until BFD is up. A router that accepts neighbours by a range starts BFD with the BGP
-/// session, so both sides wait for each other forever. The way out is to remove BFD until BGP is up:
+/// These releases delay a BGP session until BFD is up. A router that accepts dynamic neighbors from a range starts BFD
+/// only with the BGP session, so the two sides deadlock. The workaround is to remove BFD until BGP is up:
 ///
 /// ```
 ///            path down for 5 s                     session up, or 10 s over
@@ -16,7 +16,7 @@ package struct BFDStandoff: Sendable {
     case released(since: Int64)
   }
 
-  /// By VRF and name.
+  /// Keyed by VRF and neighbor name.
   private var phases: [[String]: Phase] = [:]
 
   package init() {}
@@ -29,11 +29,11 @@ package struct BFDStandoff: Sendable {
     return ["10.2", "10.3"].contains { number == $0 || number.hasPrefix("\($0).") }
   }
 
-  /// The next commands for bgpd, one list for each connection to it.
+  /// Returns the commands to send to bgpd next, as one list per connection.
   ///
   /// - Parameters:
-  ///   - text: the configuration that FRR holds.
-  ///   - now: in seconds.
+  ///   - text: FRR's current configuration.
+  ///   - now: The current time in seconds.
   package mutating func commands(
     for text: String, _ sessions: [FRRSessionState], now: Int64
   ) -> [[String]] {
@@ -75,11 +75,11 @@ package struct BFDStandoff: Sendable {
     var router: String
     var vrf: String
     var name: String
-    /// The lines of the configuration about BFD.
+    /// The neighbor's BFD configuration lines.
     var lines: [String] = []
   }
 
-  /// The neighbours whose paths BFD watches.
+  /// Returns the neighbors that have BFD enabled.
   private static func neighbors(in text: String) -> [Neighbor] {
     var neighbors: [Neighbor] = []
     var router = ""

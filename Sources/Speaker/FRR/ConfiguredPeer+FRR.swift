@@ -2,7 +2,7 @@ import ClusterConfiguration
 import NetworkAddresses
 
 extension ConfiguredPeer {
-  /// The prefix of the names of the neighbour's route maps in FRR: the address or interface, and the VRF.
+  /// The name prefix of the neighbor's route maps in FRR: the address or interface, followed by the VRF.
   var frrIdentifier: String { vrf.isEmpty ? frrName : "\(frrName)-\(vrf)" }
 
   /// The name in `neighbor` lines.
@@ -21,8 +21,8 @@ extension ConfiguredPeer {
     }
   }
 
-  /// The fault of a peer that FRR does not support, though other backends do. With it, FRR would refuse the whole file,
-  /// or misread a line.
+  /// The error if the peer has settings that other backends support but FRR does not. FRR would reject the whole file
+  /// or misinterpret a line.
   var frrFault: ConfigurationFault? { localASNFault ?? profileFault }
 
   private var localASNFault: ConfigurationFault? {
@@ -48,7 +48,7 @@ extension ConfiguredPeer {
     )
   }
 
-  /// The fault of a peer that FRR does not support together with others on one node.
+  /// Returns the error if FRR cannot run this peer on the same node as the other peers.
   func frrConflict(with others: [ConfiguredPeer]) -> ConfigurationFault? {
     for other in others where other.vrf == vrf {
       if other.endpoint == endpoint {
@@ -79,7 +79,7 @@ extension ConfiguredPeer {
 }
 
 extension String {
-  /// Whether FRR reads it as one word.
+  /// Whether FRR parses the string as a single token.
   fileprivate var isWord: Bool { !isEmpty && utf8.allSatisfy(\.isInWord) }
 }
 

@@ -1,11 +1,11 @@
 /// The daemons of FRR that MetalLB depends on.
 package enum FRRDaemons {
-  /// All of them have to run.
+  /// The daemons that must all be running.
   package static let needed: Set<String> = ["bfdd", "bgpd", "staticd", "watchfrr", "zebra"]
 
-  /// Those that do not run.
+  /// Returns the required daemons that are not running.
   ///
-  /// - Parameter answer: to `show daemons`: their names, separated by spaces.
+  /// - Parameter answer: The output of `show daemons`, a space-separated list of names.
   package static func missing(in answer: String) -> Set<String> {
     needed.subtracting(answer.split(whereSeparator: \.isWhitespace).map(String.init))
   }

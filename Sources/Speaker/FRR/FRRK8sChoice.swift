@@ -1,30 +1,30 @@
 package import MetalLBAPI
 
-/// Chooses the content of a node's `FRRConfiguration`, also while frr-k8s refuses the wanted one.
+/// Chooses the spec of a node's `FRRConfiguration`, and rolls back if frr-k8s rejects the desired spec.
 ///
-/// While any object for its node has a fault, frr-k8s keeps its present routes, but has none after a restart. So the last good
-/// content replaces one that turns out to be at fault.
+/// While any object for its node is invalid, frr-k8s keeps its current routes but has none after a restart. A spec that
+/// turns out to be invalid is therefore replaced with the last good spec.
 ///
 /// ```
-/// good ──wanted changes──▶ on trial ──5 s without a complaint──▶ good
-///                             │ complaint
-///                             ▼
-///                     the last good one ──the complaint stays──▶ another object is at fault: the wanted content stays
+/// good ──desired spec changes──▶ on trial ──5 s without an error──▶ good
+///                                    │ error
+///                                    ▼
+///                             last good spec ──error persists──▶ another object is invalid: restore the desired spec
 /// ```
 package struct FRRK8sChoice: Sendable {
   package typealias Spec = FRRConfiguration.Spec
 
-  /// The time in which frr-k8s may complain.
+  /// How long to wait for frr-k8s to report an error about a new spec.
   static let probation = Duration.seconds(5)
-  /// The time in which frr-k8s may withdraw a complaint.
+  /// How long to wait for frr-k8s to clear an error after a rollback.
   static let withdrawal = Duration.seconds(10)
-  /// The time after which faulty content is tried again: a missing Secret may exist now.
+  /// The delay before a rejected spec is retried, for example because a missing Secret may have been created.
   static let retrial = Duration.seconds(300)
 
   private struct Trial {
     var spec: Spec
     var start: ContinuousClock.Instant
-    /// Whether a complaint can only be about this content.
+    /// Whether an error can be attributed to this spec alone.
     var isDecisive: Bool
   }
 
@@ -40,10 +40,11 @@ package struct FRRK8sChoice: Sendable {
 
   package init() {}
 
+  /// Returns the spec to write, and the error that frr-k8s reported for `wanted`, if any.
+  ///
   /// - Parameters:
-  ///   - held: the present content of the object.
-  ///   - complaint: the complaint of frr-k8s about the objects of the node; nil when it accepts them.
-  /// - Returns: the content for the object, and the complaint about `wanted`.
+  ///   - held: The object's current spec.
+  ///   - complaint: The error that frr-k8s reports for the node's objects, or nil if it accepts them.
   package mutating func choose(
     _ wanted: Spec, held: Spec?, complaint: String?, now: ContinuousClock.Instant
   ) -> (spec: Spec, complaint: String?) {
@@ -54,7 +55,7 @@ package struct FRRK8sChoice: Sendable {
     }
     if let fault, let good, fault.spec == wanted {
       if let complaint, now - fault.time >= Self.withdrawal {
-        // The complaint stayed without the wanted content, so another object is at fault.
+        // The error persisted after the rollback, so another object is causing it.
         self.fault = nil
         trial = Trial(spec: wanted, start: now, isDecisive: false)
         return (wanted, complaint)

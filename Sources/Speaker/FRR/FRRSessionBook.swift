@@ -2,9 +2,9 @@ package import BGP
 package import ClusterConfiguration
 import NetworkAddresses
 
-/// Follows the sessions that FRR holds for a speaker, from one report to the next.
+/// Tracks the sessions that FRR runs for a speaker, and derives events from successive reports.
 package struct FRRSessionBook: Sendable {
-  /// The time for which a peer may fail to come up before an event reports it.
+  /// How long a session may fail to come up before an event is reported.
   package static let reportDelay = Duration.seconds(10)
 
   fileprivate struct Entry {
@@ -18,14 +18,15 @@ package struct FRRSessionBook: Sendable {
 
   package init() {}
 
-  /// The peers that FRR knows, sorted by name.
+  /// The peers that are configured in FRR, sorted by name.
   package var peers: [PeerStatus] {
     entries.values.map(\.status).sorted { $0.name < $1.name }
   }
 
-  /// - Parameters:
-  ///   - sinceEpoch: the wall clock at `now`, counted from 1970.
-  /// - Returns: the events since the last call.
+  /// Records the latest session states.
+  ///
+  /// - Parameter sinceEpoch: The wall-clock time at `now`, measured from the Unix epoch.
+  /// - Returns: The events since the last call.
   package mutating func update(
     _ sessions: [FRRSessionState], of peers: [ConfiguredPeer], now: ContinuousClock.Instant,
     sinceEpoch: Duration
@@ -54,7 +55,7 @@ extension FRRSessionBook.Entry {
   ) {
     let state = SessionState(rawValue: session.state) ?? .idle
     establishedAt = session.establishedAt
-    // FRR computes the time from an age, which may be a second off.
+    // FRR derives this time from the session's uptime, so it can be off by a second.
     if let known = before?.establishedAt, let new = establishedAt, abs(known - new) <= 2 {
       establishedAt = known
     }
@@ -62,13 +63,13 @@ extension FRRSessionBook.Entry {
     let age = session.establishedAt.map { max(.zero, sinceEpoch - .seconds($0)) } ?? .zero
     status = PeerStatus(
       name: peer.name, port: peer.port, state: state,
-      // The time must stay the same, as users see it.
+      // Keep the time stable, because it is visible to users.
       since: isSame ? before?.status.since ?? now : now - age)
     status.isCounted = false
     if case .address(let address) = peer.endpoint { status.address = address }
     status.isPathUp = session.isPathUp
     status.lastFailure = session.lastReset.map { SessionFailure(frr: $0) }
-    // FRR still reports why it waited before the first session.
+    // FRR keeps reporting the reason why it had to wait before the first session.
     if state == .established, case .notConnected = status.lastFailure { status.lastFailure = nil }
     if state != .established {
       status.failingSince = before?.status.failingSince ?? now
@@ -76,7 +77,8 @@ extension FRRSessionBook.Entry {
     told = before?.told
   }
 
-  /// The event of a change since the last report. Sessions that are up at the first report cause none.
+  /// Returns the event for the change since the last report. A session that is already up in the first report yields
+  /// only `synchronized`.
   fileprivate mutating func news(
     since before: Self?, now: ContinuousClock.Instant
   ) -> PeerReport.Event? {
@@ -86,7 +88,7 @@ extension FRRSessionBook.Entry {
       guard let before else { return .synchronized }
       let isSame =
         before.status.state == .established && before.establishedAt == establishedAt
-      // BFD comes up some time after the session, which is not reported as an event of its own.
+      // BFD comes up some time after the BGP session, and has no event type of its own.
       let isNewPath = before.status.isPathUp != status.isPathUp
       return isSame ? isNewPath ? .synchronized : nil : .established(nil)
     }

@@ -1,19 +1,19 @@
 package import MetalLBAPI
 import NetworkAddresses
 
-/// The state of one session of FRR, from the reloader beside FRR or from frr-k8s.
+/// The state of one FRR session, as reported by the reloader sidecar or by frr-k8s.
 package struct FRRSessionState: Codable, Sendable, Hashable {
   /// The address, or the interface of an unnumbered session.
   package var neighbor: String
-  /// Empty for the default one.
+  /// The VRF, or an empty string for the default VRF.
   package var vrf: String
   /// A state of RFC 4271 §8.2.2.
   package var state: String
-  /// Seconds since 1970; nil without a session, and where it is unknown.
+  /// When the session was established, in seconds since the Unix epoch. Nil if it is down or the time is unknown.
   package var establishedAt: Int64?
-  /// Why there is no session, or why the last one ended, in FRR's words.
+  /// FRR's description of why the session is down or why it was last reset.
   package var lastReset: String?
-  /// Nil where BFD does not watch the path.
+  /// Whether BFD reports the path as up, or nil if BFD is not enabled.
   package var isPathUp: Bool?
 
   package init(neighbor: String, vrf: String = "", state: String) {
@@ -22,12 +22,12 @@ package struct FRRSessionState: Codable, Sendable, Hashable {
     self.state = state
   }
 
-  /// Nil for an object without a status.
+  /// Converts an frr-k8s object. Returns nil if the object has no status.
   package init?(_ object: BGPSessionState) {
     guard let status = object.status, let peer = status.peer, let state = status.bgpStatus else {
       return nil
     }
-    // frr-k8s writes an IPv6 address like a label value: in full, with dashes.
+    // frr-k8s formats an IPv6 address as a label value: fully expanded, with dashes instead of colons.
     let address = IPAddress(peer.replacing("-", with: ":"))
     self.init(neighbor: address.map { "\($0)" } ?? peer, vrf: status.vrf ?? "", state: state)
     switch status.bfdStatus?.lowercased() {
@@ -39,7 +39,7 @@ package struct FRRSessionState: Codable, Sendable, Hashable {
 }
 
 extension FRRSessions {
-  /// The states for a speaker, in a fixed order.
+  /// The session states to report to a speaker, sorted by VRF and neighbor.
   package var states: [FRRSessionState] {
     let paths = Dictionary(bfd.map { ([$0.peer, $0.vrf], $0.isUp) }) { first, _ in first }
     return bgp.map { session in

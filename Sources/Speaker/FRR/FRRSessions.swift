@@ -6,20 +6,20 @@ package struct FRRSessions: Sendable, Hashable {
     /// `ADDRESS:PORT`, or the name of an interface.
     package var peer: String
     package var vrf: String
-    /// As it stands in the configuration: an address, or an interface.
+    /// The neighbor as it appears in the configuration: an address or an interface.
     package var neighbor: String
-    /// The neighbour's, once it is known.
+    /// The neighbor's address, once it is known.
     package var address: String?
     /// A state of RFC 4271 §8.2.2.
     package var state: String
-    /// Seconds since 1970.
+    /// When the session was established, in seconds since the Unix epoch.
     package var establishedAt: Int64?
     /// Why there is no session, or why the last one ended.
     package var lastReset: String?
     package var isUp: Bool { state == "Established" }
-    /// Prefixes announced to the peer, of all families.
+    /// The number of prefixes advertised to the peer, across all families.
     package var announcedPrefixes: Int64
-    /// By the names of the series, without their prefix.
+    /// The message counters, keyed by metric name without the prefix.
     package var messages: [String: Int64]
   }
 
@@ -27,7 +27,7 @@ package struct FRRSessions: Sendable, Hashable {
     package var peer: String
     package var vrf: String
     package var isUp: Bool
-    /// By the names of the series, without their prefix.
+    /// The counters, keyed by metric name without the prefix.
     package var counters: [String: Int64]
   }
 
@@ -38,7 +38,7 @@ package struct FRRSessions: Sendable, Hashable {
   package static let bfdCommand = "show bfd peers json"
   package static let bfdCountersCommand = "show bfd peers counters json"
 
-  /// Reads the answers to the three commands; an empty one counts as no session.
+  /// Parses the output of the three commands. Empty output means that there are no sessions.
   package init(bgp: String, bfd: String, bfdCounters: String) throws {
     self.bgp = try Self.document(bgp).map(Self.bgpSessions) ?? []
     let counters = try Self.document(bfdCounters)?.arrayValue ?? []
@@ -89,7 +89,7 @@ package struct FRRSessions: Sendable, Hashable {
     return notification.map { "\(reset): \($0)" } ?? reset
   }
 
-  /// The names of series, and FRR's of the counters.
+  /// Maps metric names to FRR's counter names.
   private static let messageSeries = [
     "opens_sent": "opensSent", "opens_received": "opensRecv",
     "notifications_sent": "notificationsSent", "updates_total": "updatesSent",

@@ -6,17 +6,18 @@ import NetworkAddresses
 
 /// Where frr-k8s finds the passwords of sessions.
 package enum FRRK8sPasswords: Sendable, Hashable {
-  /// In Secrets of this namespace, its own.
+  /// In Secrets in the given namespace, which is the namespace of frr-k8s.
   case secrets(namespace: String)
-  /// In the object itself, as frr-k8s reads only Secrets of its own namespace.
+  /// Inline in the object, because frr-k8s reads Secrets only from its own namespace.
   case written
 }
 
 extension IntegratedConfiguration {
-  /// The configuration as an object for frr-k8s. It leaves out all that frr-k8s refuses, as one fault would block all objects
-  /// of the node.
+  /// Returns the configuration as an frr-k8s spec. Anything that frr-k8s would reject is omitted, because a single
+  /// error blocks all objects for the node.
   ///
-  /// - Parameter hostname: the value of the Node's label `kubernetes.io/hostname`, which need not be its name.
+  /// - Parameter hostname: The value of the Node's `kubernetes.io/hostname` label, which may differ from the Node's
+  ///   name.
   package func frrK8sSpec(
     hostname: String, passwords: FRRK8sPasswords
   ) -> FRRConfiguration.Spec {
@@ -44,7 +45,8 @@ extension Router {
 }
 
 extension Router.Neighbor {
-  /// Only the session's families: frr-k8s refuses the whole object because of a prefix of another one.
+  /// Returns the routes to advertise, limited to the session's families. A prefix of another family would make frr-k8s
+  /// reject the whole object.
   fileprivate func advertise(_ routes: [Router.Route]) -> FRRConfiguration.Advertise {
     let attributes = Dictionary(uniqueKeysWithValues: filters.map { ($0.mark, $0.attributes) })
     let families = peer.families
@@ -79,7 +81,7 @@ extension Router.Neighbor {
 }
 
 extension ConfiguredPeer {
-  /// The fault of a peer that frr-k8s refuses, though FRR would accept it.
+  /// The error if the peer has settings that FRR accepts but frr-k8s rejects.
   var frrK8sFault: ConfigurationFault? {
     if port > 16_384 {
       return ConfigurationFault(

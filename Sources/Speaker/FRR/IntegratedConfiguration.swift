@@ -10,19 +10,20 @@ package import NetworkAddresses
 /// extras ─────────────────┘        problems: what FRR does not support
 /// ```
 ///
-/// Each route is marked with the number of its ``RouteClass``, and each neighbour's outgoing route map sets the attributes of
-/// each class. So a change of an address is one line for FRR, and in force at once. Prefix lists would be slower: with a
-/// thousand Services, FRR takes a second per line, and applies changes after a timer.
+/// Each route is tagged with the number of its ``RouteClass``, and each neighbor's outbound route map sets the
+/// attributes for each class. Changing an address is therefore a one-line change that takes effect immediately. Prefix
+/// lists would be slower: with a thousand Services, FRR needs a second per line and applies changes only after a timer
+/// expires.
 package struct IntegratedConfiguration: Sendable, Hashable {
   package enum LogLevel: String, Sendable, Hashable, CaseIterable {
     case debugging, informational, warnings, errors, emergencies
   }
 
-  /// The program that accepts the configuration.
+  /// The component that consumes the configuration.
   package enum Keeper: Sendable, Hashable {
     /// FRR in the speaker's Pod.
     case frr
-    /// frr-k8s, which supports a little less.
+    /// frr-k8s, which supports slightly fewer features.
     case frrK8s
   }
 
@@ -32,15 +33,17 @@ package struct IntegratedConfiguration: Sendable, Hashable {
   let routers: [Router]
   /// Sorted by name.
   let bfdProfiles: [ConfiguredBFDProfile]
-  /// Lines that a user adds, as they are.
+  /// Extra configuration from the user, included verbatim.
   let extras: String
   /// The peers that are left out, with the reason.
   package let problems: [ConfigurationProblem]
 
+  /// Builds the configuration for a node.
+  ///
   /// - Parameters:
-  ///   - peers: the peers of this node, by rank: the first one is kept when FRR does not support two together.
-  ///   - identifier: the BGP identifier for VRFs whose peers name none; nil leaves the choice to FRR.
-  ///   - announcements: of this node, in any order.
+  ///   - peers: The node's peers in order of precedence. If two peers conflict in FRR, the first is kept.
+  ///   - identifier: The router ID for VRFs whose peers do not specify one. If nil, FRR chooses the ID.
+  ///   - announcements: The node's announcements, in any order.
   package init(
     hostname: String, logLevel: LogLevel = .informational, peers: [ConfiguredPeer],
     identifier: IPv4Address? = nil, announcements: [RouteAnnouncement], extras: String = "",
@@ -72,7 +75,7 @@ package struct IntegratedConfiguration: Sendable, Hashable {
     bfdProfiles = Dictionary(profiles) { first, _ in first }.values.sorted { $0.name < $1.name }
   }
 
-  /// Each prefix once.
+  /// Returns one entry per distinct prefix, sorted by prefix.
   private static func routes(
     _ announcements: [RouteAnnouncement]
   ) -> [(prefix: CIDRBlock, routeClass: RouteClass)] {
@@ -93,7 +96,7 @@ struct Router: Sendable, Hashable {
     var mark: Int
   }
 
-  /// The filter of a neighbour for routes with a mark.
+  /// The attributes that a neighbor's outbound route map sets on routes with a given mark.
   struct Filter: Sendable, Hashable {
     var mark: Int
     var attributes: AnnouncementAttributes
@@ -105,13 +108,13 @@ struct Router: Sendable, Hashable {
     var filters: [Filter]
   }
 
-  /// Empty for the default one.
+  /// The VRF, or an empty string for the default VRF.
   let vrf: String
   let asn: UInt32
   let id: IPv4Address?
   /// Sorted by identifier.
   let neighbors: [Neighbor]
-  /// The routes that some neighbour gets, sorted by prefix.
+  /// The routes that are advertised to at least one neighbor, sorted by prefix.
   let routes: [Route]
 
   init(
@@ -135,6 +138,6 @@ struct Router: Sendable, Hashable {
     }
   }
 
-  /// Marks of its routes.
+  /// The marks that this router's routes use.
   var marks: Set<Int> { Set(routes.map(\.mark)) }
 }
