@@ -4,14 +4,14 @@ internal import Glibc
 
 /// A connection to one of FRR's daemons, over the socket that `vtysh` uses.
 ///
-/// `vtysh` takes 100 ms to start; an answer over this socket takes less than 0.1 ms. A command ends with a zero byte. Its
-/// answer is text, three zero bytes, and a byte that is zero for success.
+/// `vtysh` takes 100 ms to start, whereas a response over this socket takes less than 0.1 ms. A command is terminated
+/// by a NUL byte. The response consists of text, three NUL bytes, and a status byte that is zero on success.
 struct DaemonSocket: Sendable {
-  /// The time that a daemon may take for one command, in seconds.
+  /// The timeout for one command, in seconds.
   private static let timeout = 5
-  /// The most that one command prints.
+  /// The maximum output of one command, in bytes.
   private static let limit = 64 << 20
-  /// Blocks while it waits for answers, instead of a thread of Swift's pool.
+  /// The queue for blocking I/O, which keeps it off Swift's cooperative thread pool.
   private static let queue = DispatchQueue(label: "metallb.frr")
 
   let path: String
@@ -19,9 +19,9 @@ struct DaemonSocket: Sendable {
   /// - Parameter directory: the directory of the daemons' sockets.
   init(_ daemon: String, in directory: String) { path = "\(directory)/\(daemon).vty" }
 
-  /// The output of the last command.
+  /// Runs commands in order and returns the output of the last command.
   ///
-  /// - Throws: ``VTYShellError`` at the first command that the daemon refuses. Earlier ones are in force.
+  /// - Throws: ``VTYShellError`` for the first command that the daemon rejects. Earlier commands remain in effect.
   @discardableResult
   func run(_ commands: [String]) async throws -> String {
     try await withCheckedThrowingContinuation { continuation in

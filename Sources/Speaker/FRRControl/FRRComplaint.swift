@@ -1,9 +1,9 @@
-/// FRR's tool could not apply a configuration.
+/// An error indicating that FRR's reload tool could not apply a configuration.
 package struct FRRComplaint: Error, Hashable, CustomStringConvertible {
   /// The reason in FRR's output, without passwords.
   package let description: String
 
-  /// No daemon of FRR answers, so none has refused the configuration.
+  /// The message for when no FRR daemon responds, which means that the configuration was not actually rejected.
   static let notRunning = "FRR is not running: check the logs of the frr container"
 
   package init(output: String) {
@@ -11,7 +11,7 @@ package struct FRRComplaint: Error, Hashable, CustomStringConvertible {
       description = Self.notRunning
       return
     }
-    // Colours of terminals.
+    // Strip ANSI color codes.
     let plain = output.replacing(/\u{1B}\[[0-9;]*m/, with: "")
     let lines = plain.withoutPasswords.split(separator: "\n").map { String($0) }
       .withoutTraceback
@@ -24,13 +24,13 @@ package struct FRRComplaint: Error, Hashable, CustomStringConvertible {
 }
 
 extension [String] {
-  /// The output without the stack of a Python error.
+  /// The output lines without the stack frames of a Python traceback.
   fileprivate var withoutTraceback: [String] {
     guard let start = firstIndex(where: { $0.hasPrefix("Traceback (most recent call last)") })
     else {
       return self
     }
-    // The lines of the stack are indented. The error follows, after the name of its type.
+    // Stack frames are indented. The error message follows them, prefixed with the exception type.
     let errors = self[start...].dropFirst().filter { $0.first?.isWhitespace == false }
       .map { $0.replacing(#/^[\w.]+(Error|Exception): /#, with: "") }
     return self[..<start] + errors

@@ -2,15 +2,17 @@ internal import CoreMetrics
 internal import FRR
 internal import PrometheusMetrics
 
-/// The metrics of `frr-metrics`: the sessions of FRR for Prometheus, and whether all of its daemons run.
+/// Implements `frr-metrics`: exports FRR's sessions to Prometheus and checks that all required daemons are running.
 ///
-/// Each page is a new query of FRR, so it is never older than the sessions.
+/// Every scrape queries FRR again, so the metrics are never stale.
 package struct FRRExporter: Sendable {
   private let shell: VTYShell
 
   package init(shell: VTYShell) { self.shell = shell }
 
-  /// - Throws: the error that kept FRR from answering.
+  /// Returns the metrics in the Prometheus text format.
+  ///
+  /// - Throws: An error if FRR cannot be queried.
   package func page() async throws -> String {
     let sessions = try await FRRSessions(
       bgp: shell.run(FRRSessions.bgpCommand), bfd: shell.run(FRRSessions.bfdCommand),
@@ -18,7 +20,7 @@ package struct FRRExporter: Sendable {
     return Self.page(sessions)
   }
 
-  /// Daemons that do not run.
+  /// Returns the required daemons that are not running.
   package func missingDaemons() async throws -> Set<String> {
     FRRDaemons.missing(in: try await shell.run("show daemons"))
   }

@@ -2,14 +2,14 @@ internal import ErrorText
 internal import FoundationEssentials
 internal import Glibc
 
-/// Passes configurations from the speaker to FRR: it writes a file, signals the reloader beside FRR, and reads the reloader's
-/// result. The reloader may be ours or upstream's.
+/// Passes configurations from the speaker to FRR. It writes a file, signals the reloader sidecar, and reads the
+/// reloader's result. It works with both our reloader and upstream's.
 package struct FRRHandover: Sendable {
   package enum Outcome: Sendable, Hashable {
     case applied
-    /// FRR keeps its previous configuration. The text names the line at fault if the reloader does.
+    /// FRR keeps its previous configuration. The text includes the invalid line if the reloader reports it.
     case refused(String)
-    /// The configuration was not read: FRR or the reloader does not run.
+    /// The configuration was not read, because FRR or the reloader is not running.
     case unheard(String)
   }
 
@@ -17,12 +17,13 @@ package struct FRRHandover: Sendable {
   /// The directory of the configuration and of the reloader's files.
   package let directory: String
   private let pidFile: String
-  /// The time-out for an answer. FRR's own tool takes a second for a small change, and longer for many lines.
+  /// How long to wait for the result. FRR's reload tool takes a second for a small change, and longer for a large
+  /// change.
   private let timeout: Duration
 
   /// - Parameters:
-  ///   - configuration: the file that the reloader reads. Its answers are in the same directory.
-  ///   - pidFile: the file with the number of the process to signal.
+  ///   - configuration: The file that the reloader reads. The reloader writes its results to the same directory.
+  ///   - pidFile: The file that contains the PID of the process to signal.
   package init(
     configuration: String = "/etc/frr_reloader/frr.conf",
     pidFile: String = "/etc/frr_reloader/reloader.pid", timeout: Duration = .seconds(60)
@@ -34,7 +35,8 @@ package struct FRRHandover: Sendable {
     self.timeout = timeout
   }
 
-  /// Returns once the reloader has answered. Only one call at a time: an answer does not name its configuration.
+  /// Hands over a configuration and waits for the reloader's result. Calls must not overlap, because a result does not
+  /// identify its configuration.
   package func hand(over text: String) async throws(CancellationError) -> Outcome {
     let before = FileStamp(directory + "/.status")
     do {
@@ -48,7 +50,7 @@ package struct FRRHandover: Sendable {
       if FileStamp(directory + "/.status") != before {
         return outcome
       }
-      // inotify would need a thread.
+      // Poll, because inotify would need a thread.
       let isYoung = ContinuousClock.now - start < .seconds(2)
       guard (try? await Task.sleep(for: .milliseconds(isYoung ? 5 : 100))) != nil else {
         throw CancellationError()
@@ -70,7 +72,7 @@ package struct FRRHandover: Sendable {
     guard let text = try? String(contentsOf: URL(filePath: pidFile), encoding: .utf8),
       let id = Int32(text.filter { !$0.isWhitespace }), id > 1
     else { throw NoReloader() }
-    // The file may be left over from a killed reloader, and its number may belong to another process now.
+    // The file may be left over from a killed reloader, and the PID may now belong to another process.
     let command = try? Data(contentsOf: URL(filePath: "/proc/\(id)/cmdline"))
     guard let command, String(decoding: command, as: UTF8.self).contains("frr-reload"),
       kill(id, SIGHUP) == 0

@@ -3,15 +3,15 @@ internal import FRR
 internal import FoundationEssentials
 internal import Subprocess
 
-/// Applies the configurations that a speaker writes to FRR, and writes the result into files for the speaker.
+/// Applies the configurations written by the speaker to FRR, and writes the result to files that the speaker reads.
 ///
 /// ```
-/// frr.conf ──▶ differs in routes alone ──▶ a few lines for bgpd
-///         ├──▶ and in what they say ─────▶ a few lines for vtysh
-///         └──▶ anything else ──▶ vtysh knows all commands ──▶ FRR's own tool
+/// frr.conf ──▶ only routes changed ────────────▶ a few commands to bgpd
+///         ├──▶ routes and route maps changed ──▶ a few commands to vtysh
+///         └──▶ anything else ──▶ syntax check with vtysh ──▶ FRR's reload tool
 /// ```
 ///
-/// After a refusal, the previous configuration is restored.
+/// If FRR rejects a configuration, the previous configuration is restored.
 package struct FRRReload: Sendable {
   /// The directory that is shared with the speaker's container.
   package let directory: String
@@ -19,15 +19,16 @@ package struct FRRReload: Sendable {
   package let startupFile: String
   private let shell: VTYShell
   private let bgpd: DaemonSocket
-  /// FRR's own tool, which applies a whole file.
+  /// The command for FRR's reload tool, which applies a complete file.
   private let tool: [String]
-  /// The text of FRR's present configuration, if known.
+  /// The text of FRR's current configuration, if known.
   private var held: String?
 
   /// - Parameters:
-  ///   - startupFile: the configuration with which FRR starts. A new reloader takes it as the present one.
-  ///   - sockets: the directory of the daemons' sockets.
-  ///   - tool: FRR's own, with options such as `--vty_socket DIRECTORY`.
+  ///   - startupFile: The configuration that FRR starts with. A new reloader assumes that it is the current
+  ///     configuration.
+  ///   - sockets: The directory that contains the daemons' sockets.
+  ///   - tool: The command for FRR's reload tool, with options such as `--vty_socket DIRECTORY`.
   package init(
     directory: String, startupFile: String = "/etc/frr/frr.conf",
     sockets: String = "/var/run/frr", shell: VTYShell = VTYShell(),
@@ -42,22 +43,24 @@ package struct FRRReload: Sendable {
   }
 
   package var configuration: String { directory + "/frr.conf" }
-  /// The process to send SIGHUP to.
+  /// The file that contains the PID to send SIGHUP to.
   package var pidFile: String { directory + "/reloader.pid" }
-  /// `SECONDS success` or `SECONDS failure`, without a line end; the seconds are those since 1970.
+  /// The file that contains `SECONDS success` or `SECONDS failure` without a newline, where `SECONDS` is the Unix time.
   package var statusFile: String { directory + "/.status" }
-  /// The file with the reason of the last refusal, without passwords; empty after a success.
+  /// The file that contains the reason for the last rejection, with passwords redacted. It is empty after a success.
   package var problemFile: String { directory + "/.problem" }
 
   package enum Outcome: Sendable, Hashable {
     case applied
-    /// The text names the line at fault, without passwords.
+    /// The configuration was rejected. The text includes the invalid line, with passwords redacted.
     case refused(String)
 
     package var isSuccess: Bool { self == .applied }
   }
 
-  /// - Parameter now: seconds since 1970.
+  /// Applies the current configuration file and writes the result files.
+  ///
+  /// - Parameter now: The current time in seconds since the Unix epoch.
   package mutating func run(now: Int64) async throws -> Outcome {
     var outcome = Outcome.applied
     do {
@@ -89,14 +92,14 @@ package struct FRRReload: Sendable {
     try PrivateFile.write(text, to: startupFile)
   }
 
-  /// False when FRR did not accept all of them, as after the restart of a daemon.
+  /// Applies route changes. Returns false if FRR did not accept all of them, for example after a daemon restarted.
   private func hasApplied(_ changes: RouteChanges, leadingTo text: String) async -> Bool {
     guard !changes.commands.isEmpty else { return true }
     let file = directory + "/.changes"
     do {
-      // This comes first, so that a daemon that restarts now reads the new text.
+      // Write the startup file first, so that a daemon that restarts now reads the new configuration.
       try PrivateFile.write(text, to: startupFile)
-      // Route maps concern several daemons, which only vtysh knows.
+      // Route maps affect several daemons, and only vtysh can dispatch a command to all of them.
       if !changes.hasRouteMaps,
         (try? await bgpd.run(["enable", "configure terminal"] + changes.commands + ["end"])) != nil
       {
@@ -110,7 +113,7 @@ package struct FRRReload: Sendable {
     }
   }
 
-  /// Applies the previous configuration again, as parts of a refused one may be in force.
+  /// Reapplies the previous configuration, because a rejected configuration may have been partially applied.
   private func restore() async throws {
     guard let held else { return }
     try await reload(held)
@@ -127,8 +130,8 @@ package struct FRRReload: Sendable {
     throw FRRComplaint(output: result.standardOutput + result.standardError)
   }
 
-  /// Lines that keep FRR's tool from turning on forwarding. A node that forwards IPv6 ignores the default route of router
-  /// advertisements.
+  /// Returns lines that keep FRR's reload tool from enabling forwarding. A node that forwards IPv6 ignores the default
+  /// route from router advertisements.
   private func forwarding() async -> String {
     let running = (try? await shell.run("show running-config")) ?? ""
     return running.split(separator: "\n")
@@ -140,7 +143,7 @@ package struct FRRReload: Sendable {
     try String(contentsOf: URL(filePath: path), encoding: .utf8)
   }
 
-  /// Replaces a file without secrets in one step.
+  /// Atomically replaces a file that contains no secrets.
   package func write(_ text: String, to path: String) throws {
     try Data(text.utf8).write(to: URL(filePath: path), options: .atomic)
   }

@@ -2,10 +2,10 @@ package import FRR
 internal import FoundationEssentials
 internal import KubernetesAPI
 
-/// The file with the states of FRR's sessions, from the reloader for the speaker. The speaker's container has neither FRR's
-/// sockets nor its programs.
+/// The file through which the reloader reports FRR's session states to the speaker. The speaker's container has neither
+/// FRR's sockets nor its binaries.
 package struct FRRSessionReport: Sendable {
-  /// The longest interval between writes: an older file means that the reloader has stopped.
+  /// The maximum interval between writes, in seconds. A much older file means that the reloader has stopped.
   private static let interval: Int64 = 5
 
   private let path: String
@@ -31,9 +31,9 @@ package struct FRRSessionReport: Sendable {
     bfd = DaemonSocket("bfdd", in: sockets)
   }
 
-  /// Queries FRR, and writes changes. Called by the reloader.
+  /// Queries FRR and updates the file. Called by the reloader.
   ///
-  /// - Parameter now: seconds since 1970.
+  /// - Parameter now: The current time in seconds since the Unix epoch.
   package mutating func refresh(now: Int64) async throws {
     // FRR may run without bfdd.
     let paths = (try? await bfd.run(["enable", FRRSessions.bfdCommand])) ?? ""
@@ -59,7 +59,7 @@ package struct FRRSessionReport: Sendable {
     }
   }
 
-  /// The last report of the reloader. Nil when it is old or missing. Called by the speaker.
+  /// Returns the reloader's latest report, or nil if it is stale or missing. Called by the speaker.
   package static func read(
     from directory: String, now: Int64
   ) -> [FRRSessionState]? {

@@ -1,9 +1,9 @@
 internal import Glibc
 
-/// Identifies one write of a file: it differs after the next write, even with the same contents.
+/// Identifies one version of a file. The stamp changes with every write, even if the contents are the same.
 struct FileStamp: Equatable {
   private let inode: UInt
-  /// Since 1970.
+  /// The modification time in seconds since the Unix epoch.
   let seconds: Int
   private let nanoseconds: Int
 

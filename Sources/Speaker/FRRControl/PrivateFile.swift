@@ -1,9 +1,9 @@
 internal import FoundationEssentials
 internal import Glibc
 
-/// Files with passwords, which only their owner may read.
+/// Writes files that contain passwords and must be readable only by their owner.
 enum PrivateFile {
-  /// Replaces the file in one step.
+  /// Atomically replaces the file.
   static func write(_ text: String, to path: String) throws {
     let temporary = path + ".new"
     unlink(temporary)

@@ -1,18 +1,18 @@
 internal import ErrorText
 internal import Subprocess
 
-/// `vtysh`, the command line of FRR's daemons.
+/// Runs `vtysh`, the command-line interface to FRR's daemons.
 package struct VTYShell: Sendable {
   private let program: [String]
 
   /// - Parameters:
-  ///   - program: a path, or a name that is looked for in `PATH`.
-  ///   - options: such as `--vty_socket DIRECTORY`, for sockets outside of the default directory.
+  ///   - program: A path, or a name to look up in `PATH`.
+  ///   - options: Extra arguments, such as `--vty_socket DIRECTORY` for sockets outside the default directory.
   package init(program: String = "vtysh", options: [String] = []) {
     self.program = [program] + options
   }
 
-  /// The output of a command.
+  /// Runs a command and returns its output.
   ///
   /// - Throws: ``VTYShellError``.
   package func run(_ command: String) async throws -> String {
@@ -21,14 +21,14 @@ package struct VTYShell: Sendable {
 
   /// Applies the lines of a file.
   ///
-  /// - Throws: ``VTYShellError`` that names the line at fault. Earlier ones are in force.
+  /// - Throws: ``VTYShellError`` with the invalid line. Earlier lines remain in effect.
   package func apply(_ path: String) async throws {
     _ = try await run(["-f", path], about: "-f \(path)")
   }
 
-  /// Checks the commands of a file without applying them. Their values may still be wrong.
+  /// Checks the syntax of a file without applying it. The values may still be invalid.
   ///
-  /// - Throws: ``VTYShellError`` that names the line at fault.
+  /// - Throws: ``VTYShellError`` with the invalid line.
   package func check(_ path: String) async throws {
     _ = try await run(["-C", "-f", path], about: "-C -f \(path)")
   }
@@ -52,7 +52,7 @@ package struct VTYShell: Sendable {
   }
 }
 
-/// FRR did not answer, or refused a command.
+/// An error indicating that FRR did not respond or rejected a command.
 package struct VTYShellError: Error, Hashable, CustomStringConvertible {
   package var command: String
   package var message: String
@@ -61,7 +61,7 @@ package struct VTYShellError: Error, Hashable, CustomStringConvertible {
 }
 
 extension String {
-  /// Lines such as `neighbor 192.0.2.1 password secret` keep all but the secret.
+  /// The text with the password redacted from lines such as `neighbor 192.0.2.1 password secret`.
   var withoutPasswords: String {
     split(separator: "\n", omittingEmptySubsequences: false).map { line in
       guard let word = line.firstRange(of: "password ") else { return String(line) }
