@@ -1,6 +1,6 @@
-// The compiler copies each file as it is, and the next build notices when one has changed.
+// The compiler embeds each file verbatim, and the build detects changes to the files.
 
-// `#embed` is C23, which clang has in every mode.
+// `#embed` is a C23 feature, but clang supports it in every language mode.
 #pragma clang diagnostic ignored "-Wc23-extensions"
 
 #include "CEmbeddedFiles.h"

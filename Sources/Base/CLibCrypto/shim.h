@@ -1,6 +1,6 @@
 #pragma once
 
-// The digest functions without a context on the heap count as deprecated; elections call them by the million.
+// The digest functions that need no heap-allocated context are deprecated, but elections call them millions of times.
 #define OPENSSL_SUPPRESS_DEPRECATED
 
 #include <openssl/bio.h>
@@ -13,7 +13,7 @@
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
 
-// Swift cannot call macros and functions with variable arguments.
+// Wrappers for macros and variadic functions, which Swift cannot call.
 
 static inline EVP_PKEY *libcrypto_generate_p256(void) { return EVP_EC_gen("P-256"); }
 
@@ -21,7 +21,7 @@ static inline EVP_PKEY *libcrypto_generate_rsa(unsigned int bits) { return EVP_R
 
 static inline long libcrypto_memory(BIO *bio, char **bytes) { return BIO_get_mem_data(bio, bytes); }
 
-/// Adds a name of `type` (GEN_DNS, GEN_IPADD) to `names`. Answers 0 without memory.
+/// Adds a name of `type` (GEN_DNS or GEN_IPADD) to `names`. Returns 0 if memory allocation fails.
 static inline int libcrypto_add_name(GENERAL_NAMES *names, int type, const void *bytes, int length) {
   GENERAL_NAME *name = GENERAL_NAME_new();
   ASN1_STRING *value = ASN1_STRING_type_new(type == GEN_IPADD ? V_ASN1_OCTET_STRING : V_ASN1_IA5STRING);
@@ -45,5 +45,5 @@ static inline const ASN1_STRING *libcrypto_dns_name(const GENERAL_NAMES *names, 
   return type == GEN_DNS ? (const ASN1_STRING *)value : NULL;
 }
 
-/// Never asks for a password, as OpenSSL would do on the terminal.
+/// A password callback that always fails. Without it, OpenSSL would prompt on the terminal.
 static inline int libcrypto_no_password(char *buffer, int size, int writing, void *context) { return -1; }

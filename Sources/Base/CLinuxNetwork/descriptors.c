@@ -52,7 +52,7 @@ int32_t cln_start_thread(const char *name, void (*body)(void *), void *context) 
 
 int32_t cln_request_real_time(void) {
   struct sched_param parameter = {.sched_priority = 10};
-  // Threads and processes that this one starts are ordinary again.
+  // Threads and processes started by this thread revert to normal scheduling.
   return sched_setscheduler(0, SCHED_FIFO | SCHED_RESET_ON_FORK, &parameter) < 0 ? -errno : 0;
 }
 
@@ -97,7 +97,7 @@ int32_t cln_event_create(void) {
 
 int32_t cln_event_signal(int32_t event) {
   uint64_t one = 1;
-  // A counter that is full (EAGAIN) is a signal that has not been seen yet.
+  // A full counter (EAGAIN) means that a signal is already pending.
   return write(event, &one, sizeof one) < 0 && errno != EAGAIN ? -errno : 0;
 }
 

@@ -22,7 +22,7 @@ static int is_ipv6(int socket) {
 
 // Addresses
 
-/// Fills a socket address as the socket's family wants it, and returns its size.
+/// Fills in a socket address for the socket's family, and returns its size.
 static socklen_t encode(const struct cln_address *address, int for_ipv6, struct sockaddr_storage *storage) {
   memset(storage, 0, sizeof *storage);
   if (!for_ipv6 && address->length == 4) {
@@ -84,12 +84,12 @@ int32_t cln_get_bound_device(int32_t socket, void *name) {
 
 int32_t cln_set_time_to_live(int32_t socket, uint8_t value) {
   if (is_ipv6(socket) && set_number(socket, IPPROTO_IPV6, IPV6_UNICAST_HOPS, value) < 0) return -errno;
-  // Mapped addresses go by the settings of IPv4, also on an IPv6 socket.
+  // IPv4-mapped addresses use the IPv4 options, even on an IPv6 socket.
   return set_number(socket, IPPROTO_IP, IP_TTL, value) < 0 ? -errno : 0;
 }
 
 int32_t cln_set_network_control(int32_t socket) {
-  // The upper bits of the byte; 6 is also the highest priority in the host's queues that needs no privilege.
+  // The class selector is in the upper bits of the byte. 6 is also the highest SO_PRIORITY that needs no privileges.
   int result = is_ipv6(socket) ? set_number(socket, IPPROTO_IPV6, IPV6_TCLASS, 6 << 5)
                                : set_number(socket, IPPROTO_IP, IP_TOS, 6 << 5);
   return result < 0 || set_number(socket, SOL_SOCKET, SO_PRIORITY, 6) < 0 ? -errno : 0;
@@ -112,7 +112,7 @@ int32_t cln_set_tcp_key(
   if (key_length > TCP_MD5SIG_MAXKEYLEN) return -EINVAL;
   struct tcp_md5sig request = {0};
   encode(peers, is_ipv6(socket), (struct sockaddr_storage *)&request.tcpm_addr);
-  // Kernels before 4.13 know single addresses only, in the older form of the option.
+  // Kernels before 4.13 support only single addresses, through the older TCP_MD5SIG option.
   int is_block = prefix_length != peers->length * 8;
   if (is_block) request.tcpm_flags |= TCP_MD5SIG_FLAG_PREFIX;
   if (vrf) request.tcpm_flags |= TCP_MD5SIG_FLAG_IFINDEX;
@@ -156,7 +156,7 @@ int32_t cln_use_router_discovery(int32_t socket, int32_t interface_index) {
   ICMP6_FILTER_SETBLOCKALL(&filter);
   ICMP6_FILTER_SETPASS(ND_ROUTER_SOLICIT, &filter);
   ICMP6_FILTER_SETPASS(ND_ROUTER_ADVERT, &filter);
-  // ff02::2, where solicitations go.
+  // ff02::2, the destination of router solicitations.
   struct ipv6_mreq all_routers = {.ipv6mr_interface = (unsigned)interface_index};
   all_routers.ipv6mr_multiaddr.s6_addr[0] = 0xff;
   all_routers.ipv6mr_multiaddr.s6_addr[1] = all_routers.ipv6mr_multiaddr.s6_addr[15] = 2;
@@ -167,7 +167,7 @@ int32_t cln_use_router_discovery(int32_t socket, int32_t interface_index) {
   return failed ? -errno : 0;
 }
 
-/// Takes interface, destination and TTL from what the kernel tells beside a datagram.
+/// Reads the interface, destination and TTL from a datagram's ancillary data.
 static void read_details(struct msghdr *message, struct cln_datagram *datagram) {
   for (struct cmsghdr *item = CMSG_FIRSTHDR(message); item; item = CMSG_NXTHDR(message, item)) {
     if (item->cmsg_level == IPPROTO_IP && item->cmsg_type == IP_PKTINFO) {
@@ -197,7 +197,7 @@ int32_t cln_receive_datagrams(
   struct mmsghdr messages[CLN_BATCH_LIMIT];
   struct iovec parts[CLN_BATCH_LIMIT];
   struct sockaddr_storage sources[CLN_BATCH_LIMIT];
-  // Room for one IPV6_PKTINFO and one IPV6_HOPLIMIT, or their smaller siblings.
+  // Space for one IPV6_PKTINFO and one IPV6_HOPLIMIT, or for their smaller IPv4 equivalents.
   char details[CLN_BATCH_LIMIT][CMSG_SPACE(sizeof(struct in6_pktinfo)) + CMSG_SPACE(sizeof(int))]
       __attribute__((aligned(sizeof(size_t))));
   if (count > CLN_BATCH_LIMIT) count = CLN_BATCH_LIMIT;

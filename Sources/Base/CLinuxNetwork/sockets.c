@@ -11,7 +11,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/// Closes a socket whose set-up failed and keeps the reason.
+/// Closes a socket whose setup failed, and returns the original error.
 static int32_t abandon(int socket) {
   int error = errno;
   close(socket);
@@ -45,7 +45,7 @@ int32_t cln_netfilter_socket(void) {
   if (fd < 0) return -errno;
   struct sockaddr_nl address = {.nl_family = AF_NETLINK};
   if (bind(fd, (struct sockaddr *)&address, sizeof address) < 0) return abandon(fd);
-  // Errors come without the message that they are about.
+  // Do not echo the request in error messages.
   int one = 1, size = 32 << 20;
   setsockopt(fd, SOL_NETLINK, NETLINK_CAP_ACK, &one, sizeof one);
   // The kernel doubles the size. A whole transaction is one message.
@@ -66,7 +66,7 @@ int32_t cln_packet_socket(
   int fd = socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   if (fd < 0) return -errno;
   if (filter_length > 0 && cln_attach_filter(fd, filter, filter_length) < 0) return abandon(fd);
-  // The forced form needs NET_ADMIN; without it the system's limit applies.
+  // SO_RCVBUFFORCE requires NET_ADMIN. Without that capability, the system limit applies.
   socklen_t size = sizeof receive_buffer_size;
   if (setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &receive_buffer_size, size) < 0)
     setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &receive_buffer_size, size);
@@ -112,7 +112,7 @@ int32_t cln_send_frames(
 int32_t cln_name_socket(const char *name) {
   int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   if (fd < 0) return -errno;
-  // An abstract name begins with a zero and ends with the address.
+  // An abstract name begins with a NUL byte, and its length is given by the size of the address.
   struct sockaddr_un address = {.sun_family = AF_UNIX};
   size_t length = strnlen(name, sizeof address.sun_path - 1);
   memcpy(address.sun_path + 1, name, length);

@@ -5,11 +5,12 @@ package enum AESGCM {
   package static let nonceLength = 12
   package static let tagLength = 16
 
-  /// The ciphertext, as long as the plaintext, and the tag after it. `nil` for a key or nonce of another length.
+  /// Returns the ciphertext, which is as long as the plaintext, followed by the tag. Returns `nil` if the key or nonce
+  /// has an invalid length.
   ///
   /// - Parameters:
   ///   - key: 16, 24 or 32 bytes.
-  ///   - nonce: never used twice with one key, as that reveals the key.
+  ///   - nonce: Must never be reused with the same key, because that reveals the authentication key.
   package static func seal(
     _ plaintext: [UInt8], key: [UInt8], nonce: [UInt8], authenticating header: [UInt8]
   ) -> [UInt8]? {
@@ -34,7 +35,7 @@ package enum AESGCM {
     }
   }
 
-  /// The plaintext, or `nil` when key, nonce, header or message differ from those of ``seal``.
+  /// Returns the plaintext, or `nil` if the key, nonce, header or message does not match what was passed to ``seal``.
   ///
   /// - Parameter sealed: ciphertext and tag.
   package static func open(

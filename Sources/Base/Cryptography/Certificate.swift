@@ -1,6 +1,6 @@
 import CLibCrypto
 
-/// An X.509 certificate (RFC 5280). Two are equal when their bytes are.
+/// An X.509 certificate (RFC 5280). Certificates are equal if their DER encodings are equal.
 package struct Certificate: Sendable {
   package let der: [UInt8]
   package let subject: CertificateSubject
@@ -10,7 +10,7 @@ package struct Certificate: Sendable {
   package let dnsNames: Set<String>
   /// Whether it may sign other certificates (RFC 5280 §4.2.1.9).
   package let isAuthority: Bool
-  /// SubjectPublicKeyInfo in DER, as ``PrivateKey/publicKey`` has it.
+  /// The DER-encoded SubjectPublicKeyInfo, in the same form as ``PrivateKey/publicKey``.
   package let publicKey: [UInt8]
 
   package init(der: [UInt8]) throws(CryptographyError) {
@@ -19,7 +19,7 @@ package struct Certificate: Sendable {
     self = decoded
   }
 
-  /// All certificates in a text, without its other parts. Empty when there is none.
+  /// Returns all certificates in PEM text, ignoring any other content. The result may be empty.
   package static func all(inPEM text: [UInt8]) throws(CryptographyError) -> [Certificate] {
     var certificates: [Certificate] = []
     let isComplete = reading(text) { file in
@@ -63,7 +63,7 @@ package struct Certificate: Sendable {
       })
   }
 
-  /// The seconds between 1970 and a time; `nil` for one that cannot be.
+  /// Converts a time to seconds since the Unix epoch. Returns `nil` if the time is invalid.
   private static func seconds(_ time: UnsafePointer<ASN1_TIME>?) -> Int64? {
     let epoch = ASN1_TIME_set(nil, 0)
     defer { ASN1_TIME_free(epoch) }
@@ -94,7 +94,7 @@ extension Certificate: Hashable {
 }
 
 extension Certificate {
-  /// PEM, with a line break at its end.
+  /// The PEM encoding, with a trailing newline.
   package var pem: String {
     let text = withDecoded { certificate in
       encodedText { PEM_write_bio_X509($0, certificate) }
@@ -102,7 +102,7 @@ extension Certificate {
     return (text ?? nil) ?? ""
   }
 
-  /// Whether `issuer` has this certificate's issuer name, and made its signature.
+  /// Whether the subject of `issuer` matches this certificate's issuer name, and its key verifies the signature.
   package func isSigned(by issuer: Certificate) -> Bool {
     defer { ERR_clear_error() }
     let isSigned = withDecoded { certificate in
@@ -122,7 +122,7 @@ private func text(_ string: UnsafePointer<ASN1_STRING>) -> String {
   return String(decoding: bytes, as: UTF8.self)
 }
 
-/// The names in a certificate that Kubernetes uses: those of a user and its groups, or of a server.
+/// The subject names that Kubernetes uses, which identify either a user and its groups or a server.
 package struct CertificateSubject: Sendable, Hashable {
   package var commonName: String
   package var organizations: [String]

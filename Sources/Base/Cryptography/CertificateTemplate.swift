@@ -3,7 +3,8 @@ import CLibCrypto
 /// The contents of a certificate that is to be issued.
 package struct CertificateTemplate: Sendable {
   package enum Role: Sendable {
-    /// Signs certificates of servers and clients, but not of other authorities, and may be used by a server itself.
+    /// A CA that can sign server and client certificates but not other CAs. It can also be used as a server
+    /// certificate.
     case authority
     case server
     case client
@@ -12,7 +13,7 @@ package struct CertificateTemplate: Sendable {
   package var role: Role
   package var subject: CertificateSubject
   package var dnsNames: [String] = []
-  /// IP addresses in 4 or 16 bytes.
+  /// The IP addresses, each 4 or 16 bytes long.
   package var addresses: [[UInt8]] = []
   /// The period of validity in seconds since 1970.
   package var validity: Range<Int64>
@@ -33,7 +34,7 @@ package struct CertificateTemplate: Sendable {
     try issue(for: key, by: nil, signer: key)
   }
 
-  /// Certifies `key` in the name of an authority.
+  /// Issues a certificate for `key`, signed by a CA.
   package func signed(
     for key: PrivateKey, by issuer: Certificate, key signer: PrivateKey
   ) throws(CryptographyError) -> Certificate {
@@ -69,7 +70,7 @@ package struct CertificateTemplate: Sendable {
   ) -> Bool {
     X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) == 1
       && extensions.allSatisfy { entry in
-        // A foreign authority may lack the key identifier to which this extension refers (RFC 5280 §4.2.1.1).
+        // An external CA may lack the key identifier that this extension refers to (RFC 5280 §4.2.1.1).
         entry.kind == NID_authority_key_identifier && X509_get0_subject_key_id(issuer) == nil
           || add(entry, to: certificate, issuer: issuer)
       }
@@ -84,7 +85,7 @@ package struct CertificateTemplate: Sendable {
       [
         (NID_basic_constraints, "critical,CA:TRUE,pathlen:0"),
         (NID_key_usage, "critical,digitalSignature,keyCertSign"),
-        // It distinguishes authorities with the same name.
+        // This distinguishes CAs that have the same name.
         (NID_subject_key_identifier, "hash"),
       ]
     case .server:
@@ -112,7 +113,7 @@ package struct CertificateTemplate: Sendable {
     return made != nil && X509_add_ext(certificate, made, -1) == 1
   }
 
-  /// A random number of 127 bits, which cannot be negative.
+  /// Sets a random serial number. It has 127 bits so that it cannot be negative.
   private func setSerialNumber(of certificate: OpaquePointer?) -> Bool {
     let number = BN_new()
     defer { BN_free(number) }
@@ -120,7 +121,7 @@ package struct CertificateTemplate: Sendable {
       && BN_to_ASN1_INTEGER(number, X509_get_serialNumber(certificate)) != nil
   }
 
-  /// As UTF8String, without X.520's limit of 64 characters, as names of accounts may be longer.
+  /// Adds the subject as UTF8String, bypassing the X.520 limit of 64 characters, because account names can be longer.
   private func addSubject(to name: OpaquePointer?) -> Bool {
     let attributes =
       subject.organizations.map { (NID_organizationName, $0) }

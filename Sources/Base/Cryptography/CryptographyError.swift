@@ -1,10 +1,10 @@
 import CLibCrypto
 
-/// A step that OpenSSL refused, with its reason.
+/// A failed OpenSSL operation and the reason for the failure.
 package struct CryptographyError: Error, Hashable, CustomStringConvertible {
   package var description: String
 
-  /// Takes the reason from the errors that OpenSSL keeps for this thread, and clears them.
+  /// Reads the reason from this thread's OpenSSL error queue, and clears the queue.
   init(_ step: String) {
     let reason = ERR_reason_error_string(ERR_peek_last_error()).map { String(cString: $0) }
     ERR_clear_error()
@@ -35,7 +35,7 @@ func encodedText(_ write: (OpaquePointer) -> Int32) -> String? {
   return String(decoding: bytes, as: UTF8.self)
 }
 
-/// Lets OpenSSL read bytes as a file.
+/// Calls `body` with a memory BIO that reads from `bytes`.
 func reading<Result>(_ bytes: [UInt8], _ body: (OpaquePointer) -> Result) -> Result? {
   bytes.withUnsafeBytes { buffer in
     guard let count = Int32(exactly: buffer.count),

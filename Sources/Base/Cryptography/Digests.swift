@@ -2,7 +2,7 @@ import CLibCrypto
 
 /// A SHA-256 digest (FIPS 180-4): 32 bytes, ordered as unsigned bytes.
 package struct SHA256Digest: Sendable, Hashable, Comparable {
-  // The most significant first.
+  // The most significant word comes first.
   private let word0, word1, word2, word3: UInt64
 
   fileprivate init(_ bytes: UnsafeRawBufferPointer) {
@@ -30,7 +30,7 @@ package struct SHA256Digest: Sendable, Hashable, Comparable {
   }
 }
 
-/// Computes a ``SHA256Digest`` of bytes that come in parts. Allocates nothing.
+/// Computes a ``SHA256Digest`` incrementally, without allocating memory.
 package struct SHA256Hash {
   private var context = SHA256_CTX()
 

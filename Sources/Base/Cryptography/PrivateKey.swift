@@ -1,7 +1,7 @@
 import CLibCrypto
 import Synchronization
 
-/// A private key for signatures. Any number of threads may use it.
+/// A private key for signing. It is safe to use from multiple threads.
 package final class PrivateKey: Sendable {
   /// An `EVP_PKEY`.
   private let key: Mutex<OpaquePointer>
@@ -30,7 +30,7 @@ package final class PrivateKey: Sendable {
     return PrivateKey(owning: key)
   }
 
-  /// Reads any form that OpenSSL knows, except encrypted ones.
+  /// Reads an unencrypted key in any PEM format that OpenSSL supports.
   package init(pem: [UInt8]) throws(CryptographyError) {
     let key = reading(pem) { PEM_read_bio_PrivateKey($0, nil, libcrypto_no_password, nil) }
     guard let key = key ?? nil else {
@@ -44,7 +44,7 @@ package final class PrivateKey: Sendable {
     text { PEM_write_bio_PKCS8PrivateKey($0, $1, nil, nil, 0, nil, nil) }
   }
 
-  /// The older form of each algorithm. For RSA that is PKCS #1: `BEGIN RSA PRIVATE KEY`.
+  /// The key in the algorithm's traditional format. For RSA, this is PKCS #1: `BEGIN RSA PRIVATE KEY`.
   package var traditionalPEM: String {
     text { PEM_write_bio_PrivateKey_traditional($0, $1, nil, nil, 0, nil, nil) }
   }
@@ -61,7 +61,7 @@ package final class PrivateKey: Sendable {
     withPointer { key in encodedText { write($0, key) } ?? "" }
   }
 
-  /// The numbers of an RSA key's public half, the most significant byte first. Empty for other keys.
+  /// The public modulus and exponent of an RSA key, in big-endian order. Both are empty for other key types.
   package var rsaNumbers: (modulus: [UInt8], exponent: [UInt8]) {
     (number(OSSL_PKEY_PARAM_RSA_N), number(OSSL_PKEY_PARAM_RSA_E))
   }
@@ -75,7 +75,7 @@ package final class PrivateKey: Sendable {
     }
   }
 
-  /// A signature over the SHA-256 digest of `message`: with RSA RSASSA-PKCS1-v1_5 (RFC 8017 §8.2), else ECDSA.
+  /// Signs the SHA-256 digest of `message`, using RSASSA-PKCS1-v1_5 (RFC 8017 §8.2) for RSA keys and ECDSA otherwise.
   package func signature(for message: [UInt8]) throws(CryptographyError) -> [UInt8] {
     let context = EVP_MD_CTX_new()
     defer { EVP_MD_CTX_free(context) }
@@ -91,7 +91,7 @@ package final class PrivateKey: Sendable {
     return signature
   }
 
-  /// Whether the key made `signature` for `message`.
+  /// Whether `signature` is this key's signature of `message`.
   package func isValidSignature(_ signature: [UInt8], for message: [UInt8]) -> Bool {
     let context = EVP_MD_CTX_new()
     defer { EVP_MD_CTX_free(context) }

@@ -9,10 +9,10 @@ import NIOPosix
 #endif
 
 extension Error {
-  /// The text of the error for users. Commands, logs, events, status and webhooks print errors with it.
+  /// A human-readable description of the error, for use in commands, logs, events, status and webhooks.
   ///
-  /// Errors of this project have a description. Those of the standard library and of packages would print Swift types and
-  /// functions, so their texts are here.
+  /// This project's errors provide their own descriptions. Errors from the standard library and from dependencies would
+  /// print Swift type and function names, so their descriptions are defined here.
   package var plainText: String {
     switch self {
     case let error as DecodingError: error.fieldDescription
@@ -28,7 +28,7 @@ extension Error {
     }
   }
 
-  /// The name of an enum's case as words, and its texts and numbers: `noSuchFile(path: "/a")` is `no such file: /a`.
+  /// Describes an enum case by its name and associated values. `noSuchFile(path: "/a")` becomes `no such file: /a`.
   private var caseDescription: String {
     let mirror = Mirror(reflecting: self)
     guard mirror.displayStyle == .enum else {
@@ -49,12 +49,12 @@ extension Error {
   }
 }
 
-/// An error of a package that `Base` does not use. The target that uses the package supplies the text.
+/// An error from a package that `Base` does not depend on. The target that uses the package provides the description.
 package protocol ErrorInWords: Error {
   var words: String { get }
 }
 
-/// `address already in use`
+/// Returns the description of an errno, such as `address already in use`.
 ///
 /// - Parameter code: a positive errno.
 private func systemText(_ code: Int32) -> String {
@@ -118,7 +118,7 @@ extension CocoaError {
 // MARK: Packages
 
 extension NIOConnectionError {
-  /// Why none of the host's addresses answered, each reason once.
+  /// The distinct reasons why connecting to the host's addresses failed.
   fileprivate var connectionDescription: String {
     var reasons: [String] = []
     for failure in connectionErrors {
@@ -133,7 +133,8 @@ extension NIOConnectionError {
 // MARK: Words
 
 extension String {
-  /// `noSuchFile` as `no such file`; abbreviations such as `TLS` stay.
+  /// The string split into lowercase words, so that `noSuchFile` becomes `no such file`. Acronyms such as `TLS` keep
+  /// their case.
   package var camelCaseWords: String {
     var words: [String] = [""]
     var previous: Character = " "
@@ -146,7 +147,7 @@ extension String {
       .joined(separator: " ")
   }
 
-  /// `Connect timeout` as `connect timeout`; `TLS handshake timeout` stays.
+  /// The string with its first letter lowercased, unless it starts with an acronym, as in `TLS handshake timeout`.
   package var lowercasedFirst: String {
     guard let first, dropFirst().first?.isUppercase != true else { return self }
     return first.lowercased() + dropFirst()

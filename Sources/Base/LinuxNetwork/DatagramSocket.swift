@@ -1,16 +1,20 @@
 import CLinuxNetwork
 import NetworkAddresses
 
-/// A UDP socket that never blocks, in the network namespace in which it was made. Packets leave with TTL 255 and as network
-/// control.
+/// A non-blocking UDP socket in the network namespace in which it was created. Packets are sent with TTL 255 and marked
+/// as network control traffic.
 package struct DatagramSocket: ~Copyable, Sendable {
   private let socket: OwnedDescriptor
 
+  /// Opens and binds a socket.
+  ///
   /// - Parameters:
-  ///   - address: this end's. Port 0 leaves the port to the kernel, an unspecified address the address of each packet.
-  ///   - device: an interface or a VRF, for both directions.
-  ///   - others: the descriptors of sockets with the same port for other VRFs. The kernel allows that only while all of
-  ///     them have `SO_REUSEADDR`. The option is set only during the call, so that no other program gets the port.
+  ///   - address: The local address. With port 0, the kernel chooses the port. With the unspecified address, the kernel
+  ///     chooses the source address for each packet.
+  ///   - device: The interface or VRF to use for both sending and receiving.
+  ///   - others: The descriptors of sockets that are bound to the same port in other VRFs. The kernel allows this only
+  ///     while all of them have `SO_REUSEADDR`. The option is set only during this call, so that no other process can
+  ///     bind the port.
   package init(
     on address: TransportAddress, device: String? = nil, beside others: [Int32] = []
   ) throws(LinuxError) {
@@ -37,7 +41,7 @@ package struct DatagramSocket: ~Copyable, Sendable {
   /// Readable when datagrams are waiting.
   package var descriptor: Int32 { socket.rawValue }
 
-  /// Reads as many waiting datagrams as fit into the batch; without any, the batch is empty.
+  /// Reads as many pending datagrams as fit in the batch. The batch is empty if none are pending.
   package func receive(into batch: inout ReceivedDatagrams) throws(LinuxError) {
     try batch.fill(from: descriptor)
   }
@@ -49,7 +53,7 @@ package struct DatagramSocket: ~Copyable, Sendable {
 
 /// For sockets that another component reads, such as an event loop.
 extension DatagramSocket {
-  /// A bound UDP socket with the kernel's settings. The caller closes it.
+  /// Opens and binds a UDP socket with the kernel's default options. The caller must close it.
   package static func open(on address: TransportAddress) throws(LinuxError) -> Int32 {
     let socket = try OwnedDescriptor(
       cln_udp_socket(address.address.family == .ipv6 ? 1 : 0), "open UDP socket")
@@ -58,7 +62,7 @@ extension DatagramSocket {
     return socket.release()
   }
 
-  /// Sends a datagram now or not at all.
+  /// Sends a datagram without blocking or retrying.
   package static func send(
     _ bytes: [UInt8], to peer: TransportAddress, from descriptor: Int32
   ) throws(LinuxError) {

@@ -1,8 +1,9 @@
 import CLinuxNetwork
 
-/// Memory for frames that one call to the kernel receives.
+/// A buffer for the frames that one system call receives.
 package struct ReceivedFrames: ~Copyable {
-  /// Longest frame that is kept whole. ARP takes 60 bytes, and a solicitation 86 and a few options.
+  /// The longest frame that is not truncated, in bytes. An ARP frame has 60 bytes, and a neighbor solicitation has 86
+  /// plus a few options.
   package static let frameLimit = 512
 
   private static let capacity = CLN_BATCH_LIMIT
@@ -16,7 +17,7 @@ package struct ReceivedFrames: ~Copyable {
   /// Whether every slot is used, so that more frames may be waiting.
   package var isFull: Bool { count == Self.capacity }
 
-  /// The bytes of one frame, cut after ``frameLimit``.
+  /// Returns the bytes of one frame, truncated to ``frameLimit``.
   @_lifetime(borrow self)
   package func frame(_ index: Int) -> RawSpan {
     let start = index * Self.frameLimit
@@ -41,7 +42,7 @@ package struct ReceivedFrames: ~Copyable {
   }
 }
 
-/// Frames to be sent, one after the other in one buffer: append the bytes of one, call ``endFrame()``, and so on.
+/// Frames to send, stored contiguously in one buffer. To add a frame, append its bytes and call ``endFrame()``.
 package struct OutgoingFrames: ~Copyable {
   package var bytes: [UInt8] = []
   /// The end of each frame.
@@ -56,7 +57,7 @@ package struct OutgoingFrames: ~Copyable {
     ends.removeAll(keepingCapacity: true)
   }
 
-  /// Makes what was appended since the last call a frame; nothing appended is no frame.
+  /// Completes a frame from the bytes appended since the last call. Does nothing if no bytes were appended.
   package mutating func endFrame() {
     let end = UInt32(truncatingIfNeeded: bytes.count)
     if end > ends.last ?? 0 { ends.append(end) }

@@ -1,11 +1,11 @@
 import CLinuxNetwork
 package import NetworkAddresses
 
-/// IPv6 multicast groups that this host has joined, so that switches which snoop MLD (RFC 4541) and the interface's own
-/// filter let their frames through. Used by one thread, in its network namespace.
+/// The IPv6 multicast groups that this host has joined, so that MLD-snooping switches (RFC 4541) and the interface's
+/// own filter pass their frames. Use from a single thread, in that thread's network namespace.
 ///
-/// A socket's memory quota (net.core.optmem_max) holds a few hundred memberships, so further sockets are opened as
-/// needed. Memberships end with the value.
+/// A socket's memory quota (net.core.optmem_max) allows a few hundred memberships, so more sockets are opened as
+/// needed. All groups are left when this value is destroyed.
 package struct GroupMemberships: ~Copyable {
   private final class Socket {
     let descriptor: OwnedDescriptor
@@ -46,7 +46,7 @@ package struct GroupMemberships: ~Copyable {
     memberships[membership] = socket
   }
 
-  /// The kernel removes the memberships of a deleted interface itself; leaving them again does no harm.
+  /// Leaves a group. This is harmless if the interface was deleted and the kernel has already removed the membership.
   package mutating func leave(_ membership: MulticastMembership) {
     guard let socket = memberships.removeValue(forKey: membership) else { return }
     _ = cln_leave_group(

@@ -2,7 +2,7 @@ package import NetworkAddresses
 
 /// One address of an interface, as RTM_NEWADDR describes it.
 package struct InterfaceAddress: Hashable, Sendable {
-  /// The address of this host; not that of the peer on point-to-point links.
+  /// The local address. On a point-to-point link, this is not the peer's address.
   package var address: IPAddress
   package var prefixLength: Int
   package var flags: Flags

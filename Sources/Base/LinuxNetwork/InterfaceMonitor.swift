@@ -1,10 +1,10 @@
 import CLinuxNetwork
 
-/// Follows the interfaces in the network namespace of the creating thread: a full dump, then notifications, and another
-/// dump when the kernel has dropped some.
+/// Tracks the interfaces in the network namespace of the creating thread. It reads a full dump, then applies
+/// notifications, and reads another dump if the kernel drops notifications.
 ///
-/// Used by one thread, which waits until ``descriptor`` is readable and calls ``process()``. The kernel answers
-/// requests for dumps while it reads them, so nothing here waits.
+/// Use from a single thread, which waits until ``descriptor`` is readable and then calls ``process()``. The kernel
+/// generates a dump synchronously, so no method blocks.
 package struct InterfaceMonitor: ~Copyable {
   private var socket: OwnedDescriptor
   private var buffer: [UInt8]
@@ -30,10 +30,10 @@ package struct InterfaceMonitor: ~Copyable {
   /// Readable when notifications are waiting.
   package var descriptor: Int32 { socket.rawValue }
 
-  /// By index, with their addresses.
+  /// The interfaces and their addresses, sorted by index.
   package var interfaces: [NetworkInterface] { table.interfaces }
 
-  /// Reads all waiting notifications. A link that went down and up again leads to two changes.
+  /// Reads all pending notifications. A link that went down and came back up yields two changes.
   package mutating func process() throws(LinuxError) -> [InterfaceTable.Change] {
     var changes: [InterfaceTable.Change] = []
     do {
@@ -47,7 +47,7 @@ package struct InterfaceMonitor: ~Copyable {
     return changes
   }
 
-  /// Reads all interfaces again and returns the changes. A rare periodic call covers lost notifications.
+  /// Reads all interfaces again and returns the changes. Call it occasionally to recover from lost notifications.
   package mutating func resynchronize() throws(LinuxError) -> [InterfaceTable.Change] {
     var changes: [InterfaceTable.Change] = []
     for _ in 0..<8 {
@@ -56,12 +56,12 @@ package struct InterfaceMonitor: ~Copyable {
       let addressesAreConsistent = try dump(.addresses, into: &changes)
       if linksAreConsistent && addressesAreConsistent { break }
     }
-    // After eight attempts the newest dump is used, as notifications will follow.
+    // After eight attempts, use the latest dump. Later notifications will correct it.
     return changes + table.endDump()
   }
 
-  /// Requests a dump of one kind and applies its messages, and notifications between them. False when the dump is
-  /// inconsistent, or the kernel has dropped notifications.
+  /// Requests a dump and applies its messages, along with any interleaved notifications. Returns false if the dump is
+  /// inconsistent or the kernel dropped notifications.
   private mutating func dump(
     _ request: RouteRequest, into changes: inout [InterfaceTable.Change]
   ) throws(LinuxError) -> Bool {
@@ -98,7 +98,7 @@ package struct InterfaceMonitor: ~Copyable {
     }
   }
 
-  /// One datagram's messages; nil when none is waiting.
+  /// Returns the messages in the next datagram, or nil if none is pending.
   private mutating func receive() throws(LinuxError) -> [RouteMessage]? {
     let length = buffer.withUnsafeMutableBytes {
       cln_route_receive(socket.rawValue, $0.baseAddress, UInt32($0.count))
@@ -116,7 +116,7 @@ package struct InterfaceMonitor: ~Copyable {
 }
 
 extension NetworkInterface {
-  /// The interfaces of the network namespace of the calling thread, by index.
+  /// Returns the interfaces in the calling thread's network namespace, sorted by index.
   package static func all() throws(LinuxError) -> [NetworkInterface] {
     var monitor = try InterfaceMonitor()
     _ = try monitor.resynchronize()

@@ -2,8 +2,8 @@ import NetworkAddresses
 
 /// The interfaces of a namespace, updated by route messages from ``InterfaceMonitor``.
 ///
-/// A dump is enclosed by ``beginDump()`` and ``endDump()``, which removes all interfaces that it did not contain.
-/// Notifications in between count as usual, so they may share the socket with dumps.
+/// Call ``beginDump()`` before a dump and ``endDump()`` after it, which removes all interfaces that the dump did not
+/// contain. Notifications in between are applied as usual, so notifications and dumps can share a socket.
 package struct InterfaceTable: Sendable {
   /// One change of the table.
   package enum Change: Hashable, Sendable {
@@ -12,7 +12,7 @@ package struct InterfaceTable: Sendable {
     case removed(index: Int32)
   }
 
-  /// Without addresses; those are joined in by ``interface(_:)``.
+  /// The links without their addresses, which ``interface(_:)`` adds.
   private var links: [Int32: NetworkInterface] = [:]
   /// Addresses may arrive before their link.
   private var addresses: [Int32: [AddressKey: InterfaceAddress]] = [:]
@@ -31,7 +31,7 @@ package struct InterfaceTable: Sendable {
 
   package init() {}
 
-  /// All interfaces, by index.
+  /// All interfaces, sorted by index.
   package var interfaces: [NetworkInterface] {
     links.keys.sorted().compactMap { interface($0) }
   }

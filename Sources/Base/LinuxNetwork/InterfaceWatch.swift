@@ -2,9 +2,9 @@ import Synchronization
 
 /// Delivers all interfaces of a network namespace, with their addresses, after each change.
 ///
-/// A thread of its own reads the kernel's notifications, and restarts after an error.
+/// A dedicated thread reads the kernel's notifications and starts over after an error.
 package final class InterfaceWatch: Sendable {
-  /// For one consumer, which gets the newest state. Ends with ``run()``.
+  /// The latest state, for a single consumer. The stream finishes when ``run()`` returns.
   package let changes: AsyncStream<[NetworkInterface]>
   private let continuation: AsyncStream<[NetworkInterface]>.Continuation
   private let namespace: NetworkNamespace?
@@ -18,7 +18,7 @@ package final class InterfaceWatch: Sendable {
     signal = try ThreadSignal()
   }
 
-  /// Watches until the calling task is cancelled. Runs once.
+  /// Watches the interfaces until the calling task is canceled. Call this method only once.
   package func run() async throws {
     defer { continuation.finish() }
     try await NetworkThread.run(name: "addresses", in: namespace, signal: signal) { [self] in

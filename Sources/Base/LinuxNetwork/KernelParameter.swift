@@ -1,8 +1,8 @@
 import Glibc
 
-/// Settings of the kernel under `/proc/sys`. Those below `net` belong to the network namespace of the calling thread.
+/// Kernel parameters in `/proc/sys`. Parameters under `net` belong to the calling thread's network namespace.
 package enum KernelParameter {
-  /// Reads a whole number, such as `net/ipv4/conf/all/arp_ignore`.
+  /// Reads an integer parameter, such as `net/ipv4/conf/all/arp_ignore`.
   package static func integer(_ path: String) throws(LinuxError) -> Int {
     let operation = "read /proc/sys/\(path)"
     let descriptor = open("/proc/sys/\(path)", O_RDONLY | O_CLOEXEC)

@@ -1,10 +1,11 @@
 package import NetworkAddresses
 import Synchronization
 
-/// Finds the router at the other end of links that have no configured neighbour (BGP unnumbered), and lets it find this
-/// host: both send router advertisements, here with lifetime 0, so that no host uses this one as its gateway.
+/// Discovers the router on links that have no configured neighbor address (BGP unnumbered), and lets the router
+/// discover this host. Both sides send router advertisements. Ours have a lifetime of 0, so that no host uses this node
+/// as its gateway.
 ///
-/// A thread of its own follows the interfaces, which may appear and disappear. Needs NET_RAW.
+/// A dedicated thread tracks the interfaces, which may appear and disappear. Requires NET_RAW.
 package final class LinkRouterDiscovery: Sendable {
   /// The state of the search on one link.
   package enum Link: Hashable, Sendable {
@@ -15,7 +16,7 @@ package final class LinkRouterDiscovery: Sendable {
     case searching
     /// The link-local address of the router, on the interface with that index.
     case found(IPv6Address, interface: Int32)
-    /// The kernel refused a socket. It is tried again every ten seconds.
+    /// The socket could not be opened. This is retried every ten seconds.
     case failed(LinuxError)
   }
 
@@ -29,8 +30,8 @@ package final class LinkRouterDiscovery: Sendable {
   private let namespace: NetworkNamespace?
   let continuation: AsyncStream<[String: Link]>.Continuation
 
-  /// All links by the name of their interface, after each change. For one consumer, which gets the newest state. Ends
-  /// with ``run()``.
+  /// The latest state of all links, keyed by interface name, for a single consumer. The stream finishes when ``run()``
+  /// returns.
   package let changes: AsyncStream<[String: Link]>
 
   package init(
@@ -50,7 +51,7 @@ package final class LinkRouterDiscovery: Sendable {
 
   package var links: [String: Link] { state.withLock { $0.links } }
 
-  /// Searches until the calling task is cancelled or ``stop()`` is called. Runs once.
+  /// Runs discovery until the calling task is canceled or ``stop()`` is called. Call this method only once.
   package func run() async throws {
     defer { continuation.finish() }
     try await NetworkThread.run(name: "link-routers", in: namespace, signal: signal) { [self] in

@@ -56,7 +56,7 @@ final class LinkRouterLoop {
     return due.min().map { $0 - ContinuousClock.now }
   }
 
-  /// Searches only on wanted links that are up.
+  /// Starts and stops searches, so that they run only on requested links that are up.
   private func followInterfaces() {
     let wanted = discovery.state.withLock { $0.interfaces }
     let usable = monitor.interfaces.filter { interface in
@@ -83,7 +83,8 @@ final class LinkRouterLoop {
     }
   }
 
-  /// Sends advertisements that are due, and solicitations while no router is known. Failed ones are repeated the next time.
+  /// Sends an advertisement if one is due, plus a solicitation while no router is known. A failed send is retried at
+  /// the next interval.
   private func speak(on search: Search) {
     guard search.state.takeAdvertisement(now: ContinuousClock.now) else { return }
     try? search.socket.send(.advertisement)
@@ -99,7 +100,7 @@ final class LinkRouterLoop {
   }
 
   private func listen(_ token: UInt64) {
-    // The search may have ended in the same turn.
+    // The search may have been stopped earlier in this iteration.
     guard
       let search = searches.values.first(where: {
         $0.interface.index == Int32(truncatingIfNeeded: token)

@@ -1,6 +1,6 @@
 import CLinuxNetwork
 
-/// A system call that the kernel refused.
+/// A failed system call.
 package struct LinuxError: Error, Hashable, Sendable {
   /// The attempted operation, such as `bind packet socket`.
   package let operation: String
@@ -12,9 +12,9 @@ package struct LinuxError: Error, Hashable, Sendable {
     self.code = code
   }
 
-  /// The privilege for this is missing.
+  /// Whether the process lacks the required privilege.
   package var isPermissionDenied: Bool { code == EPERM || code == EACCES }
-  /// Nothing to read, or no room to write, right now.
+  /// Whether the operation would block, because there is no data to read or no space to write.
   package var isWouldBlock: Bool { code == EAGAIN }
   /// The kernel ran out of buffer space, or dropped messages for this socket.
   package var isNoBufferSpace: Bool { code == ENOBUFS }
@@ -26,12 +26,12 @@ package struct LinuxError: Error, Hashable, Sendable {
   }
   /// Another socket has the address or name.
   package var isAddressInUse: Bool { code == EADDRINUSE }
-  /// This kernel does not have it, or not in this place.
+  /// Whether the kernel does not support the operation, either at all or in this context.
   package var isUnsupported: Bool { code == EOPNOTSUPP }
   /// The file or directory does not exist.
   package var isNotFound: Bool { code == ENOENT }
 
-  /// Returns the result of a function of CLinuxNetwork, or throws the errno in it.
+  /// Returns the result of a CLinuxNetwork function, or throws if the result is a negative errno.
   static func check(
     _ result: Int32, _ operation: @autoclosure () -> String
   ) throws(LinuxError) -> Int32 {

@@ -1,10 +1,11 @@
 import CLinuxNetwork
 
-/// A lock for one process at a time in a network namespace. The kernel releases it when its holder ends, even by a crash.
+/// A lock that one process at a time can hold in a network namespace. The kernel releases it when the holder exits or
+/// crashes.
 package struct NamespaceLock: ~Copyable, Sendable {
   private let socket: OwnedDescriptor
 
-  /// Takes the lock in the namespace of the calling thread. Nil when another process has it.
+  /// Acquires the lock in the calling thread's namespace. Returns nil if another process holds it.
   package init?(_ name: String) throws(LinuxError) {
     do {
       socket = try OwnedDescriptor(cln_name_socket(name), "acquire lock \(name)")

@@ -1,4 +1,4 @@
-/// Bounds-checked reads in host byte order; netlink speaks the byte order of the machine.
+/// Bounds-checked reads in host byte order, which is what netlink uses.
 extension RawSpan {
   func hostUInt16(at offset: Int) -> UInt16? {
     guard offset >= 0, offset <= byteCount - 2 else { return nil }
@@ -25,13 +25,14 @@ extension RawSpan {
   }
 }
 
-/// The header of a netlink message (struct nlmsghdr): length 4 (with this header), type 2, flags 2, sequence 4, port 4.
+/// The header of a netlink message (struct nlmsghdr): length including the header (4 bytes), type (2), flags (2),
+/// sequence number (4) and port ID (4).
 struct NetlinkHeader {
   var type: UInt16
   var flags: UInt16
-  /// Echoes the request that the message answers.
+  /// The sequence number of the request that this message responds to.
   var sequence: UInt32
-  /// The position of what follows the header.
+  /// The byte range of the payload.
   var payload: Range<Int>
 
   /// Reads the headers of a datagram. A message with an invalid length ends the list.
@@ -65,7 +66,7 @@ struct NetlinkAttributes {
     while let length = bytes.hostUInt16(at: offset), let type = bytes.hostUInt16(at: offset + 2),
       length >= 4, Int(length) <= bytes.byteCount - offset
     {
-      // The upper two bits say how the value is encoded (NLA_F_NESTED, NLA_F_NET_BYTEORDER).
+      // The upper two bits specify how the value is encoded (NLA_F_NESTED, NLA_F_NET_BYTEORDER).
       ranges.append((type & 0x3fff, offset + 4..<offset + Int(length)))
       offset += (Int(length) + 3) & ~3
     }
@@ -76,14 +77,14 @@ struct NetlinkAttributes {
     ranges.filter { Int($0.type) == type }.map(\.value)
   }
 
-  /// The position of an attribute's value. The last one counts when a type is repeated.
+  /// The byte range of an attribute's value. If a type is repeated, the last occurrence is used.
   subscript(type: Int) -> Range<Int>? {
     ranges.last { Int($0.type) == type }?.value
   }
 }
 
 extension RawSpan {
-  /// The position of the value that a path of nested attributes leads to, the first of which is among those from `offset` on.
+  /// Returns the byte range of the value at a path of nested attributes. The outermost attributes start at `offset`.
   func attribute(
     _ path: any RawRepresentable<UInt32>..., from offset: Int = 0
   ) -> Range<Int>? { attribute(path, from: offset) }

@@ -13,7 +13,7 @@ package struct NetworkInterface: Hashable, Sendable {
   package var master: Int32?
   /// In bytes, without the link's header.
   package var mtu: Int
-  /// The driver's kind of a virtual link: `veth`, `bridge`, `vlan`, `bond`, `vrf`…
+  /// The type of a virtual link, such as `veth`, `bridge`, `vlan`, `bond` or `vrf`.
   package var kind: String?
   /// In ascending order.
   package var addresses: [InterfaceAddress]
@@ -51,7 +51,7 @@ package struct NetworkInterface: Hashable, Sendable {
     package static let multicast = Flags(rawValue: 0x1000)
   }
 
-  /// The index of the interface that has a name now, in the network namespace of the calling thread.
+  /// Returns the index of the interface that currently has this name in the calling thread's network namespace.
   package static func index(of name: String) -> Int32? {
     let index = if_nametoindex(name)
     return index == 0 ? nil : Int32(truncatingIfNeeded: index)
@@ -65,8 +65,7 @@ package struct NetworkInterface: Hashable, Sendable {
     return nil
   }
 
-  /// The host's own IPv4 address in the network of this link; not a single address without a network, which may move between
-  /// hosts.
+  /// The host's primary IPv4 address on this link. A /32 address is never chosen, because it may move between hosts.
   package var ipv4Address: IPv4Address? {
     for candidate in addresses
     where candidate.isUsable && !candidate.flags.contains(.secondary) && candidate.prefixLength < 32

@@ -2,9 +2,9 @@ import CLinuxNetwork
 
 /// A network namespace, named by a file that refers to it.
 ///
-/// A namespace belongs to a thread. On a thread of Swift's pool, it would also affect later tasks. So only
-/// ``NetworkThread`` enters namespaces, on threads of its own. A socket stays in the namespace in which it was created,
-/// on any thread.
+/// The current namespace is a property of a thread, so entering one on Swift's cooperative pool would affect later
+/// tasks. Therefore only ``NetworkThread`` enters namespaces, on dedicated threads. A socket stays in the namespace in
+/// which it was created, no matter which thread uses it.
 package struct NetworkNamespace: Hashable, Sendable {
   package let path: String
 
@@ -23,7 +23,7 @@ package struct NetworkNamespace: Hashable, Sendable {
     NetworkNamespace(path: "/proc/\(identifier)/ns/net")
   }
 
-  /// The namespace behind an open descriptor, which must stay open until the namespace is entered.
+  /// The namespace that an open descriptor refers to. The descriptor must stay open until the namespace is entered.
   package static func descriptor(_ descriptor: Int32) -> NetworkNamespace {
     NetworkNamespace(path: "/proc/self/fd/\(descriptor)")
   }

@@ -1,11 +1,11 @@
 import CLinuxNetwork
 package import NetworkAddresses
 
-/// An entry of the kernel's neighbour table, as RTM_NEWNEIGH describes it.
+/// An entry in the kernel's neighbor table, as described by RTM_NEWNEIGH.
 package struct NetworkNeighbor: Hashable, Sendable {
   package var address: IPAddress
   package var hardwareAddress: MACAddress
-  /// The index of the interface behind which the host is.
+  /// The index of the interface through which the neighbor is reached.
   package var interface: Int32
 
   package init(address: IPAddress, hardwareAddress: MACAddress, interface: Int32) {
@@ -14,8 +14,8 @@ package struct NetworkNeighbor: Hashable, Sendable {
     self.interface = interface
   }
 
-  /// The neighbour caches of the network namespace of the calling thread. Entries may be missing when many change
-  /// meanwhile.
+  /// Returns the neighbors in the calling thread's network namespace. Entries may be missing if many change during the
+  /// call.
   package static func all() throws(LinuxError) -> [NetworkNeighbor] {
     let socket = try OwnedDescriptor(cln_route_socket(0), "open route socket")
     let request = RouteRequest.neighbors.encode(sequence: 1)

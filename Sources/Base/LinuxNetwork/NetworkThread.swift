@@ -1,16 +1,17 @@
 import CLinuxNetwork
 
-/// Runs work on a thread of its own, which may block, wait in a ``Poller`` and be in another network namespace.
+/// Runs work on a dedicated thread, which can block, wait in a ``Poller`` and enter another network namespace.
 ///
-/// Work with strict timing needs this: tasks on Swift's pool cannot delay such a thread. Its body never awaits.
+/// Use it for time-critical work, because tasks on Swift's cooperative pool cannot delay the thread. The work is
+/// synchronous.
 package enum NetworkThread {
-  /// Runs `body` on a new thread and returns what it returns, or throws what it throws.
+  /// Runs `body` on a new thread, and returns its result or rethrows its error.
   ///
-  /// Cancelling the calling task does not end the thread: give the body a ``ThreadSignal`` and stop that in a
-  /// cancellation handler, as ``run(name:in:signal:_:)`` does.
+  /// Canceling the calling task does not stop the thread. To support cancellation, pass a ``ThreadSignal`` to the body
+  /// and stop it in a cancellation handler, as ``run(name:in:signal:_:)`` does.
   /// - Parameters:
-  ///   - name: the name in `ps -L`; the kernel keeps 15 bytes.
-  ///   - namespace: entered before the body runs. Nil stays in that of the process.
+  ///   - name: The thread name shown by `ps -L`. The kernel truncates it to 15 bytes.
+  ///   - namespace: The namespace to enter before the body runs, or nil to stay in the process's namespace.
   package static func run<Value: Sendable>(
     name: String, in namespace: NetworkNamespace? = nil,
     _ body: @escaping @Sendable () throws -> Value
@@ -33,7 +34,7 @@ package enum NetworkThread {
     }
   }
 
-  /// Like ``run(name:in:_:)``, and stops `signal` when the calling task is cancelled.
+  /// Like ``run(name:in:_:)``, but stops `signal` when the calling task is canceled.
   package static func run<Value: Sendable>(
     name: String, in namespace: NetworkNamespace? = nil, signal: ThreadSignal,
     _ body: @escaping @Sendable () throws -> Value
@@ -45,8 +46,8 @@ package enum NetworkThread {
     }
   }
 
-  /// Gives the calling thread real-time priority over all ordinary ones. Only for threads that mostly wait, as a busy
-  /// one would block all others. Needs SYS_NICE.
+  /// Gives the calling thread real-time priority. Use it only for threads that are mostly idle, because a busy thread
+  /// would starve all others. Requires SYS_NICE.
   package static func requestRealTime() throws(LinuxError) {
     _ = try LinuxError.check(cln_request_real_time(), "request real-time scheduling")
   }

@@ -4,7 +4,7 @@ import CLinuxNetwork
 package struct OwnedDescriptor: ~Copyable, Sendable {
   package let rawValue: Int32
 
-  /// Takes over the descriptor that `result` holds, or throws the negative errno in it.
+  /// Takes ownership of the descriptor in `result`, or throws if `result` is a negative errno.
   init(
     _ result: Int32, _ operation: @autoclosure () -> String
   ) throws(LinuxError) {

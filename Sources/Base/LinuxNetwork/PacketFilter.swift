@@ -1,16 +1,16 @@
 package import CLinuxNetwork
 package import NetworkAddresses
 
-/// A classic BPF program that the kernel runs on each frame of a packet socket, so that only frames that may need an
-/// answer wake the thread. Offsets count from the Ethernet header.
+/// A classic BPF program that the kernel runs on each frame for a packet socket, so that only frames that may need a
+/// reply wake the thread. Offsets are relative to the start of the Ethernet header.
 ///
-/// VLAN tags: the kernel takes the outer tag off a frame before a packet socket sees it. A frame of a configured VLAN
-/// is delivered to the interface of that VLAN. A frame of another VLAN arrives on the parent interface without its tag;
-/// an answer would go to the wrong network. ``arp`` and ``neighborDiscovery`` therefore drop frames with a VLAN
-/// identifier other than 0 (0 is a priority tag, IEEE 802.1Q §9.6).
+/// The kernel strips the outer VLAN tag before a packet socket receives a frame. A frame for a configured VLAN is
+/// delivered to that VLAN's interface. A frame for any other VLAN arrives untagged on the parent interface, where a
+/// reply would go to the wrong network. ``arp`` and ``neighborDiscovery`` therefore drop frames with a nonzero VLAN ID
+/// (0 is a priority tag, IEEE 802.1Q §9.6).
 ///
-/// They also drop frames that the kernel classified as meant for another host, which appear when the interface is
-/// promiscuous.
+/// They also drop frames that the kernel classified as addressed to another host, which are received when the interface
+/// is in promiscuous mode.
 package struct PacketFilter: Sendable {
   /// The EtherType of the socket's frames, in host byte order.
   package let etherType: UInt16
@@ -24,24 +24,25 @@ package struct PacketFilter: Sendable {
       Check(load: .half(20), isAnyOf: [1, 2])
     ])
 
-  /// The same, also of those that this host sends (ETH_P_ALL).
+  /// ARP requests and replies, including those that this host sends (ETH_P_ALL).
   package static let arpInBothDirections = PacketFilter(
     etherType: 0x0003,
     checks: [Check(load: .half(12), isAnyOf: [0x0806]), Check(load: .half(20), isAnyOf: [1, 2])])
 
-  /// Neighbour solicitations and advertisements (RFC 4861 §4.3, §4.4).
+  /// Neighbor solicitations and advertisements (RFC 4861 §4.3, §4.4).
   ///
-  /// One behind an extension header is not found. RFC 6980 §5 forbids fragmenting them, and other headers are not used.
+  /// Messages that follow an extension header are not matched. RFC 6980 §5 forbids fragmenting them, and other
+  /// extension headers are not used in practice.
   package static let neighborDiscovery = PacketFilter(
     etherType: 0x86dd,
     checks: [
       // Next header: ICMPv6.
       Check(load: .byte(20), isAnyOf: [58]),
-      // ICMPv6 type, behind 14 bytes of Ethernet and 40 of IPv6.
+      // The ICMPv6 type, which follows 14 bytes of Ethernet and 40 of IPv6.
       Check(load: .byte(54), isAnyOf: [135, 136]),
     ])
 
-  /// BFD over one hop: Control and echo packets over UDP (RFC 5881), behind an IP header without options.
+  /// Single-hop BFD control and echo packets (RFC 5881) whose IP header has no options.
   package static func forwardingDetection(isIPv6: Bool) -> PacketFilter {
     isIPv6
       ? PacketFilter(
@@ -57,7 +58,7 @@ package struct PacketFilter: Sendable {
         ])
   }
 
-  /// TCP segments to one port of this host. IPv6 packets with extension headers are not found.
+  /// TCP segments to one port of this host. IPv6 packets with extension headers are not matched.
   package static func tcp(_ family: AddressFamily, toPort port: UInt16) -> PacketFilter {
     switch family {
     case .ipv4:
@@ -76,7 +77,8 @@ package struct PacketFilter: Sendable {
     }
   }
 
-  /// Every frame of an EtherType, tagged or not, to any destination. 0x0003 (ETH_P_ALL) is all of them, sent ones too.
+  /// Every frame of an EtherType, regardless of VLAN tag and destination. 0x0003 (ETH_P_ALL) matches all EtherTypes and
+  /// includes outgoing frames.
   package static func everything(etherType: UInt16) -> PacketFilter {
     PacketFilter(
       etherType: etherType, instructions: [statement(BPF_RET | BPF_K, 0xffff_ffff)])
@@ -111,7 +113,8 @@ package struct PacketFilter: Sendable {
     var isAnyOf: [UInt32]
   }
 
-  /// Frames of this host without a VLAN that pass every check. Loading past the end of a frame drops it.
+  /// Creates a filter for frames that are addressed to this host, have no VLAN ID, and pass every check. A load past
+  /// the end of a frame drops the frame.
   private init(etherType: UInt16, checks: [Check]) {
     self.etherType = etherType
     let accept = Self.statement(BPF_RET | BPF_K, 0xffff_ffff)
@@ -119,12 +122,13 @@ package struct PacketFilter: Sendable {
     let auxiliary = { (field: Int32) in
       Self.statement(BPF_LD | BPF_W | BPF_ABS, UInt32(bitPattern: SKF_AD_OFF + field))
     }
-    // The program is built from its end, where `drop` is: the distance of a jump is the number of instructions in between.
+    // The program is built backward from `drop`, its last instruction. A jump offset is the number of instructions to
+    // skip.
     var program = [accept, drop]
     for check in checks.reversed() {
       for (followers, value) in check.isAnyOf.reversed().enumerated() {
-        // The last comparison drops what it does not match: with n instructions behind it, the last is n - 1 away. One
-        // that matches jumps over those that follow it.
+        // On a match, skip the remaining comparisons. If the last comparison does not match, jump to `drop`: with n
+        // instructions following, the offset is n - 1.
         program.insert(
           Self.jump(
             value, ifEqual: followers, otherwise: followers == 0 ? program.count - 1 : 0), at: 0)

@@ -1,14 +1,16 @@
 import CLinuxNetwork
 
-/// A packet socket on one interface: whole Ethernet frames that pass a ``PacketFilter``.
+/// A packet socket on one interface that receives the Ethernet frames that pass a ``PacketFilter``.
 ///
-/// Needs NET_RAW. Receiving and sending never block. It keeps working when the interface goes down and up again;
-/// when the interface is deleted, it stays silent.
+/// Requires NET_RAW. Receiving and sending never block. The socket keeps working if the interface goes down and comes
+/// back up. If the interface is deleted, the socket receives nothing more.
 package struct PacketSocket: ~Copyable, Sendable {
   private let socket: OwnedDescriptor
 
-  /// - Parameter receiveBufferSize: in bytes of kernel memory, of which a small frame takes about 800. Without
-  ///   NET_ADMIN the system's limit applies (net.core.rmem_max).
+  /// Opens a socket on an interface.
+  ///
+  /// - Parameter receiveBufferSize: The buffer size in bytes of kernel memory. A small frame takes about 800 bytes.
+  ///   Without NET_ADMIN, the size is limited by net.core.rmem_max.
   package init(
     interface: Int32, filter: PacketFilter, receiveBufferSize: Int32 = 1 << 22
   ) throws(LinuxError) {
@@ -22,7 +24,7 @@ package struct PacketSocket: ~Copyable, Sendable {
   /// Readable when frames are waiting.
   package var descriptor: Int32 { socket.rawValue }
 
-  /// Reads as many waiting frames as fit into the batch; without any, the batch is empty.
+  /// Reads as many pending frames as fit in the batch. The batch is empty if none are pending.
   package func receive(into batch: inout ReceivedFrames) throws(LinuxError) {
     do {
       try batch.fill(from: socket.rawValue)

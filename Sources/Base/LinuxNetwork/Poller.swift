@@ -18,9 +18,9 @@ package struct Poller: ~Copyable {
     _ = cln_poller_remove(set.rawValue, descriptor)
   }
 
-  /// Waits until a descriptor is readable or the time has passed, and fills `tokens` with at most 32 of those that are.
-  /// Without a time-out, it waits forever. A time-out is rounded up to a millisecond, so that a deadline has passed
-  /// after the wait.
+  /// Waits until a descriptor is readable or the timeout expires, and fills `tokens` with the tokens of up to 32
+  /// readable descriptors. A nil timeout waits forever. The timeout is rounded up to whole milliseconds, so that a
+  /// deadline has always passed when the wait times out.
   package func wait(timeout: Duration?, into tokens: inout [UInt64]) throws(LinuxError) {
     tokens.removeAll(keepingCapacity: true)
     var buffer = InlineArray<32, UInt64>(repeating: 0)
@@ -34,7 +34,7 @@ package struct Poller: ~Copyable {
     }
   }
 
-  /// Rounds up; nil becomes -1, which means forever.
+  /// Converts a timeout to milliseconds, rounding up. Nil becomes -1, which means forever.
   package static func milliseconds(_ timeout: Duration?) -> Int32 {
     guard let timeout else { return -1 }
     guard timeout > .zero else { return 0 }

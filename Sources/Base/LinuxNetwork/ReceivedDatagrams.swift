@@ -1,9 +1,9 @@
 import CLinuxNetwork
 package import NetworkAddresses
 
-/// Memory for datagrams that one call to the kernel receives.
+/// A buffer for the datagrams that one system call receives.
 package struct ReceivedDatagrams: ~Copyable {
-  /// Longest datagram that is kept whole.
+  /// The longest datagram that is not truncated, in bytes.
   private static let lengthLimit = 256
   private static let capacity = CLN_BATCH_LIMIT
 
@@ -37,7 +37,7 @@ package struct ReceivedDatagrams: ~Copyable {
       timeToLive: datagram.time_to_live)
   }
 
-  /// The bytes of one datagram, cut after 256.
+  /// Returns the bytes of one datagram, truncated to 256 bytes.
   @_lifetime(borrow self)
   package func bytes(_ index: Int) -> RawSpan {
     let start = index * Self.lengthLimit
@@ -45,7 +45,7 @@ package struct ReceivedDatagrams: ~Copyable {
       start..<start + min(Int(datagrams[index].length), Self.lengthLimit))
   }
 
-  /// Reads as many waiting datagrams as fit; without any, the batch is empty.
+  /// Reads as many pending datagrams as fit. The batch is empty if none are pending.
   mutating func fill(from socket: Int32) throws(LinuxError) {
     count = 0
     let received = slots.withUnsafeMutableBufferPointer { slots in

@@ -1,16 +1,16 @@
 import CLinuxNetwork
 package import NetworkAddresses
 
-/// The route to a destination in the kernel's present routing tables (`ip route get`).
+/// The route to a destination in the kernel's current routing tables (`ip route get`).
 package struct RouteLookup: Hashable, Sendable {
   /// The index of the interface on which packets leave.
   package var interface: Int32
-  /// A router forwards them: the destination is on no link of this host.
+  /// Whether packets go through a gateway, which means that the destination is not on-link.
   package var hasGateway: Bool
   /// The destination is this host itself.
   package var isLocal: Bool
 
-  /// Queries the kernel in the network namespace of the calling thread. It answers at once.
+  /// Queries the kernel in the calling thread's network namespace. The call does not block.
   ///
   /// - Parameters:
   ///   - source: an address of this host, for policy routing.
@@ -38,7 +38,7 @@ package struct RouteLookup: Hashable, Sendable {
     func add(_ type: rtattr_type_t, _ value: [UInt8]) {
       append(UInt16(4 + value.count), to: &attributes)
       append(UInt16(type.rawValue), to: &attributes)
-      // Addresses and indexes are whole words, so that nothing needs padding.
+      // Addresses and indexes are multiples of 4 bytes, so no padding is needed.
       attributes += value
     }
     add(RTA_DST, destination.bytes)
@@ -61,7 +61,7 @@ package struct RouteLookup: Hashable, Sendable {
     withUnsafeBytes(of: value) { bytes.append(contentsOf: $0) }
   }
 
-  /// Reads the kernel's answer.
+  /// Decodes the kernel's response.
   init(decoding datagram: RawSpan) throws(LinuxError) {
     guard let type = datagram.hostUInt16(at: 4), datagram.byteCount >= 28 else {
       throw LinuxError("read route", code: EBADMSG)
@@ -75,7 +75,7 @@ package struct RouteLookup: Hashable, Sendable {
       let interface = datagram.extracting(place).hostUInt32(at: 0)
     else { throw LinuxError("look up route", code: EBADMSG) }
     self.interface = Int32(truncatingIfNeeded: interface)
-    // RTA_VIA is a router of the other family.
+    // RTA_VIA is a gateway in the other address family.
     hasGateway =
       attributes[Int(RTA_GATEWAY.rawValue)] != nil || attributes[Int(RTA_VIA.rawValue)] != nil
     isLocal = datagram.byte(at: 16 + 7) == UInt8(RTN_LOCAL)

@@ -6,23 +6,23 @@ package import NetworkAddresses
 /// Decoding accepts any bytes. IPv4 and IPv6 addresses and links are understood; everything else is
 /// ``Body/other(type:)``.
 package struct RouteMessage: Hashable, Sendable {
-  /// Echoes the request that this answers; 0 in notifications.
+  /// The sequence number of the request that this message responds to, or 0 in notifications.
   package var sequence: UInt32
   /// The kernel changed something while it wrote this dump, which is therefore inconsistent (NLM_F_DUMP_INTR).
   package var isInterrupted: Bool
   package var body: Body
 
   package enum Body: Hashable, Sendable {
-    /// A link that appeared or changed. Its addresses come in messages of their own.
+    /// A link that appeared or changed. Its addresses arrive in separate messages.
     case link(NetworkInterface)
     case linkRemoved(index: Int32)
     case address(InterfaceAddress, interface: Int32)
     case addressRemoved(IPAddress, prefixLength: Int, interface: Int32)
-    /// An entry of the neighbour cache that knows the hardware address.
+    /// A neighbor cache entry that has a MAC address.
     case neighbor(NetworkNeighbor)
     /// The end of a dump.
     case done
-    /// The answer to a request: an errno, or 0 for an acknowledgement.
+    /// The response to a request: an errno, or 0 for an acknowledgment.
     case answer(code: Int32)
     case other(type: UInt16)
   }
@@ -73,10 +73,10 @@ extension RouteMessage.Body {
     }
   }
 
-  /// struct ifinfomsg: family 1, padding 1, type 2, index 4, flags 4, change mask 4.
+  /// Decodes a struct ifinfomsg: family (1 byte), padding (1), type (2), index (4), flags (4) and change mask (4).
   ///
-  /// Only AF_UNSPEC describes the link itself. In the same groups, a bridge reports its ports with family AF_BRIDGE
-  /// (RTM_DELLINK when a port leaves it), and IPv6 its settings with AF_INET6.
+  /// Only messages with family AF_UNSPEC describe the link itself. In the same multicast groups, a bridge reports its
+  /// ports with AF_BRIDGE (including RTM_DELLINK when a port is detached), and IPv6 reports its settings with AF_INET6.
   private static func linkHeader(_ payload: RawSpan) -> (index: Int32, flags: UInt32)? {
     guard payload.byteCount >= 16, payload.byte(at: 0) == 0,
       let index = payload.hostUInt32(at: 4), let flags = payload.hostUInt32(at: 8)
@@ -114,7 +114,7 @@ extension RouteMessage.Body {
     return link
   }
 
-  /// struct ifaddrmsg: family 1, prefix length 1, flags 1, scope 1, interface index 4.
+  /// Decodes a struct ifaddrmsg: family (1 byte), prefix length (1), flags (1), scope (1) and interface index (4).
   private static func address(
     _ payload: RawSpan
   ) -> (address: InterfaceAddress, interface: Int32)? {
@@ -139,7 +139,7 @@ extension RouteMessage.Body {
     )
   }
 
-  /// struct ndmsg: family 1, padding 3, interface index 4, state 2, flags 1, type 1.
+  /// Decodes a struct ndmsg: family (1 byte), padding (3), interface index (4), state (2), flags (1) and type (1).
   private static func neighbor(_ payload: RawSpan) -> NetworkNeighbor? {
     guard payload.byteCount >= 12, let interface = payload.hostUInt32(at: 4) else { return nil }
     let attributes = NetlinkAttributes(payload, from: 12)

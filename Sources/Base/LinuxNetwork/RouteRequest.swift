@@ -5,7 +5,7 @@ package enum RouteRequest: Hashable, Sendable {
   case links
   /// Addresses of both families.
   case addresses
-  /// The neighbour caches of both families.
+  /// The neighbor caches of both families.
   case neighbors
 
   /// The bytes to send: a struct nlmsghdr and a struct rtgenmsg of family AF_UNSPEC, padded to the length that older

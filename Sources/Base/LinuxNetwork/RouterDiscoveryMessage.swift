@@ -5,8 +5,8 @@ enum RouterDiscoveryMessage: UInt8, Hashable, Sendable {
   case solicitation = 133
   case advertisement = 134
 
-  /// Reads the ICMPv6 message of a packet; the kernel has checked its checksum. Nil for other messages, and for one
-  /// from another link (RFC 4861 §6.1).
+  /// Decodes an ICMPv6 message whose checksum the kernel has verified. Returns nil for other message types and for
+  /// messages that did not originate on this link (RFC 4861 §6.1).
   init?(decoding bytes: RawSpan, source: IPAddress, hopLimit: Int32) {
     guard hopLimit == 255, bytes.byte(at: 1) == 0,
       let message = bytes.byte(at: 0).flatMap(Self.init(rawValue:)),
@@ -19,7 +19,7 @@ enum RouterDiscoveryMessage: UInt8, Hashable, Sendable {
     self = message
   }
 
-  /// Type, code, checksum and the fixed part; without options.
+  /// The length in bytes of the type, code, checksum and fixed fields, excluding options.
   private var fixedLength: Int {
     switch self {
     case .solicitation: 8
@@ -27,8 +27,8 @@ enum RouterDiscoveryMessage: UInt8, Hashable, Sendable {
     }
   }
 
-  /// The message, for the kernel to put a checksum in. An advertisement has lifetime 0, so that no host uses this one
-  /// as its gateway, and no prefixes.
+  /// Encodes the message, leaving the checksum for the kernel to fill in. An advertisement has no prefixes and a
+  /// lifetime of 0, so that no host uses this node as its gateway.
   func encode(hardwareAddress: MACAddress?) -> [UInt8] {
     var bytes = [UInt8](repeating: 0, count: fixedLength)
     bytes[0] = rawValue

@@ -33,7 +33,7 @@ struct RouterDiscoverySocket: ~Copyable {
       "send router \(message) on \(interface.name)")
   }
 
-  /// Calls `body` with each message that waits.
+  /// Calls `body` with each pending message.
   func receive(
     _ body: (RouterDiscoveryMessage, IPAddress) -> Void
   ) throws(LinuxError) {

@@ -3,9 +3,9 @@ import NetworkAddresses
 /// Finds the router at the other end of one link, and schedules our advertisements there. ``LinkRouterLoop`` drives it.
 struct RouterSearch: Hashable, Sendable {
   private(set) var router: IPv6Address?
-  /// Whether the router is only assumed: it is the single neighbour of the link, and has not sent an advertisement.
+  /// Whether the router is only a guess, because it is the link's only neighbor but has not sent an advertisement.
   private var isGuess = false
-  /// The number of advertisements of other routers since the last one of this router.
+  /// The number of advertisements from other routers since the current router's last advertisement.
   private var foreignAdvertisements = 0
 
   private(set) var nextAdvertisement: ContinuousClock.Instant
@@ -23,8 +23,8 @@ struct RouterSearch: Hashable, Sendable {
     nextAdvertisement = now
   }
 
-  /// A router other than the present one counts once it has advertised three times while the present one was silent: so
-  /// that two routers on one link do not alternate.
+  /// Handles an advertisement. A different router replaces the current router only after three advertisements with none
+  /// from the current router, which prevents flapping between two routers on one link.
   mutating func advertised(by source: IPv6Address) {
     if source == router {
       (isGuess, foreignAdvertisements) = (false, 0)
@@ -36,19 +36,19 @@ struct RouterSearch: Hashable, Sendable {
     }
   }
 
-  /// Takes the link's only neighbour for the router, as some routers do not advertise.
+  /// Assumes that the link's only neighbor is the router, because some routers send no advertisements.
   mutating func consider(_ neighbors: [IPv6Address]) {
     guard router == nil, neighbors.count == 1, let only = neighbors.first else { return }
     (router, isGuess) = (only, true)
   }
 
-  /// Handles the solicitation of a router.
+  /// Handles a router solicitation.
   mutating func solicited(now: ContinuousClock.Instant) {
     let earliest = lastAdvertisement.map { $0 + Self.leastInterval } ?? now
     nextAdvertisement = min(nextAdvertisement, max(now, earliest))
   }
 
-  /// Whether an advertisement is due. If so, it counts as sent.
+  /// Returns whether an advertisement is due, and if so, records it as sent.
   mutating func takeAdvertisement(now: ContinuousClock.Instant) -> Bool {
     guard now >= nextAdvertisement else { return false }
     sent += 1

@@ -1,15 +1,19 @@
 import CLinuxNetwork
 
-/// Settings of a TCP socket that another component owns, such as SwiftNIO, whose channels provide their descriptor with
-/// `pipeline.syncOperations.withUnsafeTransportIfAvailable`: in an initializer before they connect or listen. An accepted
-/// connection inherits those of its listener.
+/// Options for a TCP socket that another component owns, such as SwiftNIO.
+///
+/// A SwiftNIO channel exposes its descriptor through `pipeline.syncOperations.withUnsafeTransportIfAvailable`. Apply
+/// the options in the channel initializer, before the socket connects or listens. An accepted connection inherits the
+/// options of its listener.
 package struct TCPOptions: Hashable, Sendable {
-  /// The interface or VRF of the connection; only before the socket connects or listens.
+  /// The interface or VRF to bind to. It must be set before the socket connects or listens.
   package var device: String?
-  /// The largest accepted distance to the peer in hops, 1 for the same link (GTSM, RFC 5082). Packets leave with TTL 255,
-  /// and the kernel drops packets that passed more routers. Nil is the kernel's default without a check.
+  /// The maximum distance to the peer in hops, where 1 means the same link (GTSM, RFC 5082). Packets are sent with TTL
+  /// 255, and the kernel drops packets that have traveled farther. Nil keeps the kernel's defaults and disables the
+  /// check.
   package var ttlSecurityHops: UInt8?
-  /// The time that sent data may stay without an acknowledgement before the connection fails. Nil waits for minutes.
+  /// How long sent data may remain unacknowledged before the connection fails. Nil keeps the default of several
+  /// minutes.
   package var userTimeout: Duration?
 
   package init(
@@ -20,8 +24,8 @@ package struct TCPOptions: Hashable, Sendable {
     self.userTimeout = userTimeout
   }
 
-  /// The interface or VRF that a socket is bound to; nil for none. An accepted connection has that of its listener, or else
-  /// the VRF in which it arrived.
+  /// Returns the interface or VRF that a socket is bound to, if any. An accepted connection is bound to its listener's
+  /// device, or otherwise to the VRF in which it arrived.
   package static func device(of descriptor: Int32) throws(LinuxError) -> String? {
     var name = [UInt8](repeating: 0, count: Int(CLN_INTERFACE_NAME_SIZE))
     _ = try LinuxError.check(cln_get_bound_device(descriptor, &name), "read socket interface")
@@ -35,7 +39,7 @@ package struct TCPOptions: Hashable, Sendable {
         cln_bind_to_device(descriptor, device), "bind to interface \(device)")
     }
     if let ttlSecurityHops {
-      // 0 hops would refuse all peers.
+      // Treat 0 hops as 1, because 0 would reject all peers.
       let least = 255 - (max(1, ttlSecurityHops) - 1)
       _ = try LinuxError.check(cln_set_time_to_live(descriptor, 255), "set TTL")
       _ = try LinuxError.check(

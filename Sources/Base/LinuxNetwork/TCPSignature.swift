@@ -1,18 +1,19 @@
 import CLinuxNetwork
 package import NetworkAddresses
 
-/// Keys that sign the segments of TCP connections (RFC 2385), on a socket that another component owns (``TCPOptions``).
+/// Manages TCP MD5 signature keys (RFC 2385) on a socket that another component owns; see ``TCPOptions``.
 ///
-/// A connecting socket needs the key of its peer first. A listening one has the keys of all peers, which may change at any
-/// time; existing connections keep theirs. A listener with keys is useful even if no peer connects: the kernel then signs its
-/// resets, so that a peer gives up its old connection after a crash of this host.
+/// A connecting socket needs its peer's key before it connects. A listening socket holds the keys of all peers. They
+/// can change at any time, and existing connections keep their keys. A listener with keys is useful even if no peer
+/// connects, because the kernel then signs its resets, which makes a peer drop its stale connection after this host
+/// crashes.
 package enum TCPSignature {
   /// The longest key that the kernel accepts, in bytes.
   package static let keyLimit = Int(CLN_TCP_KEY_LIMIT)
 
   /// The peers whose connections a key signs.
   package struct Peers: Hashable, Sendable {
-    /// The smallest of several blocks that contain a peer counts.
+    /// The peers' addresses. If several blocks contain a peer, the most specific block applies.
     package var block: CIDRBlock
     /// The index of a VRF's device, or 0.
     package var vrf: Int32
@@ -23,7 +24,8 @@ package enum TCPSignature {
     }
   }
 
-  /// A peer with another key, or with none, gets no answer from then on. Errors do not contain the key.
+  /// Sets a key. From then on, segments from these peers with a different key or no key are ignored. Errors never
+  /// include the key.
   package static func setKey(
     _ key: String, for peers: Peers, on descriptor: Int32
   ) throws(LinuxError) {
@@ -36,7 +38,7 @@ package enum TCPSignature {
     try set(bytes, for: peers, on: descriptor, operation)
   }
 
-  /// Accepts unsigned connections of these peers again, unless a larger block has a key.
+  /// Removes a key, so that unsigned connections from these peers are accepted again unless a larger block has a key.
   package static func removeKey(for peers: Peers, on descriptor: Int32) throws(LinuxError) {
     try set([], for: peers, on: descriptor, "remove TCP MD5 key for \(peers.block)")
   }

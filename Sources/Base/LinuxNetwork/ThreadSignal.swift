@@ -18,20 +18,20 @@ package final class ThreadSignal: Sendable {
   /// Whether ``stop()`` was called.
   package var isStopped: Bool { stopped.load(ordering: .acquiring) }
 
-  /// Ends the thread's wait. Several calls before ``clear()`` count as one.
+  /// Wakes the thread. Multiple calls before ``clear()`` are coalesced.
   package func wake() {
     // Thousands of calls may come while the thread is busy, and each system call is expensive.
     guard !isPending.exchange(true, ordering: .sequentiallyConsistent) else { return }
     _ = cln_event_signal(event.rawValue)
   }
 
-  /// Asks the thread to end.
+  /// Asks the thread to exit.
   package func stop() {
     stopped.store(true, ordering: .releasing)
     wake()
   }
 
-  /// The thread calls this before it checks its orders.
+  /// Resets the signal. The thread must call this before it checks for new work.
   package func clear() {
     _ = cln_event_clear(event.rawValue)
     // This must come last. Otherwise, the event of a new call could be cleared, and further calls would not wake the thread.

@@ -3,8 +3,8 @@ package import NetworkAddresses
 
 /// An address with a port, as sockets use it.
 package struct TransportAddress: Hashable, Sendable {
-  // Two halves instead of an `IPAddress`: in debug builds, Swift 6.3 passes a value with a 128-bit part and two small ones on
-  // the stack without the alignment that it needs.
+  // The address is stored as two halves instead of an `IPAddress`. In debug builds, Swift 6.3 misaligns a value with
+  // one 128-bit field and two small fields when passing it on the stack.
   private var high: UInt64
   private var low: UInt64
   private var isIPv6: Bool
@@ -30,7 +30,7 @@ package struct TransportAddress: Hashable, Sendable {
       : .v4(IPv4Address(rawValue: UInt32(truncatingIfNeeded: low)))
   }
 
-  /// Nil for another family. An IPv4-mapped address of an IPv6 socket becomes an IPv4 address.
+  /// Converts a C address, turning an IPv4-mapped address into IPv4. Returns nil if it is neither IPv4 nor IPv6.
   init?(_ raw: cln_address) {
     let address: IPAddress? = withUnsafeBytes(of: raw.bytes) { bytes in
       switch raw.length {

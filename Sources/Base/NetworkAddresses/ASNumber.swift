@@ -10,10 +10,10 @@ package struct ASNumber: Sendable, Hashable, RawRepresentable {
     self.rawValue = rawValue
   }
 
-  /// AS_TRANS, which stands for a number above 65535 where there is room for two octets (RFC 6793 §9).
+  /// AS_TRANS, the placeholder for an AS number above 65535 in a two-octet field (RFC 6793 §9).
   package static let transition = ASNumber(23456)
 
-  /// The number for a field of two octets.
+  /// The value for a two-octet field: the number itself if it fits, and AS_TRANS otherwise.
   package var twoOctets: UInt16 {
     UInt16(exactly: rawValue) ?? UInt16(truncatingIfNeeded: Self.transition.rawValue)
   }

@@ -1,4 +1,4 @@
-/// Why a text is not a block, range or address for a pool.
+/// The reason why a string is not a valid CIDR block, range or address for a pool.
 package enum AddressNotationError: Error, Hashable {
   case malformedAddress(String)
   case malformedPrefixLength(String, AddressFamily)

@@ -1,4 +1,4 @@
-/// All addresses from one to another of the same family, both included.
+/// An inclusive range of addresses in one family.
 package struct AddressRange: Sendable, Hashable {
   package let first: IPAddress
   package let last: IPAddress
@@ -21,8 +21,8 @@ package struct AddressRange: Sendable, Hashable {
     self = range
   }
 
-  /// Reads one entry of a pool's `addresses`: `address/length` with host bits masked off, `first-last` with spaces
-  /// around either end, or a single address. IPv4-mapped addresses and mixed families are refused.
+  /// Parses one entry of a pool's `addresses`: `address/length` (host bits are cleared), `first-last` (spaces around
+  /// either address are allowed), or a single address. IPv4-mapped addresses and mixed families are rejected.
   package init(notation text: String) throws(AddressNotationError) {
     if text.contains("/") {
       self.init(try CIDRBlock(notation: text))
@@ -51,7 +51,7 @@ package struct AddressRange: Sendable, Hashable {
 
   package var family: AddressFamily { first.family }
 
-  /// The number of addresses in the range. `UInt128.max` stands for the 2¹²⁸ of all of IPv6.
+  /// The number of addresses in the range. For the entire IPv6 space, 2¹²⁸ is clamped to `UInt128.max`.
   package var count: UInt128 {
     let span = last.number - first.number
     return span == .max ? .max : span + 1

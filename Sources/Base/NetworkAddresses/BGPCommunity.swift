@@ -7,11 +7,11 @@ package enum BGPCommunity: Sendable, Hashable {
 }
 
 extension BGPCommunity {
-  /// Why a text is no community.
+  /// The reason why a string is not a valid community.
   package enum ParsingError: Error, Hashable {
-    /// Neither two nor four sections: it may be a name.
+    /// The string has neither two nor four sections. It may be the name of a community.
     case format
-    /// A section that is no number in range.
+    /// A section is not a number, or is out of range.
     case section(String)
     /// Four sections that do not begin with `large`.
     case marker
@@ -55,7 +55,7 @@ extension BGPCommunity: Comparable {
 }
 
 extension BGPCommunity: CustomStringConvertible {
-  /// As it is written in objects.
+  /// The community in the notation that custom resources use.
   package var description: String {
     switch self {
     case .standard(let first, let second): "\(first):\(second)"

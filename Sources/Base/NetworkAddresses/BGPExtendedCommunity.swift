@@ -1,4 +1,4 @@
-/// A BGP extended community (RFC 4360). Text can describe the transitive ones: a route target or a route origin.
+/// A BGP extended community (RFC 4360). Transitive route targets and route origins can be parsed from text.
 package struct BGPExtendedCommunity: Sendable, Hashable, RawRepresentable {
   /// The eight octets of the attribute, the type first.
   package let rawValue: UInt64
@@ -20,7 +20,7 @@ package struct BGPExtendedCommunity: Sendable, Hashable, RawRepresentable {
     }
   }
 
-  /// The kind of administrator decides how long both numbers are.
+  /// The type of the global administrator field, which determines the sizes of both fields.
   private enum Administrator: UInt8 {
     case asNumber = 0x00
     case ipv4Address = 0x01
@@ -30,15 +30,15 @@ package struct BGPExtendedCommunity: Sendable, Hashable, RawRepresentable {
 }
 
 extension BGPExtendedCommunity {
-  /// A text that is no extended community.
+  /// An error indicating that a string is not a valid extended community.
   package struct ParsingError: Error, Hashable, CustomStringConvertible {
     package var description: String {
       "invalid extended community: use a route target such as rt:64512:7 or rt:192.0.2.1:7, or a site of origin such as soo:64512:7"
     }
   }
 
-  /// Reads `rt:64512:7`, `rt:4200000000:7`, `rt:192.0.2.1:7`, and the same with `soo`. The number after an AS number up to
-  /// 65535 has 32 bits, after others 16.
+  /// Parses `rt:64512:7`, `rt:4200000000:7`, `rt:192.0.2.1:7`, or the same forms with `soo`. The last number has 32
+  /// bits after an AS number up to 65535, and 16 bits otherwise.
   package init(_ text: String) throws(ParsingError) {
     let sections = text.split(separator: ":", omittingEmptySubsequences: false)
     guard sections.count == 3, let kind = Kind.allCases.first(where: { $0.name == sections[0] })
@@ -64,7 +64,7 @@ extension BGPExtendedCommunity {
     }
   }
 
-  /// - Throws: for a number of more than 16 bits.
+  /// - Throws: ``ParsingError`` if `number` does not fit in 16 bits.
   private init(
     _ kind: Kind, _ administrator: Administrator, _ value: UInt32, short number: UInt32
   ) throws(ParsingError) {
@@ -76,9 +76,9 @@ extension BGPExtendedCommunity {
     rawValue = UInt64(administrator.rawValue) << 56 | UInt64(kind.rawValue) << 48 | value
   }
 
-  /// The relative capacity of a next hop, in bytes per second.
+  /// Returns a link bandwidth community, which gives the relative capacity of a next hop in bytes per second.
   ///
-  /// This is the transitive form: several releases of routers ignore the other form from another AS.
+  /// This is the transitive form, because several router releases ignore the non-transitive form from another AS.
   package static func linkBandwidth(_ bandwidth: Float, of number: ASNumber) -> Self {
     Self(
       rawValue: 0x0004 << 48 | UInt64(number.twoOctets) << 32 | UInt64(bandwidth.bitPattern))

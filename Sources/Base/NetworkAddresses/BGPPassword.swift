@@ -1,4 +1,4 @@
-/// A secret: its text reaches no log, event, status or error.
+/// A BGP password that is redacted in descriptions, so that it never appears in logs, events, status or errors.
 package struct BGPPassword: Sendable, Hashable, CustomStringConvertible, CustomReflectable {
   package let text: String
 

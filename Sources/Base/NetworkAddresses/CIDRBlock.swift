@@ -5,11 +5,12 @@ package struct CIDRBlock: Sendable, Hashable {
   /// 0…32 or 0…128.
   package let prefixLength: Int
 
-  /// The block of that length around an address: host bits are masked off. Nil when the length does not fit.
+  /// Creates the block that contains an address by clearing the host bits. Returns nil if the prefix length is out of
+  /// range.
   package init?(_ address: IPAddress, prefixLength: Int) {
     guard 0...address.family.bitWidth ~= prefixLength else { return nil }
     let hostBits = UInt128(address.family.bitWidth - prefixLength)
-    // A shift by the whole width gives zero, as wanted for length 0 of IPv6.
+    // Shifting by the full bit width yields zero, which is correct for an IPv6 /0.
     let masked = (address.number >> hostBits) << hostBits
     guard let first = IPAddress(family: address.family, number: masked) else { return nil }
     self.address = first
@@ -28,8 +29,8 @@ package struct CIDRBlock: Sendable, Hashable {
     self = block
   }
 
-  /// Reads `address/length`, masking host bits off. The length has no leading zeros, and IPv4-mapped addresses are
-  /// refused: no length between 96 and 128 says which family is meant.
+  /// Parses `address/length` and clears the host bits. The length must not have leading zeros. IPv4-mapped addresses
+  /// are rejected, because their family would be ambiguous for lengths from 96 to 128.
   package init(notation text: String) throws(AddressNotationError) {
     let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
     guard let part = parts.first, let address = IPAddress(part) else {
@@ -54,7 +55,7 @@ package struct CIDRBlock: Sendable, Hashable {
     IPAddress(family: family, number: address.number | hostMask) ?? address
   }
 
-  /// The number of addresses in the block. `UInt128.max` stands for the 2¹²⁸ of `::/0`.
+  /// The number of addresses in the block. For `::/0`, 2¹²⁸ is clamped to `UInt128.max`.
   package var count: UInt128 {
     hostMask == .max ? .max : hostMask + 1
   }
@@ -72,14 +73,14 @@ package struct CIDRBlock: Sendable, Hashable {
     contains(other) || other.contains(self)
   }
 
-  /// Ones where the host bits are.
+  /// A mask with all host bits set.
   private var hostMask: UInt128 {
     (1 as UInt128) << UInt128(family.bitWidth - prefixLength) &- 1
   }
 }
 
 extension CIDRBlock: Comparable {
-  /// By first address; of two blocks that start together the larger comes first.
+  /// Orders blocks by first address. If two blocks start at the same address, the larger block comes first.
   package static func < (left: Self, right: Self) -> Bool {
     (left.address, left.prefixLength) < (right.address, right.prefixLength)
   }

@@ -99,7 +99,7 @@ package enum IPAddress: Sendable, Hashable {
   /// `0.0.0.0` or `::`
   package var isUnspecified: Bool { number == 0 }
 
-  /// The address `distance` further, or nil past the end of the family.
+  /// Returns the address `distance` positions later, or nil if that is past the end of the address space.
   package func advanced(by distance: UInt128) -> IPAddress? {
     let (sum, overflow) = number.addingReportingOverflow(distance)
     return overflow ? nil : IPAddress(family: family, number: sum)

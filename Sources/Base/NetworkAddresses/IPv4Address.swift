@@ -1,4 +1,4 @@
-/// An IPv4 address, held as the number that its four octets spell in network order.
+/// An IPv4 address, stored as an integer whose most significant byte is the first octet.
 package struct IPv4Address: Sendable, Hashable, RawRepresentable {
   package var rawValue: UInt32
 
@@ -70,7 +70,7 @@ func decimal(_ digits: ArraySlice<UInt8>, atMost limit: Int) -> Int? {
   return value <= limit ? value : nil
 }
 
-/// One to `digits` hexadecimal digits of either case, or nil.
+/// Parses hexadecimal digits in either case. Returns nil if they are invalid or their count is not in `digits`.
 func hexadecimal(_ text: ArraySlice<UInt8>, digits: ClosedRange<Int>) -> UInt16? {
   guard digits.contains(text.count) else { return nil }
   var value: UInt16 = 0

@@ -1,7 +1,7 @@
-/// An IPv6 address, held as the number that its sixteen octets spell in network order.
+/// An IPv6 address, stored as an integer whose most significant byte is the first octet.
 ///
-/// Text follows RFC 4291 §2.2 on the way in and RFC 5952 on the way out. Zones (`fe80::1%eth0`) are refused: an
-/// address here never depends on the interface it was seen on.
+/// Parsing follows RFC 4291 §2.2, and formatting follows RFC 5952. Zones (`fe80::1%eth0`) are rejected, because an
+/// address of this type is independent of any interface.
 package struct IPv6Address: Sendable, Hashable, RawRepresentable {
   package var rawValue: UInt128
 
@@ -9,8 +9,8 @@ package struct IPv6Address: Sendable, Hashable, RawRepresentable {
     self.rawValue = rawValue
   }
 
-  /// Reads the forms of RFC 4291 §2.2: eight groups, one `::` for at least one group, an IPv4 address as the last
-  /// 32 bits.
+  /// Parses the forms in RFC 4291 §2.2: eight groups, optionally with one `::` that replaces one or more groups, and
+  /// optionally with an IPv4 address as the last 32 bits.
   package init?(_ text: some StringProtocol) {
     self.init(utf8: Array(text.utf8)[...])
   }
@@ -94,8 +94,8 @@ extension IPv6Address: Comparable {
 }
 
 extension IPv6Address: LosslessStringConvertible {
-  /// The one canonical text of RFC 5952: lower case, no leading zeros, `::` for the longest run of at least two
-  /// zero groups (the first of equals), dotted decimal for mapped addresses (§5).
+  /// The canonical RFC 5952 form: lowercase, no leading zeros, `::` for the longest run of two or more zero groups (the
+  /// first run in a tie), and dotted decimal for IPv4-mapped addresses (§5).
   package var description: String {
     if let mappedIPv4 { return "::ffff:\(mappedIPv4)" }
     let groups = (0..<8).map { UInt16(truncatingIfNeeded: rawValue >> (112 - 16 * $0)) }

@@ -7,7 +7,7 @@ package struct MACAddress: Sendable, Hashable {
     self.number = number
   }
 
-  /// The address that this number spells in transmission order, or nil when it needs more than 48 bits.
+  /// Creates an address from an integer in transmission order. Returns nil if it does not fit in 48 bits.
   package init?(number: UInt64) {
     guard number >> 48 == 0 else { return nil }
     self.number = number

@@ -1,7 +1,7 @@
 /// An IPv6 multicast group on one interface, as `ipv6_mreq` (RFC 3493 §5.2).
 package struct MulticastMembership: Hashable, Sendable {
   package var group: IPv6Address
-  /// The kernel's index.
+  /// The interface index.
   package var interface: Int32
 
   package init(group: IPv6Address, interface: Int32) {

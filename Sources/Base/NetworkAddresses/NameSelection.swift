@@ -10,7 +10,7 @@ package enum NameSelection: Hashable, Sendable {
     }
   }
 
-  /// The names of either selection. Several advertisements for one address add up.
+  /// Returns the union of two selections, which is how several advertisements for one address are combined.
   package func union(_ other: NameSelection) -> NameSelection {
     switch (self, other) {
     case (.named(let left), .named(let right)): .named(left.union(right))

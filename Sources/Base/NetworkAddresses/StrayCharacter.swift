@@ -1,9 +1,9 @@
-/// An invalid character in an address that is easily overlooked: word processors and web pages replace hyphens by
-/// dashes, and spaces by non-breaking ones.
+/// An invalid character in an address that is easy to overlook. Word processors and web pages often replace hyphens
+/// with dashes and spaces with non-breaking spaces.
 package struct StrayCharacter: Sendable, Hashable {
   package let character: Character
 
-  /// The first one of a text; nil when there is none.
+  /// Finds the first stray character in a string. Returns nil if there is none.
   package init?(in text: some StringProtocol) {
     guard let character = text.first(where: { !$0.isASCII || $0.isNewline || $0 == "\t" }) else {
       return nil
@@ -11,7 +11,7 @@ package struct StrayCharacter: Sendable, Hashable {
     self.character = character
   }
 
-  /// The character that was most likely meant.
+  /// A suggested fix, based on the character that was most likely intended.
   private var replacement: String {
     if character.unicodeScalars.first?.properties.generalCategory == .dashPunctuation
       || character == "\u{2212}"
@@ -24,7 +24,7 @@ package struct StrayCharacter: Sendable, Hashable {
 }
 
 extension StrayCharacter: CustomStringConvertible {
-  /// `"–" (U+2013) is no character of an address: write - instead`
+  /// For example, `"–" (U+2013) is not allowed in an address: use - instead`.
   package var description: String {
     let codes = character.unicodeScalars.map { scalar in
       let digits = String(scalar.value, radix: 16, uppercase: true)
@@ -38,6 +38,6 @@ extension StrayCharacter: CustomStringConvertible {
 }
 
 extension StringProtocol {
-  /// The end of a message about a text that is no address: its stray character, if it has one.
+  /// A suffix for an invalid-address error that describes the stray character, or an empty string if there is none.
   package var strayCharacterHint: String { StrayCharacter(in: self).map { ": \($0)" } ?? "" }
 }

@@ -1,4 +1,4 @@
-/// The HELP texts of every family that a process of MetalLB shows; upstream's words where it has the family.
+/// The HELP text of every metric family that MetalLB exports. Families that also exist upstream use upstream's text.
 package enum MetricHelp {
   package static let texts = process.merging(allocator) { first, _ in first }
     .merging(layer2) { first, _ in first }.merging(gossip) { first, _ in first }
@@ -110,7 +110,7 @@ package enum MetricHelp {
 }
 
 extension PrometheusRegistry {
-  /// A registry that knows the ``MetricHelp``.
+  /// Returns a registry that is preloaded with ``MetricHelp``.
   package static func described() -> PrometheusRegistry {
     let registry = PrometheusRegistry()
     for (name, help) in MetricHelp.texts { registry.describe(name, help: help) }

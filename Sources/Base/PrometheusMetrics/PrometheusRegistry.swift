@@ -3,10 +3,11 @@ import Synchronization
 
 /// Holds every series of the process and renders them as Prometheus text.
 ///
-/// A registry is the `MetricsFactory` that shells are given. Names and labels appear exactly as given (no suffix is
-/// added); characters that the format forbids in names become `_`. Counters, meters and non-aggregating recorders are
-/// single numbers, aggregating recorders and timers are histograms, timers in seconds. Two requests for one series
-/// return the same handler; destroying a handler removes its series from the page at once.
+/// The registry is the `MetricsFactory` that is passed to the I/O shells. Names and labels appear as given, without
+/// added suffixes, except that invalid characters in names become `_`. Counters, meters and non-aggregating recorders
+/// are single values. Aggregating recorders and timers are histograms, and timers are exported in seconds. Requesting
+/// the same series twice returns the same handler, and destroying a handler immediately removes its series from the
+/// output.
 package final class PrometheusRegistry: Sendable {
   enum Kind: String {
     case counter
@@ -25,7 +26,7 @@ package final class PrometheusRegistry: Sendable {
 
   package init() {}
 
-  /// The upper bounds that histograms have unless ``describe(_:help:buckets:)`` names others: from 1 ms to 10 s.
+  /// The default histogram bucket bounds, from 1 ms to 10 s. Use ``describe(_:help:buckets:)`` to override them.
   package static let defaultBuckets = [
     0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
   ]
@@ -39,7 +40,7 @@ package final class PrometheusRegistry: Sendable {
     }
   }
 
-  /// The page in the text exposition format 0.0.4: metrics by name, series by labels.
+  /// Renders all metrics in the text exposition format 0.0.4, sorted by name and then by labels.
   package func render() -> String {
     var page = ""
     let snapshot = families.withLock { $0 }
@@ -59,17 +60,17 @@ package final class PrometheusRegistry: Sendable {
   /// The `Content-Type` of ``render()``.
   package static let contentType = "text/plain; version=0.0.4; charset=utf-8"
 
-  /// The series of that name and labels, made on first use.
+  /// Returns the series with this name and these labels, creating it on first use.
   ///
-  /// A name has one kind. A series of a second kind works but is not on the page: two TYPE lines for one name would
-  /// make the whole page unreadable.
+  /// A name can have only one kind. A series of a different kind works but is not exported, because two TYPE lines for
+  /// one name would make the entire output unparsable.
   private func series<Series: RenderedSeries>(
     _ label: String, _ dimensions: [(String, String)], kind: Kind,
     make: (SeriesKey, _ buckets: [Double]) -> Series
   ) -> Series {
     let key = SeriesKey(name: sanitized(label, allowingColons: true), labels: LabelSet(dimensions))
     return families.withLock { families in
-      // There must be no copy of the family here, or adding a series would copy all others.
+      // Avoid holding a copy of the family here. Otherwise, adding a series would copy all of its other series.
       let knownKind = families[key.name]?.kind
       let buckets = families[key.name]?.buckets ?? Self.defaultBuckets
       guard knownKind == nil || knownKind == kind else { return make(key, buckets) }

@@ -7,7 +7,7 @@ struct SeriesKey: Hashable, Sendable {
   let labels: LabelSet
 }
 
-/// One or more lines of the page.
+/// A series that renders as one or more lines of output.
 protocol RenderedSeries: AnyObject, Sendable {
   var key: SeriesKey { get }
   func render(name: String, labels: LabelSet, into page: inout String)
@@ -45,13 +45,13 @@ final class NumberSeries: RenderedSeries {
 }
 
 extension NumberSeries: CounterHandler, FloatingPointCounterHandler {
-  // A counter never falls: amounts below zero, and NaN, are dropped.
+  // Counters never decrease, so negative amounts and NaN are ignored.
   func increment(by amount: Int64) { if amount > 0 { add(Double(amount)) } }
   func reset() { store(0) }
 }
 
 extension NumberSeries: MeterHandler, RecorderHandler {
-  /// Shared by floating-point counters and meters; both only grow through it.
+  /// Adds a positive amount and ignores any other. Used by both floating-point counters and meters.
   func increment(by amount: Double) { if amount > 0 { add(amount) } }
   func decrement(by amount: Double) { if amount > 0 { add(-amount) } }
   func set(_ value: Int64) { store(Double(value)) }
@@ -63,7 +63,7 @@ extension NumberSeries: MeterHandler, RecorderHandler {
 /// A histogram with fixed upper bounds.
 final class HistogramSeries: RenderedSeries {
   private struct State {
-    /// The number of observations in each bucket alone. The last bucket has no upper bound.
+    /// The non-cumulative number of observations in each bucket. The last bucket has no upper bound.
     var counts: [UInt64]
     var sum = 0.0
   }
@@ -101,6 +101,6 @@ extension HistogramSeries: RecorderHandler, TimerHandler {
 
   func record(_ value: Int64) { record(Double(value)) }
 
-  /// Seconds on the page, as Prometheus' naming rules ask for.
+  /// Records a duration in seconds, as the Prometheus naming conventions require.
   func recordNanoseconds(_ duration: Int64) { record(Double(duration) / 1e9) }
 }

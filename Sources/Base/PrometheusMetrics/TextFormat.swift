@@ -1,4 +1,4 @@
-/// The labels of a series, sorted by name; the later of two equal names wins.
+/// The labels of a series, sorted by name. If a name is repeated, the last value is used.
 struct LabelSet: Hashable, Sendable {
   private struct Label: Hashable, Comparable {
     var name: String
@@ -22,7 +22,7 @@ struct LabelSet: Hashable, Sendable {
     labels.sort()
   }
 
-  /// These labels and one more at the end, where histograms have `le`.
+  /// Returns these labels with one more appended, which is how histograms add `le`.
   func adding(_ name: String, _ value: String) -> LabelSet {
     var copy = self
     copy.labels.append(Label(name: name, value: value))
@@ -68,7 +68,7 @@ func sanitized(_ name: String, allowingColons: Bool) -> String {
     default: scalar == ":" && allowingColons
     }
   }
-  // Thousands of series share the storage of a valid name.
+  // Return a valid name without copying it, so that thousands of series share its storage.
   var result = name
   let scalars = name.unicodeScalars.enumerated()
   if !scalars.allSatisfy({ isAllowed($1, isFirst: $0 == 0) }) {

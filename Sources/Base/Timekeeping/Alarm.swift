@@ -1,6 +1,6 @@
 internal import Synchronization
 
-/// The time limit of several steps that one task takes; see ``TimeSource/withAlarm(after:_:)``.
+/// A deadline that covers several steps of one task; see ``TimeSource/withAlarm(after:_:)``.
 package final class Alarm: Sendable {
   private struct State {
     var hasRung = false
@@ -14,7 +14,8 @@ package final class Alarm: Sendable {
 
   package var hasRung: Bool { state.withLock(\.hasRung) }
 
-  /// Waits for one step. `interrupt` has to end it, and is called when the time is up or the task is cancelled.
+  /// Waits for one step. `interrupt` must abort the step, and is called when the deadline passes or the task is
+  /// canceled.
   package func wait<Value>(
     for step: () async throws -> Value, interrupt: @escaping @Sendable () -> Void
   ) async rethrows -> Value {
@@ -26,7 +27,7 @@ package final class Alarm: Sendable {
     return try await withTaskCancellationHandler(operation: step, onCancel: interrupt)
   }
 
-  /// Runs one step in a task of its own, which is cancelled when the time is up.
+  /// Runs one step in a separate task, which is canceled when the deadline passes.
   package func limit<Value: Sendable>(
     _ step: @escaping @Sendable () async throws -> Value
   ) async throws -> Value {

@@ -1,7 +1,7 @@
-/// Retry delays that grow from `initial` by `factor` up to `cap`, each shortened by a random part, so that clients that
-/// failed together do not retry together.
+/// Exponential backoff with jitter. Delays grow from `initial` by `factor` up to `cap`, and each delay is shortened by
+/// a random amount, so that clients that failed together do not retry together.
 ///
-/// The policy holds no state: the caller counts its failures and passes the randomness in.
+/// The policy is stateless: the caller counts its failures and supplies the random number generator.
 package struct Backoff: Sendable, Hashable {
   /// The delay after the first failure, before jitter.
   package var initial: Duration
@@ -9,7 +9,7 @@ package struct Backoff: Sendable, Hashable {
   package var factor: Double
   /// No delay is longer than this.
   package var cap: Duration
-  /// The largest share of a delay that jitter takes away, 0…1.
+  /// The largest fraction of a delay that jitter can subtract, from 0 to 1.
   package var jitter: Double
 
   package init(initial: Duration, factor: Double = 2, cap: Duration, jitter: Double = 0.1) {
@@ -19,7 +19,7 @@ package struct Backoff: Sendable, Hashable {
     self.jitter = jitter
   }
 
-  /// The delay after this many failures in a row. Zero after none.
+  /// Returns the delay after the given number of consecutive failures, or zero if there were none.
   package func delay(
     afterFailures failures: Int, using generator: inout some RandomNumberGenerator
   ) -> Duration {
@@ -27,7 +27,7 @@ package struct Backoff: Sendable, Hashable {
     let share = min(max(jitter, 0), 1)
     let full = fullDelay(afterFailures: failures)
     guard share > 0 else { return full }
-    // The product goes through `Double`, whose rounding must not exceed the cap.
+    // The multiplication uses `Double`, and rounding must not push the result above the cap.
     return min(full, full * Double.random(in: (1 - share)...1, using: &generator))
   }
 
@@ -37,7 +37,7 @@ package struct Backoff: Sendable, Hashable {
     guard factor > 1 else { return min(initial, cap) }
     var delay = initial
     for _ in 1..<failures {
-      // Stop before the product leaves what a duration can hold.
+      // Stop before the product overflows `Duration`.
       guard delay < cap, delay < cap / factor else { return cap }
       delay = delay * factor
     }

@@ -1,6 +1,6 @@
 internal import Synchronization
 
-/// Opens once, which ends all present waits; later ones return at once.
+/// A one-shot latch. Opening it resumes all current waiters, and later waits return immediately.
 package final class Gate: Sendable {
   private struct State {
     var isOpen = false

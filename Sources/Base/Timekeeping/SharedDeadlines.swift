@@ -1,14 +1,14 @@
 internal import Synchronization
 
-/// Calls back at deadlines of the system's monotonic clock.
+/// Invokes callbacks at deadlines on the system's monotonic clock.
 ///
-/// Nearly all deadlines are removed before they come, such as those of requests. So they share one sleeping task, where a timer for
-/// each would cost more than the request's JSON.
+/// Nearly all deadlines, such as request timeouts, are removed before they expire. They therefore share one sleeping
+/// task, because a timer per request would cost more than processing the request's JSON.
 final class SharedDeadlines: Sendable {
   private struct State {
     var lastID: UInt64 = 0
     var entries: [UInt64: (deadline: ContinuousClock.Instant, expire: @Sendable () -> Void)] = [:]
-    /// When the next task wakes up; nil while none sleeps.
+    /// When the next sleeping task wakes up, or nil if no task is sleeping.
     var alarm: ContinuousClock.Instant?
   }
 

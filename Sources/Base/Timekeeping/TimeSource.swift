@@ -4,8 +4,8 @@
   internal import Darwin
 #endif
 
-/// The clocks of a shell: a monotonic clock for deadlines and sleeping, and the wall clock for timestamps in objects.
-/// Tests pass a clock that they move by hand.
+/// The clocks that an I/O shell uses: a monotonic clock for deadlines and sleeping, and the wall clock for timestamps
+/// in objects. Tests pass a clock that they advance manually.
 package struct TimeSource: Sendable {
   private let readNow: @Sendable () -> ContinuousClock.Instant
   private let readWall: @Sendable () -> Duration
@@ -42,14 +42,15 @@ package struct TimeSource: Sendable {
     try await sleepUntil(now.advanced(by: duration))
   }
 
-  /// Runs `body` and cancels it once `duration` has passed; then it returns `nil`.
+  /// Runs `body` with a timeout. If `duration` elapses, cancels `body` and returns `nil`.
   package func limit<Value: Sendable>(
     _ duration: Duration, _ body: @escaping @Sendable () async throws -> Value
   ) async throws -> Value? {
     try await withAlarm(after: duration) { try await $0.limit(body) }
   }
 
-  /// Runs `body` in the calling task, beside an alarm that interrupts its steps. Returns `nil` if `body` throws after the alarm.
+  /// Runs `body` in the calling task with an alarm that interrupts its steps. Returns `nil` if `body` throws after the
+  /// alarm has fired.
   package func withAlarm<Value>(
     after duration: Duration, _ body: (Alarm) async throws -> Value
   ) async throws -> Value? {

@@ -1,13 +1,14 @@
 #pragma once
 
-// Files of this repository that the program carries. Texts are UTF-8 and end with a zero byte.
+// Repository files that are embedded in the binary. The contents are NUL-terminated UTF-8.
 
 struct embedded_file {
   const char *name;
   const unsigned char *text;
 };
 
-/// The files of `crds/` without their `.yaml`, in order of their names. After the last one comes a file without a name.
+/// Returns the files in `crds/`, named without `.yaml` and sorted by name. The array ends with an entry whose name is
+/// NULL.
 const struct embedded_file *embedded_crds(void);
 
 /// The dashboard for Grafana.

@@ -2,8 +2,8 @@
 
 /// Kernel interfaces that the Glibc module does not expose, for LinuxNetwork.
 ///
-/// Constants and structures come from the kernel's own headers. Functions return a value of at least 0, or a
-/// negative errno; none of them blocks, except cln_poller_wait.
+/// Constants and structures come from the kernel headers. Functions return a nonnegative value on success and a
+/// negative errno on failure. Only cln_poller_wait blocks.
 
 #include <stdint.h>
 
@@ -21,7 +21,7 @@
 
 int32_t cln_close(int32_t descriptor);
 
-/// Writes the text of an errno into `text`, always terminated.
+/// Writes the description of an errno to `text`. The result is always NUL-terminated.
 void cln_error_text(int32_t code, char *text, uint32_t size);
 
 // Threads
@@ -29,10 +29,10 @@ void cln_error_text(int32_t code, char *text, uint32_t size);
 /// Runs `body(context)` on a new detached thread. The kernel shows the first 15 bytes of `name`.
 int32_t cln_start_thread(const char *name, void (*body)(void *), void *context);
 
-/// Lets the calling thread run before all ordinary ones, from when it wakes up to when it waits. Needs SYS_NICE.
+/// Gives the calling thread real-time priority (SCHED_FIFO), so that it preempts all normal threads. Requires SYS_NICE.
 int32_t cln_request_real_time(void);
 
-// Namespaces. Each changes the calling thread alone, so it belongs on a thread that runs nothing else.
+// Namespaces. These functions affect only the calling thread, so call them on a dedicated thread.
 
 enum cln_namespace_kind {
   CLN_NAMESPACE_MOUNT = 0x00020000,
@@ -44,10 +44,10 @@ enum cln_namespace_kind {
   CLN_NAMESPACE_NETWORK = 0x40000000,
 };
 
-/// Opens a namespace file, such as /proc/self/ns/net or what `ip netns add` makes in /run/netns.
+/// Opens a namespace file, such as /proc/self/ns/net or a file that `ip netns add` created in /run/netns.
 int32_t cln_open_namespace(const char *path);
 
-/// Moves the calling thread into the namespace that `descriptor` refers to; `kinds` says what it must be.
+/// Moves the calling thread into the namespace that `descriptor` refers to. `kinds` specifies the expected type.
 int32_t cln_set_namespace(int32_t descriptor, int32_t kinds);
 
 /// Gives the calling thread new namespaces of the given kinds.
@@ -62,8 +62,8 @@ int32_t cln_poller_add(int32_t poller, int32_t descriptor, uint64_t token);
 
 int32_t cln_poller_remove(int32_t poller, int32_t descriptor);
 
-/// Waits until a descriptor is readable or `milliseconds` have passed (for ever when negative). Writes at most
-/// `capacity` tokens and returns how many; 0 also when a signal interrupted the wait.
+/// Waits until a descriptor is readable or `milliseconds` have passed (forever if negative). Writes at most `capacity`
+/// tokens and returns their number, which is 0 after a timeout or a signal.
 int32_t cln_poller_wait(int32_t poller, uint64_t *tokens, int32_t capacity, int32_t milliseconds);
 
 int32_t cln_event_create(void);
@@ -78,19 +78,20 @@ int32_t cln_route_socket(uint32_t groups);
 /// Sends one request to the kernel.
 int32_t cln_route_send(int32_t socket, const void *message, uint32_t size);
 
-/// Receives one datagram and returns its whole length, which may exceed `size`. Datagrams that the kernel did not
-/// send are returned as length 0.
+/// Receives one datagram and returns its full length, which may exceed `size`. Returns 0 for a datagram that did not
+/// come from the kernel.
 int32_t cln_route_receive(int32_t socket, void *buffer, uint32_t size);
 
 // Netfilter netlink
 
-/// A non-blocking NETLINK_NETFILTER socket, for the functions above. One message may have up to 64 MB, with NET_ADMIN.
+/// Opens a non-blocking NETLINK_NETFILTER socket for use with the functions above. With NET_ADMIN, a message can be up
+/// to 64 MB.
 int32_t cln_netfilter_socket(void);
 
 // Packet sockets
 
-/// A non-blocking AF_PACKET socket on one interface that receives frames of one EtherType (host byte order) which
-/// pass the filter. Nothing arrives before the filter is in place.
+/// Opens a non-blocking AF_PACKET socket on one interface. It receives the frames of one EtherType (in host byte order)
+/// that pass the filter. No frames are received before the filter is attached.
 int32_t cln_packet_socket(
     int32_t interface_index, uint16_t ether_type, const struct sock_filter *filter, uint16_t filter_length,
     int32_t receive_buffer_size);
@@ -105,15 +106,15 @@ enum { CLN_BATCH_LIMIT = 64 };
 int32_t cln_receive_frames(
     int32_t socket, uint8_t *slots, uint32_t slot_size, uint32_t *lengths, uint32_t count);
 
-/// Sends frames that lie one after the other in `bytes`, the first one at `start`; `ends` holds the end offset of
-/// each. Returns how many were accepted, at most CLN_BATCH_LIMIT; an error only when the first one failed.
+/// Sends frames that are stored contiguously in `bytes`, beginning at `start`. `ends` holds the end offset of each
+/// frame. Returns the number of frames accepted, at most CLN_BATCH_LIMIT, or an error if the first frame failed.
 int32_t cln_send_frames(
     int32_t socket, const uint8_t *bytes, uint32_t start, const uint32_t *ends, uint32_t count);
 
 // Locks
 
-/// A socket that has an abstract name (unix(7)), which no other socket of the network namespace can have meanwhile.
-/// -EADDRINUSE when another one has it.
+/// Opens a socket bound to an abstract name (unix(7)), which is exclusive within the network namespace. Returns
+/// -EADDRINUSE if another socket holds the name.
 int32_t cln_name_socket(const char *name);
 
 // IPv6 multicast membership
@@ -128,7 +129,7 @@ int32_t cln_leave_group(int32_t socket, int32_t interface_index, const uint8_t g
 /// An IPv4 or IPv6 address with a port.
 struct cln_address {
   uint8_t bytes[16];
-  /// How many of `bytes` count: 4 or 16.
+  /// The number of valid bytes in `bytes`: 4 or 16.
   uint8_t length;
   /// Host byte order.
   uint16_t port;
@@ -136,10 +137,11 @@ struct cln_address {
   uint32_t scope;
 };
 
-/// An IPv4 address on an IPv6 socket is mapped (RFC 4291 section 2.5.5.2), here and wherever a socket is given an address.
+/// Binds a socket. Like all functions that take an address, it converts an IPv4 address to an IPv4-mapped address
+/// (RFC 4291 section 2.5.5.2) for an IPv6 socket.
 int32_t cln_bind(int32_t socket, const struct cln_address *address);
 
-/// SO_REUSEADDR: of two UDP sockets, both must have it when the second one is bound to the same port.
+/// Sets SO_REUSEADDR. For two UDP sockets to share a port, both must have the option when the second is bound.
 int32_t cln_set_reuse_address(int32_t socket, int32_t value);
 
 /// SO_BINDTODEVICE: an interface or a VRF.
@@ -147,13 +149,13 @@ int32_t cln_bind_to_device(int32_t socket, const char *name);
 
 enum { CLN_INTERFACE_NAME_SIZE = 16 };
 
-/// Writes the name of that interface or VRF, which may be empty, into CLN_INTERFACE_NAME_SIZE bytes.
+/// Writes the name of the bound interface or VRF, which may be empty, to a buffer of CLN_INTERFACE_NAME_SIZE bytes.
 int32_t cln_get_bound_device(int32_t socket, void *name);
 
-/// What unicast packets are sent with: TTL or hop limit.
+/// Sets the TTL or hop limit of outgoing unicast packets.
 int32_t cln_set_time_to_live(int32_t socket, uint8_t value);
 
-/// Class selector 6, for packets that keep a network together (RFC 4594 section 3.1).
+/// Marks outgoing packets as network control traffic, with class selector 6 (RFC 4594 section 3.1).
 int32_t cln_set_network_control(int32_t socket);
 
 // TCP
@@ -166,7 +168,8 @@ int32_t cln_set_user_timeout(int32_t socket, uint32_t milliseconds);
 
 enum { CLN_TCP_KEY_LIMIT = 80 };
 
-/// TCP_MD5SIG: the key for all peers in a block of addresses, and in one VRF when `vrf` is not 0. Length 0 removes it.
+/// Sets the TCP_MD5SIG key for all peers in a prefix, limited to one VRF if `vrf` is not 0. A length of 0 removes the
+/// key.
 int32_t cln_set_tcp_key(
     int32_t socket, const struct cln_address *peers, uint8_t prefix_length, uint32_t vrf, const uint8_t *key,
     uint32_t key_length);
@@ -177,23 +180,23 @@ int32_t cln_set_tcp_key(
 int32_t cln_udp_socket(int32_t is_ipv6);
 int32_t cln_icmpv6_socket(void);
 
-/// Keeps IPv4 out of an IPv6 socket that is not bound yet.
+/// Sets IPV6_V6ONLY. Must be called before the socket is bound.
 int32_t cln_set_ipv6_only(int32_t socket);
 
-/// Makes the kernel tell what struct cln_datagram holds.
+/// Enables the ancillary data that is needed to fill in struct cln_datagram.
 int32_t cln_receive_details(int32_t socket);
 
-/// Takes only router solicitations and advertisements from an ICMPv6 socket, also those to all routers of the link, and sends
-/// with hop limit 255.
+/// Restricts an ICMPv6 socket to router solicitations and advertisements, joins the all-routers group, and sets the
+/// outgoing hop limit to 255.
 int32_t cln_use_router_discovery(int32_t socket, int32_t interface_index);
 
-/// Where a datagram came from and how.
+/// The metadata of a received datagram.
 struct cln_datagram {
   struct cln_address source;
-  /// The one in the packet; its port is not told.
+  /// The destination address in the packet. The port is not filled in.
   struct cln_address destination;
   int32_t interface_index;
-  /// TTL or hop limit, -1 when the kernel did not tell.
+  /// The TTL or hop limit, or -1 if the kernel did not report it.
   int32_t time_to_live;
   /// The whole length, which may exceed the slot.
   uint32_t length;

@@ -1,16 +1,16 @@
 import CLinuxNetwork
 
-/// A chain of nftables in which forwarded packets can end.
+/// An nftables chain that can drop forwarded packets.
 package struct DroppingChain: Hashable, Sendable {
   /// As nft prints it: `ip filter FORWARD`.
   package var description: String
   package var table: String
   package var name: String
-  /// Of a rule that drops or rejects packets: the values with which it compares them, such as an address, in network byte order.
-  /// Nil if the chain drops what no rule accepts.
+  /// For a rule that drops or rejects packets, the values that it matches against, such as an address, in network byte
+  /// order. Nil if it is the chain's policy that drops packets.
   package var compared: [[UInt8]]?
 
-  /// Nil for families that forward no IP packets.
+  /// Returns nil for families that do not forward IP packets.
   private init?(
     _ payload: RawSpan, table: any RawRepresentable<UInt32>, chain: any RawRepresentable<UInt32>
   ) {
@@ -25,7 +25,7 @@ package struct DroppingChain: Hashable, Sendable {
     description = "\(family) \(self.table) \(name)"
   }
 
-  /// Reads a chain. Nil unless routed packets pass it (prerouting, forward) and its policy is to drop.
+  /// Decodes a chain. Returns nil unless it hooks into prerouting or forward and its policy is drop.
   init?(chain payload: RawSpan) {
     guard let policy = payload.number(NFTA_CHAIN_POLICY), policy == 0,
       let hook = payload.number(NFTA_CHAIN_HOOK, NFTA_HOOK_HOOKNUM), hook == 0 || hook == 2
@@ -54,7 +54,7 @@ package struct DroppingChain: Hashable, Sendable {
         if verdict == 0 { drops = true }
       case "reject": drops = true
       case "target":
-        // Of iptables.
+        // An iptables target.
         let target = step.attribute(NFTA_EXPR_DATA, NFTA_TARGET_NAME)
         if let target, step.extracting(target).nulTerminatedText == "REJECT" { drops = true }
       default: continue
@@ -67,7 +67,7 @@ package struct DroppingChain: Hashable, Sendable {
 }
 
 extension RawSpan {
-  /// A number of 32 bits in network byte order behind a path of attributes.
+  /// Returns the big-endian 32-bit value at a path of nested attributes.
   fileprivate func number(_ path: any RawRepresentable<UInt32>..., from offset: Int = 4) -> UInt32?
   {
     attribute(path, from: offset).flatMap { extracting($0).hostUInt32(at: 0) }

@@ -1,32 +1,33 @@
 import CLinuxNetwork
 package import NetworkAddresses
 
-/// One step of a rule. A step that does not hold ends the rule; the steps behind it are for the packets that are left.
+/// One expression in a rule. If an expression does not match, the rest of the rule is skipped for that packet.
 ///
-/// Steps exchange values through 64 bytes of registers, from which each reads as much as it needs.
+/// Expressions exchange values through 64 bytes of registers, from which each expression reads as many bytes as it
+/// needs.
 package enum NetfilterExpression: Hashable, Sendable {
   /// Copies a property of the packet to an offset in the registers, a multiple of 4.
   case load(Property, at: Int = 0)
-  /// Holds when the registers begin with these bytes, or when they do not.
+  /// Matches if the registers begin with these bytes. If `isEqual` is false, the match is inverted.
   case compare([UInt8], isEqual: Bool = true)
   /// Keeps the bits of the mask in the first register.
   case mask([UInt8])
-  /// Holds when a set has the key with which the registers begin, or when it has not.
+  /// Matches if a set contains the key at the start of the registers. If `isContained` is false, the match is inverted.
   case lookup(set: String, isContained: Bool = true)
   case verdict(Verdict)
-  /// Translates the destination to this host itself. For chains of the kind `nat`.
+  /// Rewrites the destination to this host. Valid only in `nat` chains.
   case redirect
-  /// Drops the packet and tells its sender.
+  /// Drops the packet and notifies the sender.
   case reject(Rejection)
 
   package enum Property: Hashable, Sendable {
     /// 2 for IPv4, 10 for IPv6; one byte.
     case networkProtocol
-    /// The number of TCP, UDP…; one byte.
+    /// The IP protocol number, such as TCP or UDP; one byte.
     case transportProtocol
     /// Bytes of the IPv4 or IPv6 header.
     case network(offset: UInt32, length: UInt32)
-    /// Bytes of the header behind it.
+    /// Bytes of the transport header.
     case transport(offset: UInt32, length: UInt32)
     /// The state in connection tracking: 4 bytes in host order.
     case connectionState
@@ -36,10 +37,10 @@ package enum NetfilterExpression: Hashable, Sendable {
 
   package enum Verdict: Hashable, Sendable {
     case drop
-    /// Goes on behind the jump that led here; in a chain with a hook, the packet is accepted.
+    /// Returns to the calling chain (`return`). In a base chain, the packet is accepted.
     case leave
     case jump(chain: String)
-    /// Like ``jump(chain:)``, and never comes back.
+    /// Like ``jump(chain:)``, but does not return to this chain (`goto`).
     case go(chain: String)
   }
 
@@ -50,7 +51,7 @@ package enum NetfilterExpression: Hashable, Sendable {
 }
 
 extension NetfilterExpression {
-  /// Holds for packets of one family.
+  /// Returns expressions that match packets of one family.
   package static func isFamily(_ family: AddressFamily) -> [NetfilterExpression] {
     [.load(.networkProtocol), .compare([family == .ipv4 ? 2 : 10])]
   }
@@ -98,7 +99,7 @@ extension NetfilterWriter {
     case .redirect: named("redir") { _ in }
     case .reject(.reset): reject(NFT_REJECT_TCP_RST, code: 0)
     case .reject(.portUnreachable):
-      // The kernel chooses the message of the packet's family.
+      // The kernel sends ICMP or ICMPv6, depending on the packet's family.
       reject(
         NFT_REJECT_ICMPX_UNREACH,
         code: UInt8(truncatingIfNeeded: NFT_REJECT_ICMPX_PORT_UNREACH.rawValue))

@@ -2,18 +2,18 @@ import CLinuxNetwork
 
 /// A message from a NETLINK_NETFILTER socket. Decoding accepts any bytes.
 struct NetfilterMessage: Hashable, Sendable {
-  /// Echoes the request that this answers.
+  /// The sequence number of the request that this message responds to.
   var sequence: UInt32
   var body: Body
 
   enum Body: Hashable, Sendable {
-    /// The answer to a request: an errno, or 0 for an acknowledgement.
+    /// The response to a request: an errno, or 0 for an acknowledgment.
     case answer(code: Int32)
     /// The end of a dump.
     case done
-    /// The number of transactions that the ruleset has seen.
+    /// The generation of the ruleset, which is incremented by every transaction.
     case generation(UInt32)
-    /// Nil if it drops no packets.
+    /// A rule. The value is nil if the rule does not drop packets.
     case rule(DroppingChain?)
     case chain(DroppingChain?)
     /// The keys of elements of a set.
@@ -57,7 +57,7 @@ extension NetfilterMessage.Body {
     }
   }
 
-  /// The list of elements has elements, they have a key, and that has a value.
+  /// Returns the keys in an element list. The attributes are nested as list, element, key and value.
   private static func keys(in payload: RawSpan) -> [[UInt8]] {
     guard let place = payload.attribute(NFTA_SET_ELEM_LIST_ELEMENTS, from: 4) else { return [] }
     let list = payload.extracting(place)

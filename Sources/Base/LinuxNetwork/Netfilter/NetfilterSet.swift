@@ -1,6 +1,6 @@
-/// A named set of an nftables table, whose elements go away by themselves.
+/// A named set in an nftables table, whose elements expire automatically.
 package struct NetfilterSet: Hashable, Sendable {
-  /// A part of a key. In a key of several parts, each takes up whole words of 4 bytes.
+  /// A field of a key. In a concatenated key, each field is padded to a multiple of 4 bytes.
   package enum Part: Hashable, Sendable {
     case ipv4Address, ipv6Address
     case transportProtocol
@@ -18,7 +18,7 @@ package struct NetfilterSet: Hashable, Sendable {
 
     var room: UInt32 { (length + 3) & ~3 }
 
-    /// The kernel does not look at it; `nft list` does (enum datatypes of nftables).
+    /// The nftables data type (`enum datatypes`). The kernel ignores it, but `nft list` uses it.
     var type: UInt32 {
       switch self {
       case .ipv4Address: 7
@@ -31,9 +31,9 @@ package struct NetfilterSet: Hashable, Sendable {
 
   package var name: String
   package var key: [Part]
-  /// The life of an element.
+  /// How long an element remains in the set.
   package var timeout: Duration
-  /// Elements are ranges in each part of the key, which has several parts. Needs Linux 5.6.
+  /// Whether elements are ranges in each field of a concatenated key. Requires Linux 5.6.
   package var hasRanges: Bool
 
   package init(name: String, key: [Part], timeout: Duration, hasRanges: Bool = false) {
@@ -44,7 +44,7 @@ package struct NetfilterSet: Hashable, Sendable {
   }
 }
 
-/// The key of an element, in network byte order, with its parts padded to whole words.
+/// The key of an element in network byte order, with each field padded to a multiple of 4 bytes.
 package struct NetfilterElement: Hashable, Sendable {
   package var key: [UInt8]
   /// The last key of a range.
@@ -58,7 +58,7 @@ package struct NetfilterElement: Hashable, Sendable {
 
 /// A list of rules.
 package struct NetfilterChain: Hashable, Sendable {
-  /// The hook of a base chain: the kernel sends packets through it. Rules jump to all other chains.
+  /// The hook through which the kernel passes packets to a base chain. Other chains are reached only by jumps.
   package struct Hook: Hashable, Sendable {
     package enum Kind: String, Hashable, Sendable { case filter, nat }
 
@@ -66,13 +66,13 @@ package struct NetfilterChain: Hashable, Sendable {
     package enum Place: UInt32, Hashable, Sendable {
       /// Packets that arrive, before they are routed.
       case prerouting = 0
-      /// Packets of this host's own processes.
+      /// Packets sent by local processes.
       case output = 3
     }
 
     package var kind: Kind
     package var place: Place
-    /// Lower ones come first. Connection tracking has -200, translation of destinations -100.
+    /// The priority; lower values run first. Connection tracking runs at -200 and destination NAT at -100.
     package var priority: Int32
 
     package init(_ kind: Kind, _ place: Place, priority: Int32) {

@@ -2,8 +2,8 @@ import CLinuxNetwork
 
 /// A connection to nftables in the network namespace of the thread that opens it. Other threads may use it, one at a time.
 ///
-/// The kernel carries out each request before the call that sends it returns, so nothing here waits for long: a change takes
-/// microseconds, and ten thousand elements some milliseconds. All needs NET_ADMIN.
+/// The kernel processes each request synchronously, so no method blocks for long: a change takes microseconds, and ten
+/// thousand elements take a few milliseconds. All operations require NET_ADMIN.
 package struct NetfilterSocket: ~Copyable, Sendable {
   private let socket: OwnedDescriptor
 
@@ -11,7 +11,9 @@ package struct NetfilterSocket: ~Copyable, Sendable {
     socket = try OwnedDescriptor(cln_netfilter_socket(), "open netfilter socket")
   }
 
-  /// Throws what the kernel says of the first command that it refuses. Then nothing has changed.
+  /// Applies a transaction atomically.
+  ///
+  /// - Throws: The kernel's error for the first rejected command. In that case, nothing has changed.
   package func commit(_ transaction: NetfilterTransaction) throws(LinuxError) {
     guard !transaction.isEmpty else { return }
     var isAnswered = false
@@ -27,7 +29,8 @@ package struct NetfilterSocket: ~Copyable, Sendable {
     guard isAnswered else { throw LinuxError("update nftables", code: EBADMSG) }
   }
 
-  /// The number of transactions so far, of all programs. While it is the same, no rule has changed.
+  /// Returns the ruleset generation, which counts the transactions of all processes. If it is unchanged, so are the
+  /// rules.
   package func generation() throws(LinuxError) -> UInt32 {
     var writer = NetfilterWriter()
     writer.message(NFT_MSG_GETGEN, sequence: 1) { _ in }
@@ -37,7 +40,7 @@ package struct NetfilterSocket: ~Copyable, Sendable {
     throw LinuxError("read nftables", code: EBADMSG)
   }
 
-  /// The number of rules in a table, 0 when there is none of this name.
+  /// Returns the number of rules in a table, or 0 if the table does not exist.
   package func ruleCount(in table: String) throws(LinuxError) -> Int {
     var writer = NetfilterWriter()
     writer.message(NFT_MSG_GETRULE, flags: NLM_F_DUMP, sequence: 1) {
@@ -48,13 +51,13 @@ package struct NetfilterSocket: ~Copyable, Sendable {
     }
   }
 
-  /// The chains of all tables in which forwarded packets can end: those that drop what no rule accepts, and those with a rule that
-  /// drops packets. The latter come once for each such rule.
+  /// Returns the chains in all tables that can drop forwarded packets, either by policy or through a rule. A chain is
+  /// listed once for each rule that drops packets.
   package func droppingChains() throws(LinuxError) -> [DroppingChain] {
     var found: [DroppingChain] = []
     for type in [NFT_MSG_GETCHAIN, NFT_MSG_GETRULE] {
       var writer = NetfilterWriter()
-      // Family 0 stands for all.
+      // Family 0 selects all families.
       writer.message(type, flags: NLM_F_DUMP, sequence: 1, family: 0)
       for message in try exchange(writer.bytes, "list chains and rules", isDump: true) {
         switch message.body {
@@ -66,8 +69,8 @@ package struct NetfilterSocket: ~Copyable, Sendable {
     return found
   }
 
-  /// The keys of all elements of a set. Throws when there is no such set. For a moment after a set has grown by thousands, the
-  /// kernel lists some elements twice, and leaves out others.
+  /// Returns the keys of all elements in a set, and throws if the set does not exist. Shortly after a set has grown by
+  /// thousands of elements, the kernel may list some elements twice and omit others.
   package func keys(of set: String, in table: String) throws(LinuxError) -> [[UInt8]] {
     var writer = NetfilterWriter()
     writer.message(NFT_MSG_GETSETELEM, flags: NLM_F_DUMP, sequence: 1) {
@@ -80,7 +83,7 @@ package struct NetfilterSocket: ~Copyable, Sendable {
     }
   }
 
-  /// The connections in connection tracking without an answer and without translation.
+  /// Returns the conntrack entries that have seen no reply and have no destination NAT.
   package func unansweredConnections() throws(LinuxError) -> [UnansweredConnection] {
     var writer = NetfilterWriter()
     writer.message(IPCTNL_MSG_CT_GET, flags: NLM_F_DUMP, sequence: 1, family: 0) {
@@ -94,7 +97,7 @@ package struct NetfilterSocket: ~Copyable, Sendable {
     }
   }
 
-  /// Has the next packet of each connection go through all rules again, as if it were the first one.
+  /// Deletes conntrack entries, so that the next packet of each connection traverses the rules as a new connection.
   package func forget(_ connections: [UnansweredConnection]) throws(LinuxError) {
     for connection in connections {
       var writer = NetfilterWriter()
@@ -113,9 +116,9 @@ package struct NetfilterSocket: ~Copyable, Sendable {
     }
   }
 
-  /// Sends a request and reads all that the kernel answers.
+  /// Sends a request and reads the kernel's complete response.
   ///
-  /// - Parameter isDump: an error ends the answer, and is thrown.
+  /// - Parameter isDump: Whether the request is a dump, in which case an error ends the response and is thrown.
   private func exchange(
     _ request: [UInt8], _ operation: String, isDump: Bool
   ) throws(LinuxError) -> [NetfilterMessage] {

@@ -1,8 +1,8 @@
 import CLinuxNetwork
 
-/// Commands about one nftables table of the family `inet`. The kernel carries out all of them at one moment, or none.
+/// A batch of commands for one nftables table in the `inet` family. The kernel applies them atomically.
 package struct NetfilterTransaction: Sendable {
-  /// The number of elements in a message. The length of their list has 16 bits, and the longest element 84 bytes.
+  /// The maximum number of elements per message. The list has a 16-bit length, and an element takes up to 84 bytes.
   private static let elementLimit = 700
 
   private let table: String
@@ -27,7 +27,7 @@ package struct NetfilterTransaction: Sendable {
     }
   }
 
-  /// Removes the table with all that is in it.
+  /// Deletes the table and all of its contents.
   package mutating func deleteTable() {
     let table = table
     command(NFT_MSG_DELTABLE, "delete table \(table)") { $0.text(NFTA_TABLE_NAME, table) }
@@ -74,7 +74,7 @@ package struct NetfilterTransaction: Sendable {
     }
   }
 
-  /// Adds a rule behind those that the chain has.
+  /// Appends a rule to a chain.
   package mutating func addRule(_ steps: [NetfilterExpression], to chain: String) {
     let table = table
     command(NFT_MSG_NEWRULE, flags: NLM_F_CREATE | NLM_F_APPEND, "add a rule to chain \(chain)") {
@@ -84,12 +84,12 @@ package struct NetfilterTransaction: Sendable {
     }
   }
 
-  /// Adds elements with a new time-out. Those that the set has already keep their old one.
+  /// Adds elements with a fresh timeout. Elements that are already in the set keep their existing timeout.
   package mutating func add(_ elements: [NetfilterElement], to set: String) {
     change(elements, of: set, NFT_MSG_NEWSETELEM, flags: NLM_F_CREATE, "add elements to set \(set)")
   }
 
-  /// Removes elements. The transaction fails when the set has one of them no longer.
+  /// Removes elements. The transaction fails if any of them is no longer in the set.
   package mutating func remove(_ elements: [NetfilterElement], from set: String) {
     change(elements, of: set, NFT_MSG_DELSETELEM, flags: 0, "remove elements from set \(set)")
   }
@@ -125,7 +125,8 @@ package struct NetfilterTransaction: Sendable {
     purposes.append(purpose)
   }
 
-  /// The bytes of one datagram. The kernel answers the last command, or all that it refuses.
+  /// Encodes the transaction as one datagram. The kernel responds to the last command and to every command that it
+  /// rejects.
   func encode() -> [UInt8] {
     var writer = writer
     writer.requestAnswer()

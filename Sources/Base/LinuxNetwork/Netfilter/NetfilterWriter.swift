@@ -1,7 +1,7 @@
 import CLinuxNetwork
 
-/// Writes messages for nftables, one behind the other (nfnetlink). Numbers in attributes are big-endian, unlike those in
-/// headers and in other families of netlink.
+/// Writes a sequence of nfnetlink messages. Numbers in attributes are big-endian, unlike those in headers and in other
+/// netlink families.
 struct NetfilterWriter: Sendable {
   /// NFPROTO_INET: tables for IPv4 and IPv6.
   static let inet: UInt8 = 1
@@ -9,7 +9,8 @@ struct NetfilterWriter: Sendable {
   private(set) var bytes: [UInt8] = []
   private var lastMessage = 0
 
-  /// Writes a struct nlmsghdr, a struct nfgenmsg (family 1, version 1, resource 2), and attributes.
+  /// Writes a struct nlmsghdr, a struct nfgenmsg (1-byte family, 1-byte version, 2-byte resource ID), and the
+  /// attributes.
   mutating func message(
     type: UInt16, flags: Int32, sequence: UInt32, family: UInt8 = inet, resource: UInt16 = 0,
     _ attributes: (inout Self) -> Void = { _ in }
@@ -35,7 +36,7 @@ struct NetfilterWriter: Sendable {
     message(type: type, flags: flags, sequence: sequence, family: family, attributes)
   }
 
-  /// A message of connection tracking.
+  /// Writes a conntrack message.
   mutating func message(
     _ type: cntl_msg_types, flags: Int32, sequence: UInt32, family: UInt8,
     _ attributes: (inout Self) -> Void
@@ -44,7 +45,7 @@ struct NetfilterWriter: Sendable {
     message(type: type, flags: flags, sequence: sequence, family: family, attributes)
   }
 
-  /// Has the kernel confirm the last message.
+  /// Requests an acknowledgment for the last message.
   mutating func requestAnswer() {
     guard bytes.count > lastMessage + 6 else { return }
     // The flags are in host byte order; NLM_F_ACK is in the lower byte.
@@ -52,7 +53,7 @@ struct NetfilterWriter: Sendable {
     bytes[index] |= UInt8(truncatingIfNeeded: NLM_F_ACK)
   }
 
-  /// An attribute with any value: length 2 (with this header), type 2, and padding to 4 bytes behind the value.
+  /// Writes an attribute: a 2-byte length that includes the header, a 2-byte type, and the value padded to 4 bytes.
   mutating func value(_ type: some RawRepresentable<UInt32>, _ value: some Collection<UInt8>) {
     host(UInt16(truncatingIfNeeded: 4 + value.count))
     host(UInt16(truncatingIfNeeded: type.rawValue))
@@ -60,7 +61,7 @@ struct NetfilterWriter: Sendable {
     bytes += repeatElement(0, count: -value.count & 3)
   }
 
-  /// Text ends with a zero.
+  /// Writes a NUL-terminated string attribute.
   mutating func text(_ type: some RawRepresentable<UInt32>, _ text: String) {
     value(type, Array(text.utf8) + [0])
   }
@@ -71,7 +72,7 @@ struct NetfilterWriter: Sendable {
     value(type, withUnsafeBytes(of: number.bigEndian) { Array($0) })
   }
 
-  /// An attribute that holds attributes.
+  /// Writes an attribute that contains other attributes.
   mutating func nested(_ type: some RawRepresentable<UInt32>, _ body: (inout Self) -> Void) {
     let start = bytes.count
     host(UInt16(0))
@@ -80,7 +81,7 @@ struct NetfilterWriter: Sendable {
     patch(UInt16(truncatingIfNeeded: bytes.count - start), at: start)
   }
 
-  /// A struct nft_data that is a value.
+  /// Writes a struct nft_data that contains a value.
   mutating func data(_ type: some RawRepresentable<UInt32>, _ value: [UInt8]) {
     nested(type) { $0.value(NFTA_DATA_VALUE, value) }
   }

@@ -1,11 +1,11 @@
 import CLinuxNetwork
 
-/// An entry of connection tracking (nf_conntrack) that has seen packets of a client only, and that no rule translates.
+/// A conntrack entry that has seen packets only from the client and has no destination NAT.
 ///
-/// The kernel decides about translation with the first packet. So a client that began too early, and sends on from the same
-/// port, is never translated, until it pauses for 30 s or longer.
+/// The kernel makes the NAT decision on the first packet. If a client started sending too early and keeps using the
+/// same port, its packets are not translated until it pauses for at least 30 s.
 package struct UnansweredConnection: Hashable, Sendable {
-  /// The destination has been translated (IPS_DST_NAT), or an answer has come (IPS_SEEN_REPLY).
+  /// The status bits that exclude an entry: destination NAT (IPS_DST_NAT) and a reply (IPS_SEEN_REPLY).
   static let excludedStatus: UInt32 = 1 << 5 | 1 << 1
   /// TCP_CONNTRACK_SYN_SENT
   private static let synSent: UInt8 = 1
@@ -14,21 +14,21 @@ package struct UnansweredConnection: Hashable, Sendable {
   let family: UInt8
   /// The value of CTA_TUPLE_ORIG, with which the kernel finds the entry.
   let tuple: [UInt8]
-  /// Differs when another connection has the same tuple later.
+  /// The entry's ID, which distinguishes it from a later connection with the same tuple.
   let identifier: [UInt8]
   let zone: [UInt8]?
 
   /// In network byte order.
   package let destination: [UInt8]
-  /// The number of the protocol in IP headers.
+  /// The IP protocol number.
   package let transportProtocol: UInt8
   /// Nil for protocols without ports.
   package let port: UInt16?
-  /// An echo request (RFC 792, RFC 4443).
+  /// Whether this is an ICMP echo request (RFC 792, RFC 4443).
   package let isEcho: Bool
 
-  /// Reads what follows the header of a message. Nil for all other connections: also for those of TCP that connection tracking
-  /// found in their middle.
+  /// Decodes the payload of a message. Returns nil for any other kind of entry, including a TCP connection that
+  /// conntrack picked up midstream.
   init?(_ payload: RawSpan) {
     guard let status = payload.attribute(CTA_STATUS, from: 4),
       let bits = payload.extracting(status).hostUInt32(at: 0),
