@@ -33,7 +33,7 @@ package struct TimeSource: Sendable {
   /// The wall clock, counted from 1970-01-01T00:00:00Z.
   package var sinceEpoch: Duration { readWall() }
 
-  /// Throws `CancellationError` when the task is cancelled.
+  /// Throws `CancellationError` when the task is canceled.
   package func sleep(until deadline: ContinuousClock.Instant) async throws {
     try await sleepUntil(deadline)
   }

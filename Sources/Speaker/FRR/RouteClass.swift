@@ -2,10 +2,10 @@ import BGP
 import KubernetesAPI
 import NetworkAddresses
 
-/// The attributes of prefixes that are announced alike.
+/// The attributes shared by prefixes that are announced in the same way.
 ///
-/// The number is a hash of the contents, and marks the routes of the class inside FRR. So a number never changes its meaning,
-/// and a changed Service moves to another class in one step.
+/// Each class has a number, derived from a hash of its contents, with which its routes are tagged in FRR. A number
+/// therefore keeps its meaning, and a changed Service moves to another class in a single step.
 struct RouteClass: Hashable {
   /// The announcement of one source to some peers.
   struct Term: Hashable {
@@ -17,7 +17,7 @@ struct RouteClass: Hashable {
       attributes = announcement.attributes
     }
 
-    /// The contents of the term as text.
+    /// A textual form of the term, used for sorting and hashing.
     fileprivate var key: String {
       let numbers: [Int?] = [
         attributes.localPref.map { Int($0) }, attributes.multiExitDiscriminator.map { Int($0) },
@@ -35,12 +35,12 @@ struct RouteClass: Hashable {
     }
   }
 
-  /// Sorted by their keys, each once.
+  /// The terms, sorted by key and without duplicates.
   let terms: [Term]
 
   init(_ terms: Set<Term>) { self.terms = terms.sorted { $0.key < $1.key } }
 
-  /// Nil when the peer does not get such routes.
+  /// Returns the attributes for a peer, or nil if routes of this class are not advertised to it.
   func attributes(for peer: String) -> AnnouncementAttributes? {
     let heard = terms.filter { $0.peers.contains(peer) }.map(\.attributes)
     guard var union = heard.first else { return nil }
@@ -48,7 +48,7 @@ struct RouteClass: Hashable {
     return union
   }
 
-  /// Numbers for classes, from 1 to 65534.
+  /// Assigns each class a unique number from 1 to 65534.
   static func numbers(_ classes: Set<RouteClass>) -> [RouteClass: Int] {
     var numbers: [RouteClass: Int] = [:]
     var taken: Set<Int> = []
