@@ -4,22 +4,22 @@ import HeapModule
 import NetworkAddresses
 import SeededRandomness
 
-/// Speakers with their real core on a virtual clock, one router that peers with all of them, and the network between. The same
-/// seed gives the same run.
+/// Simulates speakers that run the real engine on a virtual clock, one router that peers with all of them, and the
+/// network between them. A run is deterministic for a given seed.
 package struct BGPSimulation {
-  /// One node: its host, the speaker's process on it, and what the cluster wants it to announce.
+  /// One node: its host, its speaker process, and the routes that it should announce.
   struct Node {
     var isHostUp = true
-    /// Counts starts, so that nothing reaches a later process.
+    /// Incremented on every start, so that events for an earlier process never reach a later process.
     var process = 0
     var engine: BGPEngine?
     var timers: [BGPEngine.Timer: Int] = [:]
     var isLinkUp = true
-    /// By the number of a Service.
+    /// The desired routes, keyed by Service number.
     var wanted: [Int: AnnouncementAttributes] = [:]
   }
 
-  /// A TCP connection. Bytes arrive in order, and wait while the link is down.
+  /// A TCP connection. Bytes arrive in order and are queued while the link is down.
   struct Wire {
     var node: Int
     var process: Int
@@ -34,7 +34,7 @@ package struct BGPSimulation {
     case dial
     case accept
     case data([UInt8])
-    /// Either side's end, orderly or not.
+    /// A FIN or RST from either side.
     case end
   }
 
@@ -52,7 +52,7 @@ package struct BGPSimulation {
   private enum Occurrence {
     case arrival(wire: Int, Segment, isToRouter: Bool)
     case timer(node: Int, process: Int, BGPEngine.Timer, setting: Int)
-    /// The kernel took bytes.
+    /// The kernel accepted bytes for sending.
     case sent(node: Int, process: Int, ConnectionID, Int)
     case tick
   }
@@ -65,7 +65,7 @@ package struct BGPSimulation {
   private var wires: [Int: Wire] = [:]
   private var agenda = Heap<Event>()
   private var lastNumber = 0
-  /// Called after each tick with the present state.
+  /// Called after each tick with the current state.
   private let watch: (inout BGPSimulation) throws -> Void
   private var failure: (any Error)?
 
@@ -91,7 +91,7 @@ package struct BGPSimulation {
     CIDRBlock(.v4(IPv4Address(rawValue: 0xcb00_7100 + UInt32(service))))
   }
 
-  /// The Services whose route the router has by way of a node.
+  /// Returns the Services for which the router has a route through the node.
   package func routes(of node: Int) -> Set<Int> {
     Set(router.neighbors[node].routes.keys.map { Int($0.address.number & 0xff) })
   }
@@ -152,7 +152,7 @@ package struct BGPSimulation {
   private mutating func send(_ segment: Segment, on wire: Int, isToRouter: Bool) {
     guard let node = wires[wire]?.node else { return }
     guard nodes[node].isLinkUp else {
-      // A connection waits for the link; an attempt is lost.
+      // Data on an existing connection is queued until the link is back, but a connection attempt is lost.
       if case .dial = segment { return }
       wires[wire]?.waiting.append((segment, isToRouter))
       return
@@ -205,7 +205,7 @@ package struct BGPSimulation {
       send(.accept, on: id, isToRouter: true)
       perform(actions, of: wire.node)
     case .accept, .data, .end:
-      // A host answers with a RST for a process that is gone.
+      // The host responds with a RST if the process has exited.
       guard isSameProcess, wire.isOpenAtNode, let connection = wire.connection else {
         if case .end = segment { return }
         return send(.end, on: id, isToRouter: true)
@@ -294,7 +294,7 @@ package struct BGPSimulation {
     }?.key
   }
 
-  // MARK: What happens to them
+  // MARK: Scenario events
 
   /// Starts the speaker on a node.
   package mutating func boot(_ node: Int) {
@@ -310,7 +310,7 @@ package struct BGPSimulation {
     settings.acceptsConnections = acceptsConnections
     tell(node) { $0.setPeers([settings], now: $1) }
     tell(node) { $0.start(now: $1) }
-    // Services become known one after the other, and then all are.
+    // Services are added one by one, and then the initial set is marked as complete.
     for service in nodes[node].wanted.keys.sorted() { tellRoute(of: service, node) }
     tell(node) { $0.completeInitialRoutes(now: $1) }
   }
@@ -323,7 +323,7 @@ package struct BGPSimulation {
     tell(node) { $0.setRoutes([(source, announcements ?? [])], now: $1) }
   }
 
-  /// Nil withdraws.
+  /// Sets the desired route for a Service on a node. Passing nil withdraws the route.
   package mutating func want(_ attributes: AnnouncementAttributes?, for service: Int, on node: Int)
   {
     nodes[node].wanted[service] = attributes
@@ -334,7 +334,7 @@ package struct BGPSimulation {
     tell(node) { $0.end(ending, after: duration, now: $1) }
   }
 
-  /// The process is gone. Its kernel closes the connections.
+  /// Kills the speaker process. The kernel closes its connections.
   package mutating func kill(_ node: Int) {
     nodes[node].engine = nil
     for (id, wire) in wires.sorted(by: { $0.key < $1.key })
@@ -344,7 +344,7 @@ package struct BGPSimulation {
     }
   }
 
-  /// The host is gone, without a word.
+  /// Powers off the host without closing its connections.
   package mutating func cutPower(_ node: Int) {
     nodes[node].engine = nil
     nodes[node].isHostUp = false
@@ -366,10 +366,10 @@ package struct BGPSimulation {
     for id in wires.keys.sorted() { closeAtRouter(id) }
   }
 
-  /// Its speaker looks for sessions.
+  /// Whether the node's speaker is running and has not shut down.
   package func isRunning(_ node: Int) -> Bool { nodes[node].engine?.hasEnded == false }
 
-  /// A node can be reached, and a Service is wanted there.
+  /// Whether the node is reachable and should announce the Service.
   package func isPresent(_ service: Int, on node: Int) -> Bool {
     isRunning(node) && nodes[node].isLinkUp && nodes[node].wanted[service] != nil
   }

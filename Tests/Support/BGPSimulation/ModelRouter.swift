@@ -1,15 +1,15 @@
 import BGPMessages
 import NetworkAddresses
 
-/// A router that peers with all nodes, as far as they can tell: it opens and keeps sessions, learns routes, and holds on to
-/// those of nodes that restart (RFC 4724).
+/// A model of the externally visible behavior of a router that peers with all nodes. It opens and maintains sessions,
+/// learns routes, and retains the routes of restarting nodes (RFC 4724).
 struct ModelRouter {
   struct Route: Hashable {
     var attributes: PathAttributes
     var isStale = false
   }
 
-  /// One connection, seen from here.
+  /// The router's end of one connection.
   struct Session {
     enum Phase { case openSent, openConfirm, established }
 
@@ -57,7 +57,7 @@ struct ModelRouter {
 
   // MARK: Connections
 
-  /// A connection stands. False refuses it.
+  /// Handles a new TCP connection. Returns false to reject it.
   mutating func connected(
     _ wire: Int, node: Int, isIncoming: Bool, now: ContinuousClock.Instant
   ) -> Bool {
@@ -106,7 +106,7 @@ struct ModelRouter {
       neighbors[node].staleUntil = nil
       return
     }
-    // Those that were stale already have had their time (RFC 4724 §4.2).
+    // Routes that were already stale are not retained a second time (RFC 4724 §4.2).
     neighbors[node].routes = neighbors[node].routes.filter { !$0.value.isStale }
     for prefix in neighbors[node].routes.keys { neighbors[node].routes[prefix]?.isStale = true }
     neighbors[node].staleUntil = now + .seconds(Int(restart.restartTime))
@@ -146,7 +146,7 @@ struct ModelRouter {
       switch session.phase {
       case .openSent: break
       case .openConfirm:
-        // RFC 4271 §6.8: ours has the higher identifier, so the connection that we opened stays.
+        // RFC 4271 §6.8: the router has the higher identifier, so the connection that it initiated is kept.
         end(isIncoming ? wire : other, node: node, .cease(.connectionCollision), now: now)
       case .established:
         guard behavior.replacesSessions, open.gracefulRestart != nil else {
@@ -172,10 +172,10 @@ struct ModelRouter {
 
   private mutating func establish(_ wire: Int, node: Int) {
     neighbors[node].sessions[wire]?.phase = .established
-    // RFC 4724 §4.2: a node that forgot what it forwarded loses its routes at once.
+    // RFC 4724 §4.2: if the node did not preserve its forwarding state, its routes are removed immediately.
     let families = neighbors[node].sessions[wire]?.open?.gracefulRestart?.families ?? []
     if !families.contains(where: { $0.preservesForwarding }) { neighbors[node].routes = [:] }
-    // Now the End-of-RIB decides.
+    // From now on, stale routes are removed by End-of-RIB instead of the restart timer.
     neighbors[node].staleUntil = nil
   }
 
@@ -219,7 +219,7 @@ struct ModelRouter {
     }
   }
 
-  /// The process begins anew: its kernel keeps the routes for a moment, which nobody looks at here.
+  /// Restarts the router process. A real router's kernel would briefly keep the routes, but that is not modeled.
   mutating func restart() {
     self = ModelRouter(behavior, nodes: neighbors.count)
   }

@@ -1,15 +1,15 @@
 import BGP
 import SeededRandomness
 
-/// One random life of some speakers and a router: faults come and go, then everything heals.
+/// A randomized scenario with several speakers and a router, in which faults are injected and finally all repaired.
 ///
 /// | Property | When |
 /// |---|---|
-/// | the router has no route by way of a node that cannot forward, or does not want it | ``promise`` after that began |
-/// | the router has every wanted route of a node that was left alone | ``recovery`` after the last fault |
-/// | a restart that takes less than the restart time costs no route, if nothing else happens | always |
+/// | the router has no route through a node that cannot forward or has withdrawn it | within ``promise`` |
+/// | the router has every desired route of a healthy node | ``recovery`` after the last fault |
+/// | a restart shorter than the restart time loses no route, absent other faults | always |
 package struct RandomPeering {
-  /// What went wrong, with all it takes to see it again.
+  /// A violated property, with the information needed to reproduce it.
   package struct Violation: Error, Sendable, CustomStringConvertible {
     package var seed: UInt64
     package var what: String
@@ -20,24 +20,24 @@ package struct RandomPeering {
     }
   }
 
-  /// A router's hold time, then the time that it keeps routes for a restart.
+  /// The longest time that a stale route may remain: the hold time plus the restart time, with a margin of 1 s.
   package static let promise = ModelRouter.holdTime + BGPSimulation.restartTime + .seconds(1)
-  /// The longest time that a router refuses a node after an error, and some attempts.
+  /// The longest time for which a router rejects a node after an error, plus time for a few connection attempts.
   package static let recovery = Duration.seconds(60)
 
   private enum Fault: CaseIterable {
     case restart, kill, powerCut, linkDown, drain, goodbye, routerRestart, routes
   }
 
-  /// Since when something has been as it is; for what the router may still believe.
+  /// Records when conditions began, to determine how long the router may keep outdated routes.
   private final class Ledger {
-    /// A node cannot be reached, or a Service is not wanted there.
+    /// Since when a node has been unreachable or has not announced a Service, keyed by node and Service.
     var absentSince: [Int: [Int: ContinuousClock.Instant]] = [:]
     var lastFault: ContinuousClock.Instant
 
     init(now: ContinuousClock.Instant) { lastFault = now }
 
-    /// Looks at a simulation. Has to be called before each fault, too: a node may have been there only since the last tick.
+    /// Records the current state. Also call it before each fault, because a node may have come up since the last tick.
     func note(_ simulation: BGPSimulation, nodes count: Int) {
       for node in 0..<count {
         for service in services {
@@ -108,14 +108,14 @@ package struct RandomPeering {
       simulation.boot(node)
     }
     ledger.lastFault = simulation.now
-    // What holds now is watched all the time.
+    // The properties are checked on every tick.
     try simulation.run(for: recovery + .seconds(30))
   }
   private static func suffer(
     _ fault: Fault, _ node: Int, for time: Duration, _ simulation: inout BGPSimulation,
     _ generator: inout SeededGenerator
   ) throws {
-    // Some faults last until the next one, or until everything heals.
+    // Some faults last until the next fault or until the final repair.
     let isMended = Int.random(in: 0..<4, using: &generator) > 0
     switch fault {
     case .restart: simulation.end(.restart, on: node)

@@ -1,16 +1,16 @@
 extension BGPSimulation {
-  /// How routers differ. See the notes on real ones where each matters.
+  /// The behaviors in which real routers differ.
   package struct Behavior: Sendable, Hashable {
     package var name: String
-    /// It dials, too.
+    /// Whether the router also initiates connections.
     package var dials = true
-    /// It keeps the routes of a node whose connection ends without a NOTIFICATION.
+    /// Whether the router retains a node's routes when the connection closes without a NOTIFICATION.
     package var keepsRoutes = true
-    /// A new connection takes the place of an established session if both can restart gracefully.
+    /// Whether a new connection replaces an established session if both sides support graceful restart.
     package var replacesSessions = true
-    /// For how long it closes connections of a node after an error.
+    /// How long the router rejects a node's connections after an error.
     package var penalty = Duration.zero
-    /// While it keeps routes it refuses their node.
+    /// Whether the router rejects a node's connections while it retains that node's stale routes.
     package var refusesWhileKeeping = false
 
     package static let all = [
