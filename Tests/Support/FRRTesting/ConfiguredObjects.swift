@@ -22,8 +22,8 @@ package func profile(
 }
 
 /// - Parameters:
-///   - prefix: an address, or a prefix.
-///   - peers: the names of those that are told; all when there is none.
+///   - prefix: An address or a prefix.
+///   - peers: The names of the peers that receive the route. If empty, all peers receive it.
 package func route(
   _ prefix: String, _ attributes: AnnouncementAttributes = AnnouncementAttributes(),
   peers: String...
@@ -35,7 +35,7 @@ package func route(
     prefix: block, attributes: attributes, peers: peers.isEmpty ? .all : .named(Set(peers)))
 }
 
-/// As controllers and speakers read them; every one is valid.
+/// Parses peers as the controller and the speakers do. Throws if any object is invalid.
 package func configured(
   _ peers: [BGPPeer], _ profiles: [BFDProfile] = []
 ) throws -> [ConfiguredPeer] {

@@ -3,10 +3,10 @@ internal import Foundation
 internal import NamespaceTesting
 
 extension RunningFRR {
-  /// FRR on a node and a router with FRR, each on the other's link: 192.0.2.1 and 192.0.2.2, 2001:db8::1 and 2001:db8::2. The
-  /// interfaces are `up0` and `down0`, the AS numbers 64512 and 64513.
+  /// Runs FRR on a node and on a router that share a link. The node has `up0`, 192.0.2.1, 2001:db8::1 and AS 64512. The
+  /// router has `down0`, 192.0.2.2, 2001:db8::2 and AS 64513.
   ///
-  /// - Parameter lines: what the router's `router bgp` has beyond the AS number and the permission to take routes.
+  /// - Parameter lines: Additional lines for the router's `router bgp` block.
   package static func withLink(
     router lines: String, _ body: (_ node: RunningFRR, _ router: RunningFRR) async throws -> Void
   ) async throws {
@@ -27,7 +27,7 @@ extension RunningFRR {
     }
   }
 
-  /// Runs beside `body` what the reloader's container does: takes up each configuration, and tells of the sessions.
+  /// Emulates the reloader container while `body` runs: applies each configuration and reports the session states.
   ///
   /// The files are in ``folder``: `frr.conf` and `reloader.pid`.
   package func withReloader(_ body: @escaping @Sendable () async throws -> Void) async throws {
@@ -40,14 +40,14 @@ extension RunningFRR {
     """.write(to: script, atomically: true, encoding: .utf8)
     try await TestProcess.run(["bash", script.path]) { [self] in
       try await TestProcess.until("the reloader runs") {
-        // The shell makes the file before it writes its number into it.
+        // The shell creates the file before it writes its PID to it.
         FileManager.default.contents(atPath: folder.appending(path: "reloader.pid").path)?.last
           == UInt8(ascii: "\n")
       }
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask { try await takeUpConfigurations() }
         group.addTask { try await body() }
-        // The first never ends by itself.
+        // The first task runs until it is canceled, so this waits for `body`.
         try await group.next()
         group.cancelAll()
       }

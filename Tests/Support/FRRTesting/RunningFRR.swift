@@ -2,7 +2,7 @@ package import FRRControl
 package import Foundation
 package import NamespaceTesting
 
-/// FRR's daemons in a namespace of their own, beside whatever FRR the machine runs.
+/// FRR's daemons in a dedicated network namespace, independent of any FRR instance on the host.
 package struct RunningFRR: Sendable {
   package static let isInstalled = ["/usr/lib/frr/bgpd", "/usr/lib/frr/frr-reload.py"].allSatisfy {
     FileManager.default.fileExists(atPath: $0)
@@ -14,7 +14,7 @@ package struct RunningFRR: Sendable {
   private var options: [String] { ["--vty_socket", folder.path] }
   package var shell: VTYShell { VTYShell(options: options) }
 
-  /// What a speaker's Pod shares with FRR, and FRR's tool for these daemons.
+  /// A reloader that is configured with the directory, sockets and reload tool for these daemons.
   package var reload: FRRReload {
     FRRReload(
       directory: folder.path, startupFile: folder.appending(path: "startup.conf").path,
@@ -24,15 +24,17 @@ package struct RunningFRR: Sendable {
       ] + options)
   }
 
-  /// - Parameter listens: whether it is the router, which waits for speakers.
+  /// Runs the daemons until `body` returns.
+  ///
+  /// - Parameter listens: Whether bgpd accepts connections, as it must when it acts as the router.
   package static func with<Result>(
     in namespace: TestNamespace, listens: Bool = false, _ body: (RunningFRR) async throws -> Result
   ) async throws -> Result {
     let folder = URL(filePath: "/tmp/\(namespace.name)")
     try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
-    // vtysh complains where it has none.
+    // vtysh prints a warning if this file is missing.
     try Data().write(to: folder.appending(path: "vtysh.conf"))
-    // Its daemons run as the user frr.
+    // The daemons run as the user frr.
     try await TestProcess.run("chown", "frr:frr", folder.path)
     let frr = RunningFRR(namespace: namespace, folder: folder)
     do {
@@ -55,7 +57,7 @@ package struct RunningFRR: Sendable {
     ]
     if daemon == "bfdd" { command += ["--bfdctl", "\(folder.path)/bfdd.sock"] }
     if daemon == "bgpd" { command += bgpOptions }
-    // A daemon keeps what it inherits: a pipe of the test would stay open.
+    // Redirect the output, because the daemon would otherwise keep the test's pipes open.
     try await TestProcess.run(
       "ip",
       ["netns", "exec", namespace.name, "sh", "-c", "exec \"$0\" \"$@\" >/dev/null 2>&1"] + command
@@ -73,14 +75,14 @@ package struct RunningFRR: Sendable {
     try? FileManager.default.removeItem(at: folder)
   }
 
-  /// Adds lines to what it is configured with.
+  /// Adds lines to the running configuration.
   package func configure(_ lines: String) async throws {
     let file = folder.appending(path: "lines.conf")
     try lines.write(to: file, atomically: true, encoding: .utf8)
     try await shell.apply(file.path)
   }
 
-  /// Waits for an answer of `vtysh`; FRR tells nobody when its tables change.
+  /// Polls `vtysh` until its output matches, because FRR does not signal changes to its tables.
   @discardableResult
   package func until(
     _ command: String, within limit: Duration = .seconds(50), _ isIt: (String) -> Bool
