@@ -5,20 +5,21 @@ import Testing
 
 @testable import BGP
 
-/// What a peer hears of our routes, and when.
+/// Which routes are sent to a peer, and when.
 struct AnnouncingTests {
   private func prefixes(_ texts: String...) -> PrefixList {
     PrefixList(.ipv4, texts.compactMap { CIDRBlock($0) })
   }
 
-  @Test func `A new session hears everything, then the end, once it is known`() {
+  @Test
+  func `A new session receives all routes, then End-of-RIB once the initial routes are complete`() {
     var session = TestSession()
     session.announce("203.0.113.1/32", "203.0.113.2/32")
     session.establish()
     #expect(session.takeActions() == ["connect", "OPEN", "KEEPALIVE", "UPDATE"])
     session.perform { $0.completeInitialRoutes(now: $1) }
     #expect(session.takeActions() == ["End-of-RIB IPv4"])
-    // Another session needs the end again.
+    // Every new session gets its own End-of-RIB.
     session.closed()
     session.fire(.connectRetry(session.connection.peer))
     session.finishOpening()
@@ -27,9 +28,8 @@ struct AnnouncingTests {
     #expect(session.status.announcedPrefixes == 2)
   }
 
-  /// Routers wait minutes for an End-of-RIB that does not come, and use no route until then.
-  @Test func `The end is told for every agreed family, also without routes and without a next hop`()
-  {
+  /// Without End-of-RIB, routers wait for minutes and use none of the routes in the meantime.
+  @Test func `End-of-RIB is sent for every negotiated family, even without routes or a next hop`() {
     var settings = TestSession.settings
     settings.families = [.ipv4, .ipv6]
     var session = TestSession()
@@ -42,7 +42,7 @@ struct AnnouncingTests {
     #expect(session.status.familiesWithoutNextHop == [.ipv6])
   }
 
-  @Test func `Only after the process started it says that it restarts`() throws {
+  @Test func `The restart bit is set only until the first End-of-RIB after startup`() throws {
     var session = TestSession()
     session.start()
     func isRestarting() -> Bool? {
@@ -57,7 +57,7 @@ struct AnnouncingTests {
     }
     session.connected()
     #expect(isRestarting() == true)
-    // The first session breaks before all routes are there.
+    // The first session is lost before the initial routes are complete.
     session.receive(TestSession.open())
     session.receiveKeepalive()
     session.closed()
@@ -71,7 +71,7 @@ struct AnnouncingTests {
     #expect(isRestarting() == false)
   }
 
-  @Test func `Only differences are told`() {
+  @Test func `Only changed routes are sent`() {
     var session = TestSession()
     session.establish()
     session.announce("203.0.113.1/32", "203.0.113.2/32")
@@ -81,7 +81,7 @@ struct AnnouncingTests {
     #expect(session.takeUpdates().isEmpty)
     session.announce("203.0.113.2/32", "203.0.113.3/32")
     let updates = session.takeUpdates()
-    // New routes first: one may stand in for another.
+    // Announcements come first, because a new route may replace a withdrawn route.
     #expect(updates.map(\.announced) == [prefixes("203.0.113.3/32"), prefixes()])
     #expect(updates.map(\.withdrawn) == [prefixes(), prefixes("203.0.113.1/32")])
     session.announce(
@@ -94,14 +94,14 @@ struct AnnouncingTests {
     #expect(session.status.announcedPrefixes == 0)
   }
 
-  /// FRR and GoBGP forget a route that one UPDATE withdraws and announces.
-  @Test func `Changes while the peer does not read leave the last state, once`() {
+  /// FRR and GoBGP drop a route that is both withdrawn and announced in the same UPDATE.
+  @Test func `Changes made while the peer is not reading are coalesced into the final state`() {
     var session = TestSession()
     session.establish()
     session.announce("203.0.113.1/32")
     _ = session.takeUpdates()
     let connection = session.connection
-    // Fill the window with something else.
+    // Fill the send window with other routes.
     let others = (0..<80_000).compactMap { index in
       IPAddress(family: .ipv4, number: 0x0a00_0000 + UInt128(index)).map {
         RouteAnnouncement(prefix: CIDRBlock($0))
@@ -127,7 +127,7 @@ struct AnnouncingTests {
     #expect(updates.allSatisfy { $0.withdrawn.isEmpty })
   }
 
-  @Test func `A slow peer has few bytes waiting and delays nobody`() {
+  @Test func `A slow peer has a bounded backlog and does not delay other peers`() {
     var session = TestSession()
     var quick = TestSession.settings
     quick.name = "quick"
@@ -164,7 +164,7 @@ struct AnnouncingTests {
     #expect(bytes(on: connections[1]) > 450_000)
   }
 
-  @Test func `Each peer gets what is for it, joined from all sources`() {
+  @Test func `A peer receives only the routes selected for it, merged across sources`() {
     var session = TestSession()
     session.establish()
     let prefix = CIDRBlock("203.0.113.1/32")
@@ -195,7 +195,7 @@ struct AnnouncingTests {
     #expect(session.takeUpdates().map(\.withdrawn.count) == [1])
   }
 
-  @Test func `A peer that asks hears all routes of the family again`() {
+  @Test func `A route refresh request resends all routes of the family`() {
     var session = TestSession()
     session.establish()
     session.announce("203.0.113.1/32", "203.0.113.2/32")
@@ -214,7 +214,7 @@ struct AnnouncingTests {
     #expect(session.status.announcedPrefixes == 2)
   }
 
-  @Test func `Routes whose attributes fit into no message are withdrawn`() {
+  @Test func `Routes whose attributes do not fit in a message are withdrawn`() {
     var session = TestSession()
     session.establish()
     session.announce("203.0.113.1/32")
@@ -228,7 +228,7 @@ struct AnnouncingTests {
     #expect(session.takeUpdates().map(\.announced) == [prefixes("203.0.113.1/32")])
   }
 
-  @Test func `Everything written is reported once`() {
+  @Test func `The synchronized event is reported once after all changes are written`() {
     var session = TestSession()
     session.establish()
     #expect(session.takeReports().last == .synchronized)
@@ -262,9 +262,9 @@ struct AnnouncingTests {
     #expect(session.status.state == .established)
   }
 
-  /// Thousands of random changes, with peers that come, go and read slowly, end with each peer knowing exactly what it should.
+  /// After thousands of random changes, reconnects and slow reads, the peer has exactly the desired routes.
   @Test(arguments: 0..<20 as Range<UInt64>)
-  func `A peer ends up with what the sources want, whatever happened on the way (long)`(
+  func `A peer converges on the desired routes after random events (long)`(
     seed: UInt64
   ) {
     var generator = SeededGenerator(seed: seed)

@@ -4,7 +4,7 @@ import Testing
 
 @testable import BGP
 
-/// Dialling, passive opening, and two connections at once.
+/// Active opens, passive opens and connection collisions.
 struct ConnectionTests {
   private let peer = PeerID(number: 1)
 
@@ -14,7 +14,7 @@ struct ConnectionTests {
     SessionFailure.ConnectionError.refused, .unreachable, .timedOut, .noNeighbor,
     .noSourceAddress(.v4(TestSession.own)),
   ])
-  func `A failed attempt is followed by another within a second, however many there were`(
+  func `A failed attempt is retried within a second, regardless of the number of failures`(
     error: SessionFailure.ConnectionError
   ) {
     var session = TestSession()
@@ -26,11 +26,11 @@ struct ConnectionTests {
     }
     #expect(session.status.lastFailure == .notConnected(error))
     #expect(session.status.failingSince == session.now)
-    // One report for all of them.
+    // The repeated failure is reported only once.
     #expect(session.takeReports() == [.failed(.notConnected(error))])
   }
 
-  @Test func `The user's time between attempts is kept`() {
+  @Test func `A configured connect retry time is used`() {
     var settings = TestSession.settings
     settings.connectRetryTime = .seconds(20)
     var session = TestSession()
@@ -39,7 +39,7 @@ struct ConnectionTests {
     #expect(session.timers[.connectRetry(peer)] == .seconds(15)...(.seconds(20)))
   }
 
-  @Test func `A peer that says why it refuses us is asked less often`() {
+  @Test func `Retries slow down after the peer rejects the OPEN with a NOTIFICATION`() {
     var session = TestSession()
     session.start()
     session.connected()
@@ -47,28 +47,28 @@ struct ConnectionTests {
     #expect(session.timers[.connectRetry(peer)] == .seconds(3)...(.seconds(5)))
     #expect(session.status.lastNotification == .badPeerAS)
     #expect(session.status.lastFailure == .notification(.badPeerAS))
-    // It goes on without a word. What explains it is still there.
+    // The peer now closes connections silently, but its earlier NOTIFICATION still explains the failure.
     session.fire(.connectRetry(peer))
     session.connected()
     session.closed()
     #expect(session.timers[.connectRetry(peer)] == .milliseconds(500)...(.seconds(1)))
     #expect(session.status.lastFailure == .rejected)
     #expect(session.status.explainingFailure == .notification(.badPeerAS))
-    // A session says that somebody mended it.
+    // An established session shows that the problem was fixed.
     session.fire(.connectRetry(peer))
     session.finishOpening()
     session.closed()
     #expect(session.status.explainingFailure == .connectionLost)
   }
 
-  @Test func `News from the network or BFD let us dial at once`() {
+  @Test func `A network change or BFD coming up triggers an immediate connection attempt`() {
     var session = TestSession()
     session.start()
     session.closed()
     _ = session.takeActions()
     session.perform { $0.networkChanged(now: $1) }
     #expect(session.takeActions() == ["connect"])
-    // An attempt that began before may wait for a lost SYN.
+    // An earlier attempt may be stuck because its SYN was lost.
     session.perform { $0.bfdChanged(peer: "router", to: .up, now: $1) }
     #expect(session.takeActions() == ["close", "connect"])
     session.connected()
@@ -78,7 +78,7 @@ struct ConnectionTests {
     #expect(session.takeActions().isEmpty)
   }
 
-  @Test func `A session outlives the restart of the peer's BFD, and is put to the test`() {
+  @Test func `A restart of the peer's BFD session triggers a KEEPALIVE and keeps the session up`() {
     var session = TestSession()
     session.establish()
     _ = session.takeActions()
@@ -89,7 +89,7 @@ struct ConnectionTests {
 
   // MARK: Passive opening
 
-  @Test func `A peer that dials is let in while we wait`() {
+  @Test func `An incoming connection is accepted while waiting to retry`() {
     var session = TestSession()
     session.start()
     session.closed()
@@ -102,7 +102,7 @@ struct ConnectionTests {
     #expect(session.status.state == .established)
   }
 
-  @Test func `Only configured peers are let in`() {
+  @Test func `Only configured peers are accepted`() {
     var session = TestSession()
     session.start()
     let stranger = ConnectionAddresses(
@@ -123,7 +123,7 @@ struct ConnectionTests {
       session.engine.accept(neighbor, interface: "eth0", device: nil, now: session.now) != nil)
   }
 
-  @Test func `A peer that is only dialled is not let in`() {
+  @Test func `An incoming connection is rejected unless the peer is allowed to connect`() {
     var session = TestSession()
     var settings = TestSession.settings
     settings.acceptsConnections = false
@@ -133,7 +133,7 @@ struct ConnectionTests {
     #expect(answer == nil)
   }
 
-  @Test func `In another VRF the same address is another host`() {
+  @Test func `An incoming connection is accepted only in the peer's VRF`() {
     var session = TestSession()
     var settings = TestSession.settings
     settings.connection.device = "red"
@@ -145,7 +145,10 @@ struct ConnectionTests {
     }
   }
 
-  @Test func `Beside an attempt of ours the peer speaks first, but not for ever`() {
+  @Test
+  func
+    `The OPEN on an incoming connection is delayed briefly while an outgoing attempt is pending`()
+  {
     var session = TestSession()
     session.start()
     let ours = session.connection
@@ -158,7 +161,7 @@ struct ConnectionTests {
     session.receive(TestSession.open())
     session.receiveKeepalive()
     #expect(session.takeActions() == ["KEEPALIVE", "close"])
-    // The answer to our attempt comes too late.
+    // The outgoing attempt completes too late.
     session.perform { $0.connected(ours, TestSession.addresses, now: $1) }
     #expect(session.takeActions() == ["close"])
     #expect(session.status.state == .established)
@@ -169,7 +172,7 @@ struct ConnectionTests {
   struct Collision: Sendable, CustomTestStringConvertible {
     var identifier: IPv4Address
     var asNumber: ASNumber = 64513
-    /// Whether the connection that we opened stays.
+    /// Whether the connection that we initiated is kept.
     var staysOurs: Bool
     var testDescription: String { "\(identifier) in \(asNumber)" }
   }
@@ -182,7 +185,9 @@ struct ConnectionTests {
       Collision(identifier: TestSession.own, staysOurs: false),
       Collision(identifier: TestSession.own, asNumber: 64511, staysOurs: true),
     ], [true, false])
-  func `Of two connections one stays`(collision: Collision, ourOpenIsFirst: Bool) {
+  func `A connection collision keeps exactly one connection`(
+    collision: Collision, ourOpenIsFirst: Bool
+  ) {
     var settings = TestSession.settings
     settings.remoteAS = .external
     var session = TestSession()
@@ -205,8 +210,8 @@ struct ConnectionTests {
     #expect(session.status.failingSince == nil)
   }
 
-  /// GoBGP leaves it open for ever.
-  @Test func `A connection that lost and says nothing is closed by us`() {
+  /// GoBGP leaves the losing connection open indefinitely.
+  @Test func `The speaker closes an idle connection that lost a collision`() {
     var session = TestSession()
     session.start()
     let ours = session.connection
@@ -218,26 +223,29 @@ struct ConnectionTests {
     #expect(session.status.state == .established)
   }
 
-  @Test func `A new connection ends no session of a peer that cannot restart gracefully`() {
+  @Test func `A new connection does not replace the session of a peer without graceful restart`() {
     var session = TestSession()
     session.establish()
     let old = session.connection
     _ = session.takeActions()
     session.accept()
-    // Were the old session dead, this would be answered with a RST.
+    // If the old session were dead, the peer would respond to this with a RST.
     #expect(session.takeActions() == ["KEEPALIVE"])
     session.receive(TestSession.open())
     #expect(session.takeActions() == ["6/7", "close"])
     session.receiveKeepalive(on: old)
     #expect(session.status.state == .established)
-    // One that never speaks.
+    // A connection on which the peer never sends anything.
     session.accept()
     _ = session.takeActions()
     session.fire(.openDelay(session.connection))
     #expect(session.takeActions() == ["6/7", "close"])
   }
 
-  @Test func `A peer that restarts gracefully takes the place of its old session (RFC 4724 §5)`() {
+  @Test
+  func
+    `A new connection replaces the session of a gracefully restarting peer (RFC 4724 section 5)`()
+  {
     var session = TestSession()
     let open = TestSession.open(
       capabilities: TestSession.capabilities + [TestSession.gracefulRestart])
@@ -256,9 +264,9 @@ struct ConnectionTests {
     #expect(session.takeReports().first == .lost(.replacedByPeer))
   }
 
-  /// Its SYN was on its way when the session began, and may have been repeated.
+  /// The peer's SYN was in flight when the session was established, and may have been retransmitted.
   @Test(arguments: [0, 1, 3])
-  func `A peer that restarts gracefully and dialled at the same moment keeps its session`(
+  func `A simultaneous connection from a peer with graceful restart does not replace the session`(
     seconds: Int
   ) {
     var session = TestSession()
@@ -278,9 +286,9 @@ struct ConnectionTests {
     #expect(session.status.sessionCount == 1)
   }
 
-  // MARK: What a silence means
+  // MARK: Diagnosing silent failures
 
-  @Test func `A peer that closes every connection after a farewell may have forgotten us`() {
+  @Test func `Connections closed after a plain Cease are reported as rejected since that Cease`() {
     var session = TestSession()
     session.establish()
     session.receive(.cease(.administrativeShutdown))
@@ -292,7 +300,7 @@ struct ConnectionTests {
     #expect(session.status.explainingFailure == .rejectedSince(.cease(.administrativeShutdown)))
   }
 
-  @Test func `A text that somebody wrote to a farewell explains the silence after it`() {
+  @Test func `A shutdown communication is reported as the reason for later rejections`() {
     var session = TestSession()
     session.establish()
     let farewell = NotificationMessage.cease(.administrativeShutdown, text: "maintenance")
@@ -303,7 +311,7 @@ struct ConnectionTests {
     #expect(session.status.explainingFailure == .notification(farewell))
   }
 
-  @Test func `What a program said is forgotten with it`() {
+  @Test func `The last NOTIFICATION is cleared once the peer's process has exited`() {
     var session = TestSession()
     session.establish()
     session.receive(.cease(.administrativeShutdown))
@@ -315,8 +323,8 @@ struct ConnectionTests {
     #expect(session.status.explainingFailure == .rejected)
   }
 
-  /// TTL security drops what comes from a peer without it, and lets it connect.
-  @Test func `A peer that does not hear our OPEN is told of before the hold time is over`() {
+  /// A router with TTL security completes the handshake with a peer that lacks it, but then drops that peer's packets.
+  @Test func `A peer that does not confirm our OPEN is reported before the hold timer expires`() {
     var session = TestSession()
     session.start()
     session.connected()
@@ -338,7 +346,9 @@ struct ConnectionTests {
     #expect(session.status.lastFailure == .noOpen)
   }
 
-  @Test func `A session in which the peer never says more is told from one that breaks`() {
+  @Test
+  func `A peer that is silent from the start is distinguished from a session that times out later`()
+  {
     for (wasHeard, failure) in [(false, SessionFailure.noAnswer), (true, .holdTimerExpired)] {
       var session = TestSession()
       session.establish()
@@ -347,7 +357,7 @@ struct ConnectionTests {
       session.now += .seconds(90)
       session.fire(.hold(session.connection))
       #expect(session.status.lastFailure == failure)
-      // BIRD puts a node off after that.
+      // BIRD rejects the node's connections for a while afterward.
       session.fire(.connectRetry(peer))
       session.connected()
       session.closed()
@@ -357,7 +367,7 @@ struct ConnectionTests {
 
   // MARK: Hold timers
 
-  @Test func `A peer that goes on talking is never given up`() {
+  @Test func `The hold timer does not expire while the peer keeps sending`() {
     var session = TestSession()
     session.establish()
     let connection = session.connection
@@ -374,7 +384,7 @@ struct ConnectionTests {
     #expect(session.takeActions().suffix(2) == ["4/0", "close"])
   }
 
-  @Test func `Without a hold time there are no timers and no KEEPALIVEs`() {
+  @Test func `A hold time of zero disables the hold and keepalive timers`() {
     var session = TestSession()
     session.establish(TestSession.settings, TestSession.open(holdTime: 0))
     let connection = session.connection
@@ -382,7 +392,7 @@ struct ConnectionTests {
     #expect(session.timers[.keepalive(connection)] == nil)
   }
 
-  @Test func `A peer that stops reading is given up after eight minutes (RFC 9687)`() {
+  @Test func `The session is closed eight minutes after the peer stops reading (RFC 9687)`() {
     var session = TestSession()
     session.establish()
     let connection = session.connection

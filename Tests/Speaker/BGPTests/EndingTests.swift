@@ -4,9 +4,9 @@ import Testing
 
 @testable import BGP
 
-/// Ends that we cause: of all sessions, and of one whose settings change.
+/// Sessions that the speaker closes itself, at shutdown or because settings changed.
 struct EndingTests {
-  /// A session with a peer that keeps our routes or does not.
+  /// Returns an established session with a peer that does or does not support graceful restart.
   private func session(keepsRoutes: Bool = true, _ settings: PeerSettings = TestSession.settings)
     -> TestSession
   {
@@ -24,7 +24,9 @@ struct EndingTests {
 
   // MARK: All sessions
 
-  @Test func `For a restart the connection just ends, so that routers keep the routes`() {
+  @Test
+  func `A restart closes the connection without a NOTIFICATION so that routers retain the routes`()
+  {
     var session = session()
     session.perform { $0.end(.restart, now: $1) }
     #expect(session.takeActions() == ["close"])
@@ -33,20 +35,20 @@ struct EndingTests {
     #expect(session.timers.isEmpty)
   }
 
-  @Test func `A router that keeps no routes hears why they go`() {
+  @Test func `A restart sends a Cease to a router without graceful restart`() {
     var session = session(keepsRoutes: false)
     session.perform { $0.end(.restart, now: $1) }
     #expect(session.takeActions() == ["6/2", "close"])
   }
 
-  /// Another code than Cease makes BIRD refuse us for a minute.
-  @Test func `For good it ends with a Cease, which keeps no routes`() {
+  /// Any code other than Cease makes BIRD reject the speaker for a minute.
+  @Test func `A permanent shutdown sends a Cease so that no routes are retained`() {
     var session = session()
     session.perform { $0.end(.goodbye, now: $1) }
     #expect(session.takeActions() == ["6/2", "close"])
   }
 
-  @Test func `To drain, routers are first asked to use other nodes`() {
+  @Test func `Draining lowers the preference of routes before closing the session`() {
     var session = session()
     session.perform { $0.end(.drain, after: .seconds(5), now: $1) }
     let updates = session.takeUpdates()
@@ -54,7 +56,7 @@ struct EndingTests {
     #expect(updates.first?.attributes.communities == [.standard(65535, 0)])
     #expect(updates.first?.attributes.asPath == ASPath(sequence: [64512, 64512]))
     #expect(session.timers[.drain] == .seconds(5)...(.seconds(5)))
-    // What changes meanwhile drains, too.
+    // Routes that are added during the drain also get the lower preference.
     session.announce("203.0.113.2/32")
     #expect(session.takeUpdates().first?.attributes.communities == [.standard(65535, 0)])
     #expect(!session.engine.hasEnded)
@@ -63,14 +65,14 @@ struct EndingTests {
     #expect(session.engine.hasEnded)
   }
 
-  @Test func `Without a session there is nothing to drain`() {
+  @Test func `Draining finishes immediately when there is no session`() {
     var session = TestSession()
     session.start()
     session.perform { $0.end(.drain, after: .seconds(5), now: $1) }
     #expect(session.engine.hasEnded)
   }
 
-  @Test func `Nothing begins after the end`() {
+  @Test func `No connection is opened or accepted after shutdown`() {
     var session = session()
     session.perform { $0.end(.goodbye, now: $1) }
     _ = session.takeActions()
@@ -83,8 +85,8 @@ struct EndingTests {
     #expect(session.takeActions().isEmpty)
   }
 
-  /// FRR may do so with neighbours that it matches by a range, and keeps the routes meanwhile.
-  @Test func `A peer that held the old session against us keeps the routes at the next restart`() {
+  /// FRR may do this to dynamic neighbors from a listen range while it retains their routes.
+  @Test func `A restart is still graceful after the peer rejected earlier connections`() {
     var session = TestSession()
     session.start()
     for _ in 0...10 {
@@ -140,13 +142,13 @@ struct EndingTests {
       $0.endpoint = .address(.v4(IPv4Address(rawValue: 0x0a00_0009)))
     },
   ])
-  func `Settings end a session only if it would be another one`(change: Change) {
+  func `A settings change resets the session only if it is incompatible`(change: Change) {
     var settings = TestSession.settings
     settings.connection.password = BGPPassword("old")
     var session = session(settings)
     change.change(&settings)
     session.perform { $0.setPeers([settings], now: $1) }
-    // The routes stay while the session is made anew.
+    // No NOTIFICATION is sent, so the peer retains the routes while the session is reestablished.
     #expect(session.takeActions() == (change.endsSession ? ["close", "connect"] : []))
     #expect(session.status.state == (change.endsSession ? .connect : .established))
   }
@@ -155,7 +157,7 @@ struct EndingTests {
     session(keepsRoutes: true, settings)
   }
 
-  @Test func `A peer that keeps no routes hears that the configuration changed`() {
+  @Test func `A settings change sends a Cease to a peer without graceful restart`() {
     var session = session(keepsRoutes: false)
     var settings = TestSession.settings
     settings.localAS = 64500
@@ -163,20 +165,20 @@ struct EndingTests {
     #expect(session.takeActions() == ["6/6", "close", "connect"])
   }
 
-  @Test func `A peer that is no longer configured is told so`() {
+  @Test func `A removed peer receives a Peer De-configured NOTIFICATION`() {
     var session = session()
     session.perform { $0.setPeers([], now: $1) }
     #expect(session.takeActions() == ["6/3", "close"])
     #expect(session.engine.statuses.isEmpty)
     #expect(session.timers.isEmpty)
-    // What was on its way.
+    // Events that were already in flight.
     session.receiveKeepalive()
     session.closed()
     session.connected()
     #expect(session.takeActions() == ["close"])
   }
 
-  @Test func `An attempt with old settings is given up at once`() {
+  @Test func `A settings change immediately restarts a pending attempt`() {
     var session = TestSession()
     session.start()
     session.connected()

@@ -4,7 +4,7 @@ import Testing
 
 @testable import BGP
 
-/// A session of IPv4 that carries both families, on a node whose addresses change.
+/// A session over IPv4 that carries both families, on a node whose addresses change.
 struct NextHopChangeTests {
   private static let first = IPv6Address("2001:db8::1") ?? .unspecified
   private static let second = IPv6Address("2001:db8::2") ?? .unspecified
@@ -32,7 +32,7 @@ struct NextHopChangeTests {
     session.perform { $0.addressesChanged(of: id, to: addresses, now: $1) }
   }
 
-  @Test func `Routes without a next hop are reported, once`() {
+  @Test func `Routes without a next hop are reported once`() {
     var session = session("203.0.113.1/32", "2001:db8:1::1/128")
     #expect(session.takeUpdates().map(\.announced.count) == [1])
     #expect(session.takeReports().filter { $0 == .noNextHop(.ipv6) }.count == 1)
@@ -41,14 +41,14 @@ struct NextHopChangeTests {
     #expect(!session.takeReports().contains(.noNextHop(.ipv6)))
   }
 
-  @Test func `A family without routes misses no next hop`() {
+  @Test func `A missing next hop is not reported for a family without routes`() {
     var session = session("203.0.113.1/32")
     #expect(!session.takeReports().contains(.noNextHop(.ipv6)))
     #expect(session.status.familiesWithoutNextHop == [.ipv6])
     #expect(session.status.withheldFamilies.isEmpty)
   }
 
-  @Test func `Routes follow the addresses of the node, and the session goes on`() {
+  @Test func `Next hops follow the node's addresses without resetting the session`() {
     var session = session("203.0.113.1/32", "2001:db8:1::1/128")
     _ = session.takeUpdates()
     change(&session, to: Self.first)

@@ -8,8 +8,8 @@ struct NextHopChoiceTests {
     var testDescription: String
     var local = "10.0.0.5"
     var distance = PeerLink.Distance.onLink
-    /// Addresses with the lengths of their networks. Those of the loopback interface begin with `lo `; others may end with a
-    /// word that says what is special about them.
+    /// Addresses with prefix lengths. Loopback addresses start with `lo `, and others may end with a word for their
+    /// state.
     var addresses: [String]
     var own: [String] = []
     var isWished = false
@@ -108,7 +108,7 @@ struct NextHopChoiceTests {
       addresses: ["10.0.0.5/24", "fd00::5/64", "fe80::5/64", "fe80::1/64"],
       ipv4: "10.0.0.5", ipv6: "fd00::5"),
   ])
-  func `The next hop is an address that stays on this node and that the router reaches`(
+  func `The next hop is a stable address of this node that the router can reach`(
     row: Row
   ) throws {
     func parse(_ text: String?) -> IPAddress? { text.flatMap { IPAddress($0) } }

@@ -12,7 +12,7 @@ struct OpenExchangeTests {
     try settings.agreement(with: open, isOverIPv6: isOverIPv6)
   }
 
-  @Test func `Our OPEN says what we can do`() {
+  @Test func `The OPEN advertises the supported capabilities`() {
     var settings = TestSession.settings
     settings.families = [.ipv6, .ipv4]
     settings.localAS = 4_200_000_000
@@ -35,7 +35,7 @@ struct OpenExchangeTests {
       ])
   }
 
-  @Test func `Path identifiers are never offered, a next hop of IPv6 only over IPv6`() {
+  @Test func `ADD-PATH is never offered, and extended next hop is offered only over IPv6`() {
     var settings = TestSession.settings
     settings.restartTime = nil
     for isOverIPv6 in [false, true] {
@@ -52,7 +52,7 @@ struct OpenExchangeTests {
       (.internal, 64512, true), (.internal, 64513, false), (.external, 64513, true),
       (.external, 64512, false),
     ] as [(PeerSettings.RemoteAS, ASNumber, Bool)])
-  func `The peer's AS is as configured`(
+  func `The peer's AS must match the configuration`(
     remoteAS: PeerSettings.RemoteAS, number: ASNumber, isRight: Bool
   ) throws {
     var settings = TestSession.settings
@@ -65,7 +65,7 @@ struct OpenExchangeTests {
     }
   }
 
-  @Test func `Identifiers are unique inside an AS only (RFC 6286)`() throws {
+  @Test func `Identifiers must be unique only within an AS (RFC 6286)`() throws {
     var settings = TestSession.settings
     settings.remoteAS = .internal
     #expect(throws: SessionFailure.sameIdentifier(TestSession.own)) {
@@ -79,14 +79,14 @@ struct OpenExchangeTests {
   }
 
   @Test(arguments: [(90, 30), (9, 9), (0, 0)] as [(UInt16, Int)])
-  func `The lower hold time counts`(peer: UInt16, expected: Int) throws {
+  func `The lower hold time is used`(peer: UInt16, expected: Int) throws {
     var settings = TestSession.settings
     settings.holdTime = .seconds(30)
     let hold = try agreement(settings, TestSession.open(holdTime: peer)).holdTime
     #expect(hold == .seconds(expected))
   }
 
-  @Test func `KEEPALIVEs come at least three times in a hold time, with jitter`() {
+  @Test func `KEEPALIVEs are sent at least three times per hold time, with jitter`() {
     var settings = TestSession.settings
     #expect(
       settings.keepaliveInterval(for: .seconds(90)) == .milliseconds(22_500)...(.seconds(30)))
@@ -96,7 +96,7 @@ struct OpenExchangeTests {
     #expect(settings.keepaliveInterval(for: .zero) == nil)
   }
 
-  @Test func `Families are those of both sides`() throws {
+  @Test func `Only families that both sides support are negotiated`() throws {
     var settings = TestSession.settings
     settings.families = [.ipv4, .ipv6]
     func families(_ capabilities: [Capability]) throws -> Set<AddressFamily> {
@@ -112,7 +112,7 @@ struct OpenExchangeTests {
     #expect(try families([]).isEmpty)
   }
 
-  @Test func `What only one side offers is not used`() throws {
+  @Test func `A capability that only one side offers is not used`() throws {
     let plain = OpenMessage(
       asNumber: 64513, holdTime: 90, identifier: TestSession.router, capabilities: [])
     var old = plain

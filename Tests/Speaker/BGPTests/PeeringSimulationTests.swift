@@ -5,7 +5,7 @@ import Testing
 
 /// Speakers and a model router on a virtual clock.
 struct PeeringSimulationTests {
-  /// A node with one route that the router has.
+  /// Returns a simulation with one node whose only route the router has learned.
   private func simulation(
     _ behavior: BGPSimulation.Behavior,
     watch: @escaping (inout BGPSimulation) throws -> Void = { _ in }
@@ -18,7 +18,7 @@ struct PeeringSimulationTests {
     return simulation
   }
 
-  /// How long the route was away, and how long until the session was back.
+  /// Measures how long the route was missing and how long the session took to come back.
   private func outage(
     _ simulation: inout BGPSimulation, _ event: (inout BGPSimulation) throws -> Void
   ) throws -> (route: Duration, session: Duration) {
@@ -36,7 +36,7 @@ struct PeeringSimulationTests {
   }
 
   @Test(arguments: BGPSimulation.Behavior.all)
-  func `A quick restart costs no route where the router can keep it`(
+  func `A quick restart does not lose the route if the router supports graceful restart`(
     behavior: BGPSimulation.Behavior
   )
     throws
@@ -50,7 +50,7 @@ struct PeeringSimulationTests {
       $0.boot(0)
     }
     if behavior.refusesWhileKeeping {
-      // It holds the old session against us until the restart time is over, and learns the route anew then.
+      // The router rejects new sessions until the restart time expires, and then relearns the route.
       #expect(outage.session < .seconds(12))
       #expect(outage.route < .seconds(1))
     } else {
@@ -60,7 +60,9 @@ struct PeeringSimulationTests {
   }
 
   @Test(arguments: BGPSimulation.Behavior.all)
-  func `A dead node draws no traffic after the hold time`(behavior: BGPSimulation.Behavior) throws {
+  func `The routes of a failed node are removed after the hold time`(
+    behavior: BGPSimulation.Behavior
+  ) throws {
     var simulation = try simulation(behavior)
     simulation.cutPower(0)
     try simulation.run(for: .milliseconds(9100))
@@ -68,7 +70,7 @@ struct PeeringSimulationTests {
   }
 
   @Test(arguments: BGPSimulation.Behavior.all)
-  func `A process that dies for good draws no traffic after the restart time`(
+  func `The routes of a killed speaker are removed after the restart time`(
     behavior: BGPSimulation.Behavior
   ) throws {
     var simulation = try simulation(behavior)
@@ -78,7 +80,9 @@ struct PeeringSimulationTests {
   }
 
   @Test(arguments: BGPSimulation.Behavior.all)
-  func `A node that leaves for good draws no traffic at once`(behavior: BGPSimulation.Behavior)
+  func `The routes of a node that shuts down permanently are removed immediately`(
+    behavior: BGPSimulation.Behavior
+  )
     throws
   {
     var simulation = try simulation(behavior)
@@ -88,7 +92,7 @@ struct PeeringSimulationTests {
   }
 
   @Test(arguments: BGPSimulation.Behavior.all)
-  func `A node back from a power loss is let in as soon as the router can`(
+  func `A node reconnects after a power loss as soon as the router allows it`(
     behavior: BGPSimulation.Behavior
   ) throws {
     var simulation = try simulation(behavior)
@@ -97,12 +101,12 @@ struct PeeringSimulationTests {
       try $0.run(for: .seconds(3))
       $0.boot(0)
     }
-    // Without graceful restart the old session must break first: the router's next message meets a RST.
+    // Without graceful restart, the old session must fail first, when the router's next message triggers a RST.
     #expect(outage.session < (behavior.replacesSessions ? .seconds(2) : .seconds(5)))
   }
 
-  /// `METALLB_SIMULATIONS` lives, 100 by default; the seed is in the failure's message.
-  @Test func `Random lives end well (long)`() {
+  /// Runs `METALLB_SIMULATIONS` scenarios (100 by default). A failure message includes the seed.
+  @Test func `Routes converge in random fault scenarios (long)`() {
     let environment = ProcessInfo.processInfo.environment
     let count = environment["METALLB_SIMULATIONS"].flatMap { UInt64($0) } ?? 100
     let first =

@@ -43,7 +43,7 @@ struct RouteExportTests {
       addresses: ConnectionAddresses(
         local: .v4(TestSession.own), remote: .v4(TestSession.router), ipv4: TestSession.own,
         ipv6: global, linkLocal: linkLocal),
-      // Only over IPv6 it means anything.
+      // This capability has an effect only over IPv6.
       capabilities: [.extendedNextHop], ipv4: .ipv4(TestSession.own),
       ipv6: .ipv6(global, linkLocal: linkLocal)),
     Row(
@@ -73,14 +73,14 @@ struct RouteExportTests {
     #expect(export.nextHop(for: .ipv6) == row.ipv6)
     #expect(export.families.contains(.ipv6) == (row.ipv6 != nil))
     #expect(!export.usesOwnField(.ipv6))
-    // Without a next hop there is something to withdraw.
+    // IPv4 routes without a next hop are withdrawn in the Withdrawn Routes field.
     let usesOwnField = if case .ipv6? = row.ipv4 { false } else { true }
     #expect(export.usesOwnField(.ipv4) == usesOwnField)
   }
 
   // MARK: Attributes
 
-  @Test func `Another AS sees us in the path and no LOCAL_PREF`() throws {
+  @Test func `eBGP routes have the local AS in the path and no LOCAL_PREF`() throws {
     let attributes = AnnouncementAttributes(
       localPref: 150, multiExitDiscriminator: 7, asPathPrepend: 2,
       communities: [.large(1, 2, 3), .standard(1, 2), .standard(1, 2)], linkBandwidth: 3)
@@ -92,14 +92,14 @@ struct RouteExportTests {
           extendedCommunities: [.linkBandwidth(375_000, of: 64512)]))
   }
 
-  @Test func `Our AS sees an empty path and always a LOCAL_PREF`() throws {
+  @Test func `iBGP routes have an empty path and always a LOCAL_PREF`() throws {
     let export = try export(isInternal: true)
     let plain = export.pathAttributes(AnnouncementAttributes(asPathPrepend: 2))
     #expect(plain == PathAttributes(localPref: 100))
     #expect(export.pathAttributes(AnnouncementAttributes(localPref: 0)).localPref == 0)
   }
 
-  @Test func `Draining says all that any router heeds`() throws {
+  @Test func `Draining uses every mechanism for lowering a route's preference`() throws {
     let attributes = AnnouncementAttributes(
       localPref: 150, communities: [.standard(1, 2)], isDraining: true)
     #expect(
@@ -112,7 +112,7 @@ struct RouteExportTests {
         == PathAttributes(localPref: 0, communities: [.standard(1, 2), .standard(65535, 0)]))
   }
 
-  @Test func `Attributes of one prefix are joined in any order`() {
+  @Test func `Merging the attributes of a prefix is order-independent`() {
     var left = AnnouncementAttributes(
       localPref: 50, multiExitDiscriminator: 9, asPathPrepend: 1, communities: [.standard(1, 1)],
       linkBandwidth: 1, isDraining: true)

@@ -13,7 +13,7 @@ struct RouteTableTests {
 
   private let source = RouteSource(namespace: "default", name: "web")
 
-  @Test func `Only changed routes are looked at again`() {
+  @Test func `Only the slots of changed routes are returned`() {
     var table = RouteTable()
     #expect(table.setRoutes((0..<100).map { route($0) }, of: source).count == 100)
     #expect(table.setRoutes((0..<100).map { route($0) }, of: source).isEmpty)
@@ -21,7 +21,7 @@ struct RouteTableTests {
     #expect(Set(table.setRoutes(changed, of: source)).count == 1)
   }
 
-  @Test func `Places of prefixes that nobody knows any more are used again`() {
+  @Test func `The slots of unused prefixes are reused`() {
     var table = RouteTable()
     var rib = AdjRIBOut()
     func tell() {
@@ -30,7 +30,7 @@ struct RouteTableTests {
     for round in 0..<50 {
       let routes = (0..<1000).map { route(round * 1000 + $0, .init(localPref: UInt32(round))) }
       rib.mark(table.setRoutes(routes, of: source))
-      // The peer is slow at times.
+      // Simulate a peer that is sometimes slow.
       if round % 3 == 0 { tell() }
       if table.needsTidying { table.tidy([rib]) }
     }
@@ -44,7 +44,7 @@ struct RouteTableTests {
     #expect(Set(batch.withdrawn[.ipv4] ?? []) == Set((49_000..<50_000).map { route($0).prefix }))
   }
 
-  @Test func `A prefix that returns to its free slot does not share it with a new one`() {
+  @Test func `A prefix that reclaims its free slot does not share it with a new prefix`() {
     var table = RouteTable()
     _ = table.setRoutes((0..<10).map { route($0) }, of: source)
     _ = table.setRoutes([], of: source)
@@ -56,7 +56,7 @@ struct RouteTableTests {
     #expect(table.slotCount == routes.count)
   }
 
-  @Test func `Attributes that nobody has any more make room`() {
+  @Test func `The IDs of unused attributes are reused`() {
     var table = RouteTable()
     for round in 0..<20_000 {
       _ = table.setRoutes([route(1, .init(localPref: UInt32(round)))], of: source)

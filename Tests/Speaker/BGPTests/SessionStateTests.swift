@@ -27,7 +27,7 @@ struct SessionStateTests {
     case bfdDown = "BFD down"
   }
 
-  /// The next state, and what is done: messages, `connect`, `close`. "-" is nothing.
+  /// The next state and the actions (messages, `connect`, `close`) for each event. "-" means no action.
   private static let table = """
                       | Idle            | Connect                    | Active             | OpenSent                   | OpenConfirm                | Established
     start             | Connect connect | Connect -                  | Active -           | OpenSent -                 | OpenConfirm -              | Established -
@@ -63,7 +63,7 @@ struct SessionStateTests {
     if [.openSent, .openConfirm, .established].contains(state) { session.connected() }
     if [.openConfirm, .established].contains(state) { session.receive(TestSession.open()) }
     if state == .established { session.receiveKeepalive() }
-    // Longer than any hold time, so that the hold timer means what it says.
+    // Advance past any hold time, so that the hold timer really expires when it fires.
     session.now += .seconds(600)
     _ = session.takeActions()
     return session
@@ -100,7 +100,7 @@ struct SessionStateTests {
     Array(repeating: 0xff, count: 16) + [0, UInt8(19 + body.count), 2] + body
   }
 
-  @Test func `Each event does what the table says in each state`() throws {
+  @Test func `Every event in every state matches the transition table`() throws {
     let rows = Self.table.split(separator: "\n").map { line in
       line.split(separator: "|").map { cell in
         cell.split(separator: " ").joined(separator: " ")

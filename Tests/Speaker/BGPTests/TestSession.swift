@@ -4,15 +4,15 @@ import Testing
 
 @testable import BGP
 
-/// An engine, a clock that tests move, and the other end of its connections.
+/// A test harness with an engine, a manual clock, and the remote end of the engine's connections.
 struct TestSession {
   var engine = BGPEngine()
   var now = ContinuousClock.now
-  /// The last connection that the engine dialled or accepted.
+  /// The last connection that the engine initiated or accepted.
   private(set) var connection = ConnectionID(peer: PeerID(number: 1), number: 0)
-  /// What happened since the last look.
+  /// The actions since they were last taken.
   private(set) var actions: [BGPEngine.Action] = []
-  /// Settings of timers that have not fired.
+  /// The delays of the pending timers.
   private(set) var timers: [BGPEngine.Timer: ClosedRange<Duration>] = [:]
   private(set) var reports: [PeerReport.Event] = []
 
@@ -112,7 +112,7 @@ struct TestSession {
     perform { $0.timerFired(timer, now: $1) }
   }
 
-  /// Starts, dials and opens, up to Established.
+  /// Starts the engine and takes the session to Established.
   mutating func establish(_ settings: PeerSettings = settings, _ open: OpenMessage = open()) {
     start(settings)
     finishOpening(open)
@@ -133,14 +133,14 @@ struct TestSession {
 
   static let service = RouteSource(namespace: "default", name: "web")
 
-  // MARK: What came of it
+  // MARK: Results
 
   var status: PeerStatus {
     engine.statuses.first
       ?? PeerStatus(name: "none", port: 0, state: .idle, since: now)
   }
 
-  /// In words, without timers and reports; the next call tells what came later.
+  /// Returns and clears the recorded actions as strings, omitting timers and reports.
   mutating func takeActions() -> [String] {
     defer { actions = [] }
     return actions.flatMap { action -> [String] in
