@@ -20,7 +20,7 @@ struct MessageStreamTests {
   }
 
   @Test(arguments: [1, 2, 18, 19, 20, 23, 100, 10_000])
-  func `Messages are found however the connection cuts them`(size: Int) throws {
+  func `Messages are reassembled regardless of how the stream is segmented`(size: Int) throws {
     let bytes = RecordedMessage.all.flatMap(\.bytes)
     let chunks = stride(from: 0, to: bytes.count, by: size).map {
       Array(bytes[$0..<min($0 + size, bytes.count)])
@@ -75,11 +75,13 @@ struct MessageStreamTests {
       answer: NotificationMessage(code: 1, subcode: 2, data: [16, 1]),
       format: MessageFormat(hasExtendedMessages: true)),
   ])
-  func `A bad header is answered (RFC 4271 §6.1)`(header: BadHeader) {
+  func `An invalid header produces the matching NOTIFICATION (RFC 4271 section 6.1)`(
+    header: BadHeader
+  ) {
     #expect(throws: header.answer) { try decode(header.bytes, header.format) }
   }
 
-  @Test func `Long messages are read where both sides offered them (RFC 8654)`() throws {
+  @Test func `Extended messages are accepted when negotiated (RFC 8654)`() throws {
     let body: [UInt8] = [0, 0, 0, 0] + (0..<1000).flatMap { _ in [32, 192, 0, 2, 1] as [UInt8] }
     guard case .update(let update)? = try decode(message(2, body), format) else {
       Issue.record("no UPDATE")
@@ -93,7 +95,7 @@ struct MessageStreamTests {
     let recorded = RecordedMessage.all
     for _ in 0..<20_000 {
       guard var bytes = recorded.randomElement(using: &generator)?.bytes else { return }
-      // Something that begins like a message gets farthest.
+      // Mutating valid messages exercises more of the decoder than random bytes do.
       for _ in 0..<Int.random(in: 1...6, using: &generator) {
         let place = Int.random(in: 18..<bytes.count, using: &generator)
         bytes[place] = UInt8.random(in: 0...255, using: &generator)
@@ -104,7 +106,7 @@ struct MessageStreamTests {
       guard let message = try? decode(bytes, format), let encoded = message.encoded(format) else {
         continue
       }
-      // Whatever was accepted can be said again.
+      // Every accepted message must round-trip.
       #expect((try? decode(encoded, format)) == message)
     }
     for _ in 0..<2000 {

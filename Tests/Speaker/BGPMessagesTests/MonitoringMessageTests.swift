@@ -2,7 +2,7 @@ import BGPMessages
 import NetworkAddresses
 import Testing
 
-/// The bytes for a monitoring station (RFC 7854, 8671).
+/// The wire format of BMP messages (RFC 7854, RFC 8671).
 @Suite struct MonitoringMessageTests {
   private let peer = MonitoringMessage.Peer(
     address: .v4(IPv4Address(rawValue: 0xc000_0201)), asNumber: 64512,
@@ -19,13 +19,13 @@ import Testing
     return bytes
   }
 
-  @Test func `The first message names the speaker`() {
+  @Test func `The Initiation message identifies the speaker`() {
     #expect(
       encode(.initiation(systemName: "n1", description: "d"))
         == [3, 0, 0, 0, 17, 4, 0, 1, 0, 1, 0x64, 0, 2, 0, 2, 0x6e, 0x31])
   }
 
-  @Test func `A session begins with both OPENs`() {
+  @Test func `Peer Up contains both OPEN messages`() {
     let message = MonitoringMessage.peerUp(
       peer,
       MonitoringMessage.Opening(
@@ -44,12 +44,12 @@ import Testing
       .remote(NotificationMessage(code: 6, subcode: 2)),
       [3] + [UInt8](repeating: 0xff, count: 16) + [0, 21, 3, 6, 2]
     ),
-  ]) func `A session ends with its reason`(end: MonitoringMessage.PeerEnd, bytes: [UInt8]) {
+  ]) func `Peer Down contains the reason`(end: MonitoringMessage.PeerEnd, bytes: [UInt8]) {
     let length = UInt8(6 + 42 + bytes.count)
     #expect(encode(.peerDown(peer, end)) == [3, 0, 0, 0, length, 2] + header(0) + bytes)
   }
 
-  @Test func `UPDATEs are passed on one by one, and nothing else`() {
+  @Test func `Each UPDATE is forwarded separately and other messages are skipped`() {
     let marker = [UInt8](repeating: 0xff, count: 16)
     let update = marker + [0, 23, 2, 0, 0, 0, 0]
     let keepalive = marker + [0, 19, 4]
@@ -57,7 +57,7 @@ import Testing
     MonitoringMessage.announced(peer, in: update + keepalive + update, into: &bytes)
     let one = [3, 0, 0, 0, 71, 0] + header(0x50) + update
     #expect(bytes == one + one)
-    // A message that is cut off.
+    // A truncated message.
     bytes = []
     MonitoringMessage.announced(peer, in: Array(update.dropLast()), into: &bytes)
     #expect(bytes.isEmpty)

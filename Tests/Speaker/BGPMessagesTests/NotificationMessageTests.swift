@@ -11,17 +11,17 @@ struct NotificationMessageTests {
     ("06 04 05 68656c6c6f", "Cease: Administrative Reset (6/4): \"hello\""),
     ("06 09 06 02 05 68656c6c6f", "Cease: Hard Reset (6/9): \"hello\""),
     ("06 0a", "Cease: BFD Down (6/10)"),
-    // what GoBGP says about a route of a family that nobody agreed on
+    // GoBGP sends this in response to a route of a family that was not negotiated.
     ("00 00", "unknown error (0/0)"),
     ("06 63", "Cease (6/99)"),
-    // a text whose length is wrong, one of a kind without text, one that would write into a terminal
+    // A text with the wrong length, a text in a subcode that allows none, and a text with a terminal escape sequence.
     ("06 02 06 68656c6c6f", "Cease: Administrative Shutdown (6/2)"),
     ("06 03 05 68656c6c6f", "Cease: Peer De-configured (6/3)"),
     ("06 02 04 1b5b326a", "Cease: Administrative Shutdown (6/2): \"?[2j\""),
     ("06 02 02 ff41", "Cease: Administrative Shutdown (6/2): \"\u{fffd}A\""),
     ("06 09 06 09 06 09 06 02 01 41", "Cease: Hard Reset (6/9)"),
   ])
-  func `NOTIFICATIONs have words`(body: String, text: String) throws {
+  func `NOTIFICATIONs have readable descriptions`(body: String, text: String) throws {
     let bytes = message(3, hex(body))
     let decoded = try #require(try decode(bytes))
     guard case .notification(let notification) = decoded else {
@@ -32,7 +32,7 @@ struct NotificationMessageTests {
     #expect(decoded.encoded(MessageFormat()) == bytes)
   }
 
-  @Test func `A Cease carries a text where RFC 9003 has one`() {
+  @Test func `A Cease carries a text only where RFC 9003 allows it`() {
     #expect(NotificationMessage.cease(.administrativeShutdown, text: "bye").text == "bye")
     #expect(NotificationMessage.cease(.administrativeReset, text: "bye").data == [3] + "bye".utf8)
     #expect(NotificationMessage.cease(.peerDeconfigured, text: "bye").data.isEmpty)

@@ -48,14 +48,14 @@ struct OpenMessageTests {
         4504 00010101 4903 017200 4104 00000001
         """)),
   ])
-  func `OPENs look like this`(fixture: Fixture) throws {
+  func `OPEN messages match the expected wire format`(fixture: Fixture) throws {
     var bytes: [UInt8] = []
     fixture.open.encode(into: &bytes)
     #expect(bytes == message(1, fixture.body))
     #expect(try decode(bytes) == .open(fixture.open))
   }
 
-  @Test func `Parameters may have long lengths (RFC 9072)`() throws {
+  @Test func `Optional parameters may use extended lengths (RFC 9072)`() throws {
     let body = hex("04 fc00 005a 0a62000e ff ff 0009 02 0006 4104 0000fc00")
     guard case .open(let open)? = try decode(message(1, body)) else {
       Issue.record("no OPEN")
@@ -64,7 +64,7 @@ struct OpenMessageTests {
     #expect(open.capabilities == [.fourOctetASNumber(64512)])
   }
 
-  @Test func `The capability has the real AS number (RFC 6793)`() throws {
+  @Test func `The AS number in the capability takes precedence (RFC 6793)`() throws {
     let body = hex("04 fde7 005a 0a62000e 08 02 06 4104 0000fc01")
     guard case .open(let open)? = try decode(message(1, body)) else {
       Issue.record("no OPEN")
@@ -79,7 +79,7 @@ struct OpenMessageTests {
     "01 03 000101", "02 01 00", "05 05 0001000100", "05 06 000200010002", "06 01 00", "40 01 00",
     "40 04 00780001", "41 03 0000fc", "45 03 000101",
   ])
-  func `A malformed capability counts as unknown`(capability: String) throws {
+  func `A malformed capability is treated as unknown`(capability: String) throws {
     let capability = hex(capability)
     let length = UInt8(capability.count)
     let body = hex("04 fc00 005a 0a62000e") + [length + 2, 2, length] + capability
@@ -100,7 +100,7 @@ struct OpenMessageTests {
       ("04 fc00 0001 0a62000e 00", .unacceptableHoldTime),
       ("04 fc00 0002 0a62000e 00", .unacceptableHoldTime),
       ("04 fc00 005a 0a62000e 02 01 00", .unsupportedOptionalParameter),
-      // lengths that disagree
+      // Inconsistent lengths
       ("04 fc00 005a 0a62000e 01", .malformedOpen),
       ("04 fc00 005a 0a62000e 00 02", .malformedOpen),
       ("04 fc00 005a 0a62000e 01 02", .malformedOpen),
@@ -109,7 +109,9 @@ struct OpenMessageTests {
       ("04 fc00 005a 0a62000e 04 02 02 41 04", .malformedOpen),
       ("04 fc00 005a 0a62000e ff ff 0008 02 0006 4104 0000fc00", .malformedOpen),
     ] as [(String, NotificationMessage)])
-  func `A bad OPEN is answered (RFC 4271 §6.2)`(body: String, answer: NotificationMessage) {
+  func `An invalid OPEN produces the matching NOTIFICATION (RFC 4271 section 6.2)`(
+    body: String, answer: NotificationMessage
+  ) {
     #expect(throws: answer) { try decode(message(1, hex(body))) }
   }
 }

@@ -31,7 +31,7 @@ struct RecordedMessage: Sendable, CustomTestStringConvertible {
   var type: UInt8 { bytes[18] }
 }
 
-/// Bytes from hexadecimal digits; spaces are for people.
+/// Parses hexadecimal digits into bytes, ignoring whitespace.
 func hex(_ text: String) -> [UInt8] {
   var bytes: [UInt8] = []
   var high: UInt8?
@@ -49,14 +49,14 @@ func hex(_ text: String) -> [UInt8] {
   return bytes
 }
 
-/// A header in front of a body.
+/// Returns a message that consists of a header and the given body.
 func message(_ type: UInt8, _ body: [UInt8]) -> [UInt8] {
   let length = 19 + body.count
   return Array(repeating: 0xff, count: 16)
     + [UInt8(truncatingIfNeeded: length >> 8), UInt8(truncatingIfNeeded: length), type] + body
 }
 
-/// The one message that the bytes are; nil when they end too early.
+/// Decodes a single message. Returns nil if the bytes are incomplete.
 func decode(
   _ bytes: [UInt8], _ format: MessageFormat = MessageFormat()
 ) throws(NotificationMessage) -> BGPMessage? {

@@ -8,7 +8,7 @@ struct RecordedMessagesTests {
     #expect(Set(RecordedMessage.all.map(\.type)) == [1, 2, 3, 5])
   }
 
-  /// Scripted speakers broke rules on purpose.
+  /// Returns the expected error for a message from a scripted speaker that deliberately violated the protocol.
   private static func fault(_ message: RecordedMessage) -> NotificationMessage? {
     guard message.type == 1 else { return nil }
     if message.bytes[19] != 4 { return .unsupportedVersion }
@@ -16,7 +16,7 @@ struct RecordedMessagesTests {
   }
 
   @Test(arguments: RecordedMessage.all)
-  func `What real speakers send is read, and means the same when written`(
+  func `Messages recorded from real speakers decode and round-trip`(
     recorded: RecordedMessage
   ) throws {
     if let fault = Self.fault(recorded) {
@@ -26,7 +26,8 @@ struct RecordedMessagesTests {
     let message = try #require(try decode(recorded.bytes, recorded.format))
     let bytes = try #require(message.encoded(recorded.format))
     #expect(try decode(bytes, recorded.format) == message)
-    // Upstream's UPDATEs look as ours. Others arrange capabilities and lengths in their own way, as FRR an AS_PATH.
+    // Upstream's UPDATEs are byte-identical to ours. Other implementations encode capabilities and lengths differently;
+    // for example, FRR uses an extended length for AS_PATH.
     let hasLongLength = recorded.bytes.dropFirst(27).starts(with: [0x50, 2])
     if recorded.type != 1, recorded.recording.hasPrefix("bgp-native"), !hasLongLength {
       #expect(bytes == recorded.bytes)
@@ -34,14 +35,16 @@ struct RecordedMessagesTests {
   }
 
   @Test(arguments: RecordedMessage.all)
-  func `A message that is not complete yet is waited for`(recorded: RecordedMessage) throws {
+  func `An incomplete message is not decoded until the rest arrives`(recorded: RecordedMessage)
+    throws
+  {
     for length in 0..<recorded.bytes.count {
       #expect(try decode(Array(recorded.bytes.prefix(length)), recorded.format) == nil)
     }
   }
 
   @Test(arguments: RecordedMessage.all)
-  func `A body that ends early never traps`(recorded: RecordedMessage) {
+  func `A truncated body never traps`(recorded: RecordedMessage) {
     let body = recorded.bytes.dropFirst(19)
     for length in 0..<body.count {
       _ = try? decode(message(recorded.type, Array(body.prefix(length))), recorded.format)

@@ -2,11 +2,11 @@ import Testing
 
 @testable import BGPMessages
 
-/// RFC 7606: what each error leads to.
+/// UPDATE error handling (RFC 7606).
 struct UpdateErrorTests {
   typealias AttributeError = ReceivedUpdate.AttributeError
 
-  /// An UPDATE for one prefix; `replacing` puts another attribute in the place of a good one, or adds it.
+  /// Returns an UPDATE for one prefix. Each given attribute replaces the valid attribute of that type, or is added.
   private static func update(
     _ attributes: [String], external: Bool = true, nlri: String = "20 cb007101"
   ) -> [UInt8] {
@@ -73,7 +73,7 @@ struct UpdateErrorTests {
     Row("COMMUNITIES flags", "400804 fde90064", .treatAsWithdraw),
     Row("ATOMIC_AGGREGATE flags", "c00600", .treatAsWithdraw),
   ])
-  func `A malformed attribute`(row: Row) throws {
+  func `A malformed attribute is handled as RFC 7606 specifies`(row: Row) throws {
     let format = MessageFormat(isInternal: !row.external)
     let bytes = Self.update([row.attribute], external: row.external)
     guard case .update(let update)? = try decode(bytes, format) else {
@@ -90,14 +90,16 @@ struct UpdateErrorTests {
       ("", "20 cb007101", []),
       // unknown and optional, transitive or not
       ("c0c8020000 80c9020000", "20 cb007101", []),
-      // §3 g: the first one stays
+      // §3 g: the first occurrence is kept
       ("40010100", "20 cb007101", [AttributeError(type: 1, handling: .attributeDiscard)]),
       // §4: the list ends inside an attribute
       ("c0", "20 cb007101", [AttributeError(type: 0, handling: .treatAsWithdraw)]),
       ("c00804 fde9", "20 cb007101", [AttributeError(type: 0, handling: .treatAsWithdraw)]),
       ("d008 00", "20 cb007101", [AttributeError(type: 0, handling: .treatAsWithdraw)]),
     ] as [(String, String, [AttributeError])])
-  func `A list of attributes`(extra: String, nlri: String, errors: [AttributeError]) throws {
+  func `Unknown, duplicate and truncated attributes do not reset the session`(
+    extra: String, nlri: String, errors: [AttributeError]
+  ) throws {
     let list = hex("40010100 400206 0201 0000fc00 400304 0a62000e" + extra)
     let bytes = message(2, [0, 0, 0, UInt8(list.count)] + list + hex(nlri))
     guard case .update(let update)? = try decode(bytes) else {
@@ -113,7 +115,7 @@ struct UpdateErrorTests {
       ("40010100 400206 0201 0000fc00", 3, true),
       ("40010100 400200 400304 0a62000e", 5, false),
     ] as [(String, UInt8, Bool)])
-  func `A missing attribute withdraws the route (§3 d)`(
+  func `A missing mandatory attribute withdraws the route (RFC 7606 section 3 d)`(
     attributes: String, missing: UInt8, external: Bool
   ) throws {
     let list = hex(attributes)
@@ -139,7 +141,7 @@ struct UpdateErrorTests {
       ("0000 0004 40630100", .unrecognizedWellKnownAttribute(hex("40630100"))),
       // §3 g
       ("0000 000c 800f03 000201 800f03 000201", .malformedAttributeList),
-      // §5.2: a fault, and no route that it could be about
+      // §5.2: an error in a message that announces no routes
       ("0000 0004 40010103", .malformedAttributeList),
       // §7.11, §7.12: the length of the next hop, prefixes, missing fields
       (
@@ -154,13 +156,13 @@ struct UpdateErrorTests {
       ("0000 0007 800f04 000201 81", .optionalAttributeError(hex("800f04 000201 81"))),
       ("0000 0005 800f02 0002", .optionalAttributeError(hex("800f02 0002"))),
     ] as [(String, NotificationMessage)])
-  func `After some errors nobody knows what the message means`(
+  func `Errors that make an UPDATE unparsable reset the session`(
     body: String, answer: NotificationMessage
   ) {
     #expect(throws: answer) { try decode(message(2, hex(body))) }
   }
 
-  @Test func `Routes of families that nobody agreed on are skipped`() throws {
+  @Test func `Routes of unsupported families are skipped`() throws {
     // VPN routes, and EVPN
     let list = hex("800e06 0001 80 00 00 00 800f04 0019 46 ff")
     guard case .update(let update)? = try decode(message(2, [0, 0, 0, UInt8(list.count)] + list))
@@ -172,7 +174,7 @@ struct UpdateErrorTests {
     #expect(update.message.unreachable == nil)
   }
 
-  @Test func `Of several errors the strongest counts`() throws {
+  @Test func `The most severe of several errors determines the handling`() throws {
     let bytes = Self.update(["400601 00", "c00803 fde900"])
     guard case .update(let update)? = try decode(bytes) else {
       Issue.record("no UPDATE")

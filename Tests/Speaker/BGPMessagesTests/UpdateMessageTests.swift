@@ -102,7 +102,7 @@ struct UpdateMessageTests {
   ]
 
   @Test(arguments: fixtures)
-  func `UPDATEs look like this`(fixture: Fixture) throws {
+  func `UPDATE messages match the expected wire format`(fixture: Fixture) throws {
     var bytes: [UInt8] = []
     fixture.message.encode(fixture.format, into: &bytes)
     #expect(Array(bytes.dropFirst(19)) == fixture.body)
@@ -113,21 +113,21 @@ struct UpdateMessageTests {
     #expect(update.errors.isEmpty)
     var expected = fixture.message
     if !fixture.format.hasFourOctetASNumbers {
-      // What AS4_PATH says is checked and not used.
+      // AS4_PATH is validated but not merged.
       expected.attributes.asPath = ASPath(sequence: [64512, .transition])
       expected.attributes.aggregator?.asNumber = .transition
     }
     #expect(update.message == expected)
   }
 
-  @Test func `Only an End-of-RIB is one`() {
+  @Test func `Only an End-of-RIB marker is recognized as End-of-RIB`() {
     #expect(UpdateMessage.endOfRIB(.ipv4).endOfRIB == .ipv4)
     #expect(UpdateMessage.endOfRIB(.ipv6).endOfRIB == .ipv6)
     let others = Self.fixtures.filter { !$0.testDescription.hasPrefix("End") }
     #expect(others.allSatisfy { $0.message.endOfRIB == nil })
   }
 
-  @Test func `Prefixes come back as they were`() {
+  @Test func `Prefix lists round-trip`() {
     var generator = SeededGenerator(seed: 3)
     for family in AddressFamily.allCases {
       let prefixes = (0..<500).compactMap { _ -> CIDRBlock? in

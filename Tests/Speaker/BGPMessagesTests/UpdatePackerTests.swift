@@ -56,7 +56,7 @@ struct UpdatePackerTests {
     Case(family: .ipv4, usesOwnField: true, isExtended: true, messages: 2),
     Case(family: .ipv6, usesOwnField: false, isExtended: true, messages: 6),
   ])
-  func `Messages are as full as they may be`(row: Case) throws {
+  func `Messages are filled up to the maximum length`(row: Case) throws {
     let format = MessageFormat(hasExtendedMessages: row.isExtended)
     let prefixes = hosts(20_000, row.family)
     let longest = 1 + row.family.bitWidth / 8
@@ -75,12 +75,12 @@ struct UpdatePackerTests {
     let withdrawn = try updates(packer, format)
     #expect(told(withdrawn) { [$0.withdrawn, $0.unreachable] } == prefixes)
     for (length, _) in announced.dropLast() + withdrawn.dropLast() {
-      // An attribute header may be a byte shorter than thought.
+      // An attribute header may be one byte shorter than the packer assumes.
       #expect(format.maximumLength - longest...format.maximumLength ~= length)
     }
   }
 
-  @Test func `Attributes that leave no room for a prefix are refused`() throws {
+  @Test func `Attributes that leave no room for a prefix are rejected`() throws {
     var packer = UpdatePacker(MessageFormat())
     func announce(_ communities: Int) -> Bool {
       packer.announce(
@@ -90,12 +90,12 @@ struct UpdatePackerTests {
     }
     #expect(!announce(1015))
     #expect(packer.bytes.isEmpty && packer.messageCount == 0)
-    // 23 bytes without anything, 14 of other attributes, 4 for the header of the communities, 5 for the prefix
+    // 23 bytes for an empty UPDATE, 14 for other attributes, 4 for the communities header, and 5 for the prefix
     #expect(announce(1012))
     #expect(packer.bytes.count == 23 + 14 + 4 + 4 * 1012 + 5)
   }
 
-  @Test func `Nothing to say is no message`() {
+  @Test func `No message is written for an empty list of prefixes`() {
     var packer = UpdatePacker(MessageFormat())
     let isWritten = packer.announce(
       [], of: .ipv4, attributes: PathAttributes(), nextHop: nextHop)
