@@ -14,7 +14,7 @@ struct BGPMetricsTests {
     return status
   }
 
-  @Test func `Peers have upstream's series for as long as they are configured`() {
+  @Test func `A peer's metrics use upstream's names and exist while the peer is configured`() {
     let registry = PrometheusRegistry()
     var metrics = BGPMetrics(factory: registry)
     func lines(_ name: String) -> [Substring] {
@@ -34,7 +34,7 @@ struct BGPMetricsTests {
     first.counters.sent.updates = 6
     metrics.update([first])
     #expect(lines("updates_total{") == [#"metallb_bgp_updates_total{peer="192.0.2.1:179"} 6"#])
-    // It moved.
+    // The peer's address changes.
     metrics.update([status("a", "192.0.2.2")])
     #expect(lines("session_up") == [#"metallb_bgp_session_up{peer="192.0.2.2:179"} 1"#])
     metrics.update([])

@@ -4,10 +4,10 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// Routers that behave badly, beside one that does not.
+/// Misbehaving routers alongside a well-behaved router.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(2)))
 struct HostileRouterTests {
-  /// Two routers on ports of their own: one stops to read once it has a session, the other one announces routes without end.
+  /// Two routers on separate ports. One stops reading once its session is up, and the other announces routes endlessly.
   private static let script = """
     import socket, struct, threading, time
 
@@ -51,7 +51,7 @@ struct HostileRouterTests {
     flood()
     """
 
-  @Test func `A router that reads nothing and one that floods delay no other`() async throws {
+  @Test func `A stalled router and a flooding router do not delay other routers`() async throws {
     let good = Router(program: .bird)
     try await RouterLink.with { link in
       let bad = ["ip", "netns", "exec", link.router.name, "python3", "-c", Self.script]
@@ -72,7 +72,7 @@ struct HostileRouterTests {
             try await TestProcess.until("all sessions", within: .seconds(40)) {
               speaker.peers.count { $0.state == .established } == 3
             }
-            // Each change of all routes fills what is on its way to the one that reads nothing.
+            // Changing all routes repeatedly fills the buffers toward the router that does not read.
             for round in 1...10 {
               let attributes = AnnouncementAttributes(communities: [.standard(64512, UInt16(round))]
               )

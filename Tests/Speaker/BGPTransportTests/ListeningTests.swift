@@ -4,18 +4,18 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// What the speaker takes from its node, where other programs may need the same.
+/// The node resources that the speaker uses and that other processes may also need.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct ListeningTests {
   private static let prefix = "203.0.113.1/32"
 
-  /// The TCP ports that somebody on the node listens on, and the names of sockets that are there.
+  /// Returns the node's listening TCP ports and MetalLB's abstract socket names.
   private func taken(on link: RouterLink) async throws -> String {
     try await link.node.run("ss", "-Hltn")
       + link.node.run("sh", "-c", "grep -o '@metallb.*' /proc/net/unix || true")
   }
 
-  @Test func `Port and name are taken only while a peer needs them`() async throws {
+  @Test func `The port and the lock are held only while a peer needs them`() async throws {
     try await RouterLink.with { link in
       let dialled = try RouterLink.settings(Router(program: .bird))
       var accepted = dialled
@@ -42,8 +42,8 @@ struct ListeningTests {
     }
   }
 
-  /// Calico runs BIRD so on each node. One that finds the port taken goes on without it.
-  @Test func `A routing daemon of the node never loses its port`() async throws {
+  /// Calico runs BIRD like this on every node. If BIRD finds the port in use, it continues without listening.
+  @Test func `A routing daemon on the node never loses its port`() async throws {
     try await RouterLink.with { link in
       let daemon = Router(program: .bird, asNumber: 64600, peer: "10.99.0.2", address: "10.99.0.1")
       let hasPort = { @Sendable in
@@ -69,7 +69,9 @@ struct ListeningTests {
   }
 
   @Test(arguments: [Router.Program.bird, .frr])
-  func `A router that connects, too, has one session`(program: Router.Program) async throws {
+  func `Only one session results when the router also initiates connections`(
+    program: Router.Program
+  ) async throws {
     let router = Router(program: program)
     try await RouterLink.with { link in
       try await router.run(in: link.router) {

@@ -5,10 +5,10 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// The copy of all routes for a monitoring station (BMP).
+/// Exporting routes to a BMP station.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(2)))
 struct MonitoringStationTests {
-  /// Writes all that it gets to a file.
+  /// A station that writes everything it receives to a file.
   private static let station = """
     import socket, sys
     server = socket.create_server(("10.99.0.2", 5000))
@@ -19,7 +19,7 @@ struct MonitoringStationTests {
           file.write(data)
     """
 
-  /// The types and bodies of the messages that have come whole.
+  /// Returns the types and bodies of the complete messages.
   private func messages(_ bytes: [UInt8]) -> [(type: UInt8, body: ArraySlice<UInt8>)] {
     var messages: [(type: UInt8, body: ArraySlice<UInt8>)] = []
     var rest = bytes[...]
@@ -32,7 +32,7 @@ struct MonitoringStationTests {
     return messages
   }
 
-  @Test func `A station that comes late hears of all routes, then of each change, then of the end`()
+  @Test func `A station that starts late receives all routes, then changes, then Peer Down`()
     async throws
   {
     let file = FileManager.default.temporaryDirectory.appending(

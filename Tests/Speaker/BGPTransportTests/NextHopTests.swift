@@ -4,7 +4,7 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// The next hops that routers hear of, on a node whose addresses change.
+/// The next hops that routers receive from a node whose addresses change.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct NextHopTests {
   private static let prefix = "2001:db8:1::1/128"
@@ -28,7 +28,7 @@ struct NextHopTests {
   }
 
   @Test(arguments: [Router.Program.bird, .frr])
-  func `An address that the node gets later is announced, and one that goes is replaced`(
+  func `The next hop follows addresses that are added to and removed from the node`(
     program: Router.Program
   ) async throws {
     let router = Router(program: program)
@@ -37,7 +37,7 @@ struct NextHopTests {
     ) { link, speaker in
       try await router.awaitRoute("203.0.113.1/32", in: link.router)
       try await speaker.awaitPeer("a missing next hop") { $0.withheldFamilies == [.ipv6] }
-      // One that moves between nodes is none.
+      // An address that may move between nodes is not used as the next hop.
       try await link.node.ip("addr", "add", "fd99::4/128", "dev", "eth0", "nodad")
       try await link.node.ip("addr", "add", "fd99::5/64", "dev", "eth0", "nodad")
       try await router.awaitRoute(Self.prefix, ["fd99::5"], in: link.router)
@@ -49,7 +49,9 @@ struct NextHopTests {
     }
   }
 
-  @Test func `A session from a loopback interface has the next hop on the link`() async throws {
+  @Test func `A session from a loopback address uses the link's address as the IPv6 next hop`()
+    async throws
+  {
     let router = Router(program: .frr, peer: "10.99.1.1", isMultihop: true)
     try await session(router, from: "10.99.1.1") { link, _ in
       try await router.awaitRoute(Self.prefix, ["fd99::1"], in: link.router)

@@ -1,7 +1,7 @@
 import Foundation
 
 extension Router {
-  /// As small as it can be for sessions with a hold time of nine seconds, both families, and all routes accepted.
+  /// A minimal configuration with a hold time of nine seconds, both families, and a policy that accepts all routes.
   var configuration: String {
     switch program {
     case .bird: bird

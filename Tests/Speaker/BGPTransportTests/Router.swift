@@ -2,7 +2,7 @@ import Foundation
 import NamespaceTesting
 import Testing
 
-/// A BGP daemon of Debian at the other end of a link: what it is told, and how it tells what it knows.
+/// A BGP daemon from Debian at the other end of a link, with methods to configure and query it.
 struct Router: Sendable, CustomTestStringConvertible {
   enum Program: String, Sendable, CaseIterable {
     case bird = "BIRD"
@@ -13,28 +13,28 @@ struct Router: Sendable, CustomTestStringConvertible {
   }
 
   var program: Program
-  /// Its own AS.
+  /// The router's AS.
   var asNumber: UInt32 = 64513
   var peerAS: UInt32 = 64512
-  /// Where the speaker is; nil for an unnumbered link.
+  /// The speaker's address, or nil for an unnumbered link.
   var peer: String? = "10.99.0.1"
   var address = "10.99.0.2"
   var password: String?
   var hasTTLSecurity = false
   var isMultihop = false
-  /// Kept by what it makes, and by its sockets.
+  /// The directory for the router's files and sockets.
   let folder = FileManager.default.temporaryDirectory.appending(path: "router-\(UUID().uuidString)")
 
   var testDescription: String { program.rawValue }
 
-  /// One of each program, with folders of their own for each test that asks: tests run side by side.
+  /// One router for each daemon. Every access creates routers with new directories, because tests run in parallel.
   static var all: [Router] { Program.allCases.map { Router(program: $0) } }
 
   private func path(_ file: String) -> String { folder.appending(path: file).path }
 
-  // MARK: Life
+  // MARK: Lifecycle
 
-  /// Runs in a namespace until `body` is over.
+  /// Runs the router in a namespace until `body` returns.
   func run<Result: Sendable>(
     in namespace: TestNamespace, _ body: @Sendable @escaping () async throws -> Result
   ) async throws -> Result {
@@ -52,7 +52,7 @@ struct Router: Sendable, CustomTestStringConvertible {
       return try await TestProcess.run(
         enter + ["gobgpd", "-f", path("conf"), "--api-hosts", "127.0.0.1:50051"], while: body)
     case .openbgpd:
-      // Where it locks itself in.
+      // OpenBGPD's chroot directory.
       try await TestProcess.run("mkdir", "-p", "/run/openbgpd")
       return try await TestProcess.run(
         enter + ["/usr/sbin/bgpd", "-d", "-f", path("conf")], while: body)
@@ -83,9 +83,9 @@ struct Router: Sendable, CustomTestStringConvertible {
     }
   }
 
-  // MARK: What it knows
+  // MARK: Queries
 
-  /// What it says about the route for a prefix; empty without one.
+  /// Returns the router's output about the route for a prefix, or an empty string if there is no route.
   func route(_ prefix: String, in namespace: TestNamespace) async throws -> String {
     let family = prefix.contains(":") ? "ipv6" : "ipv4"
     switch program {
@@ -110,7 +110,7 @@ struct Router: Sendable, CustomTestStringConvertible {
     try await TestProcess.run(command, arguments)
   }
 
-  /// Waits until it has a route whose description has all of some texts.
+  /// Waits until the router has a route whose description contains all of the given strings.
   func awaitRoute(
     _ prefix: String, _ texts: [String] = ["64512"], in namespace: TestNamespace
   ) async throws {

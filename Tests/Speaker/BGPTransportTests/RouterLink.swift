@@ -21,7 +21,7 @@ struct RouterLink: Sendable {
     try await TestNamespace.with(2) { namespaces in
       let link = RouterLink(node: namespaces[0], router: namespaces[1])
       for namespace in namespaces {
-        // Addresses are usable at once.
+        // Disable duplicate address detection, so that addresses are usable immediately.
         try await namespace.run(
           "sysctl", "-qw", "net.ipv6.conf.all.accept_dad=0", "net.ipv6.conf.default.accept_dad=0")
       }
@@ -55,7 +55,8 @@ struct RouterLink: Sendable {
     return settings
   }
 
-  /// Runs a speaker on the node until `body` is over. Its process ends without a word then, unless it ended its sessions.
+  /// Runs a speaker on the node until `body` returns. Any sessions that are still open are then closed as for a
+  /// restart.
   func speak<Result: Sendable>(
     _ peers: [PeerSettings], routes: [RouteAnnouncement] = [], station: MonitoringStation? = nil,
     hasAllRoutes: Bool = true, log: any LogHandler = SwiftLogNoOpLogHandler(),
@@ -116,7 +117,7 @@ struct RouterLink: Sendable {
 }
 
 extension BGPDaemon {
-  /// Waits until the only peer is as wanted.
+  /// Waits until the status of the only peer satisfies a condition.
   func awaitPeer(
     _ what: String, within limit: Duration = .seconds(40),
     _ holds: @Sendable (PeerStatus) -> Bool

@@ -5,7 +5,7 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// What sessions can be asked for, with routers that have it.
+/// Session options, tested against the routers that support them.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct RouterOptionTests {
   private static let prefix = "203.0.113.1/32"
@@ -29,7 +29,7 @@ struct RouterOptionTests {
   func `With TCP MD5 only the right password connects`(router: Router) async throws {
     var router = router
     router.password = "right"
-    // OpenBGPD 7 takes no signed connection on Linux: it has to connect.
+    // OpenBGPD 7 on Linux does not accept signed connections, so it has to initiate the connection.
     let isDialling = router.program == .openbgpd
     try await with(router) {
       $0.connection.password = BGPPassword("wrong")
@@ -47,7 +47,7 @@ struct RouterOptionTests {
   }
 
   @Test(arguments: [Router.Program.bird, .frr, .gobgp, .openbgpd])
-  func `With GTSM both sides see neighbours only`(program: Router.Program) async throws {
+  func `A session comes up with GTSM on both sides`(program: Router.Program) async throws {
     let router = Router(program: program, hasTTLSecurity: true)
     try await with(router) { link, _ in
       try await router.awaitRoute(Self.prefix, in: link.router)
@@ -62,9 +62,9 @@ struct RouterOptionTests {
     }
   }
 
-  /// OpenBGPD ends a session inside an AS over a route without LOCAL_PREF.
+  /// OpenBGPD resets an iBGP session if a route has no LOCAL_PREF.
   @Test(arguments: Router.Program.allCases)
-  func `Inside an AS routes have a LOCAL_PREF and an empty path`(program: Router.Program)
+  func `iBGP routes have a LOCAL_PREF and an empty path`(program: Router.Program)
     async throws
   {
     let router = Router(program: program, asNumber: 64512)
@@ -99,9 +99,9 @@ struct RouterOptionTests {
     }
   }
 
-  // MARK: Faults that users make
+  // MARK: Misconfigurations
 
-  @Test func `A wrong AS is told in words on both sides`() async throws {
+  @Test func `An AS mismatch is reported whichever side detects it`() async throws {
     let router = Router(program: .frr)
     try await with(router) {
       $0.localAS = 64999
@@ -118,7 +118,9 @@ struct RouterOptionTests {
   }
 
   @Test(arguments: [Router.Program.bird, .frr, .gobgp, .openbgpd])
-  func `TTL security that only the router has is named`(program: Router.Program) async throws {
+  func `The failure mentions TTL security when only the router uses it`(program: Router.Program)
+    async throws
+  {
     try await with(Router(program: program, hasTTLSecurity: true)) {
       $0.connection.ttlSecurityHops = nil
     } _: { _, speaker in
@@ -129,7 +131,9 @@ struct RouterOptionTests {
   }
 
   @Test(arguments: [Router.Program.bird, .frr])
-  func `A password that only the router has is named`(program: Router.Program) async throws {
+  func `The failure mentions the password when only the router has one`(program: Router.Program)
+    async throws
+  {
     try await with(Router(program: program, password: "secret")) {
       $0.connection.password = nil
     } _: { _, speaker in
@@ -139,7 +143,7 @@ struct RouterOptionTests {
     }
   }
 
-  @Test func `A router that lost its neighbour line is not taken for one that is shut down`()
+  @Test func `A router without a neighbor entry for the node is not reported as shut down`()
     async throws
   {
     let router = Router(program: .bird)
@@ -162,7 +166,7 @@ struct RouterOptionTests {
     }
   }
 
-  @Test func `A source address that the node does not have is named`() async throws {
+  @Test func `A missing source address or device is reported`() async throws {
     let missing = try #require(IPAddress("10.99.0.77"))
     try await with(Router(program: .bird)) {
       $0.connection.sourceAddress = missing

@@ -14,7 +14,7 @@ struct RouterTests {
     multiExitDiscriminator: 7, asPathPrepend: 1,
     communities: [.standard(65001, 100), .large(64512, 1, 2)], linkBandwidth: 2)
 
-  /// How each prints the attributes above.
+  /// Returns the strings with which each router prints the attributes above.
   private static func texts(_ program: Router.Program) -> [String] {
     switch program {
     case .bird:
@@ -45,7 +45,9 @@ struct RouterTests {
     }
   }
 
-  @Test func `Routes that come one by one at a start share UPDATEs`() async throws {
+  @Test func `Routes that arrive one by one during startup are batched into few UPDATEs`()
+    async throws
+  {
     let router = Router(program: .bird)
     try await RouterLink.with { link in
       try await router.run(in: link.router) {
@@ -67,7 +69,7 @@ struct RouterTests {
   }
 
   @Test(arguments: Router.all)
-  func `Each router prints what was announced, and follows changes without a new session`(
+  func `Every router receives the announced attributes and later changes without a session reset`(
     router: Router
   ) async throws {
     try await RouterLink.with { link in
@@ -111,7 +113,7 @@ struct RouterTests {
     try await expectRoutes(router)
   }
 
-  /// A session that brings both routes.
+  /// Expects a session to deliver both the IPv4 and the IPv6 route.
   private func expectRoutes(_ router: Router) async throws {
     let router = router
     try await RouterLink.with { link in

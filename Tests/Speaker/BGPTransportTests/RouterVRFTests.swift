@@ -2,12 +2,12 @@ import BGP
 import NamespaceTesting
 import Testing
 
-/// Routers in a VRF (a routing table of its own) of the node.
+/// Routers that the node reaches through a VRF.
 @Suite(.tags(.namespaces), .needsNamespaces, .needsVRFs, .timeLimit(.minutes(3)))
 struct RouterVRFTests {
   private static let prefix = "203.0.113.1/32"
 
-  /// The kernel may hand connections of all VRFs to one listener, which FRR's manual advises.
+  /// The kernel can deliver connections from all VRFs to one listener, a setting that FRR's manual recommends.
   @Test(arguments: [false, true])
   func `A router may connect from inside a VRF`(acceptsFromAllVRFs: Bool) async throws {
     try await RouterLink.with { link in
@@ -15,7 +15,7 @@ struct RouterVRFTests {
       try await link.node.ip("link", "set", "eth0", "master", "red")
       try await link.node.run(
         "sysctl", "-qw", "net.ipv4.tcp_l3mdev_accept=\(acceptsFromAllVRFs ? 1 : 0)")
-      // The speaker itself reaches nobody.
+      // Block the speaker's outgoing connections.
       try await link.node.run(
         "nft",
         "add table ip t; add chain ip t c { type filter hook output priority 0; }; "

@@ -6,12 +6,12 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// What a router does with the routes when the speaker goes away.
+/// What a router does with the routes when the speaker shuts down.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct SpeakerEndingTests {
   private static let prefix = "203.0.113.1/32"
 
-  /// Follows the routes of a kernel while `body` runs, and returns what changed.
+  /// Monitors the kernel routes in a namespace while `body` runs, and returns the changes.
   private func changes(
     in namespace: TestNamespace, _ body: @Sendable @escaping () async throws -> Void
   ) async throws -> String {
@@ -37,7 +37,7 @@ struct SpeakerEndingTests {
   }
 
   @Test(arguments: [Router.Program.bird, .frr])
-  func `A restart costs no packet: the kernel of the router keeps the route`(
+  func `The router's kernel keeps the route during a speaker restart`(
     program: Router.Program
   )
     async throws
@@ -71,7 +71,7 @@ struct SpeakerEndingTests {
   }
 
   @Test(arguments: Router.Program.allCases)
-  func `For good, the route is gone at once, and the router lets us in again at once`(
+  func `A permanent shutdown removes the route and the router accepts a new session`(
     program: Router.Program
   ) async throws {
     let router = Router(program: program)
@@ -87,7 +87,7 @@ struct SpeakerEndingTests {
           }
         }
         try await link.speak([settings], routes: routes) { speaker in
-          // GoBGP takes five seconds after every end.
+          // GoBGP waits five seconds after a session closes.
           try await speaker.awaitPeer("a new session", within: .seconds(15)) {
             $0.state == .established
           }
@@ -96,7 +96,7 @@ struct SpeakerEndingTests {
     }
   }
 
-  @Test func `Draining asks for other nodes, and then withdraws`() async throws {
+  @Test func `Draining lowers the route's preference and then withdraws it`() async throws {
     let router = Router(program: .frr)
     try await RouterLink.with { link in
       try await router.run(in: link.router) {
@@ -113,7 +113,7 @@ struct SpeakerEndingTests {
     }
   }
 
-  @Test func `A second speaker on the node waits for the first one to end`() async throws {
+  @Test func `A second speaker on the node waits for the first speaker to exit`() async throws {
     let router = Router(program: .bird)
     try await RouterLink.with { link in
       try await router.run(in: link.router) {
