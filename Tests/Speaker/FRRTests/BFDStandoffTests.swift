@@ -25,7 +25,7 @@ import Testing
     return session
   }
 
-  @Test func `BFD is taken away until the session is up`() {
+  @Test func `BFD is removed until the session is up`() {
     var standoff = BFDStandoff()
     func step(_ state: String, path: Bool? = false, at now: Int64) -> [[String]] {
       standoff.commands(for: Self.text, [session(state, path: path)], now: now)
@@ -44,14 +44,14 @@ import Testing
     ]
     #expect(step("Established", path: nil, at: 7) == restored)
     #expect(step("Established", at: 30) == [])
-    // A router that is down gets another attempt now and then.
+    // If the router is down, the workaround is retried periodically.
     #expect(step("Idle", at: 31) == [])
     #expect(step("Idle", at: 35).count == 1)
     #expect(step("Idle", path: nil, at: 44) == [])
     #expect(step("Idle", path: nil, at: 45) == restored)
   }
 
-  @Test func `Only sessions with BFD whose path is down are touched`() {
+  @Test func `Only sessions whose BFD path is down are modified`() {
     var standoff = BFDStandoff()
     let sessions = [
       session("Idle", path: true), session("Idle", path: nil, of: "192.0.2.2"),
@@ -69,7 +69,7 @@ import Testing
     ("FRRouting 10.4.3 (vm)", false), ("FRRouting 8.4.4 (vm)", false), ("", false),
     ("FRRouting 10.30 (vm)", false),
   ])
-  func `Two releases know it`(version: String, isPossible: Bool) {
+  func `Only FRR 10.2 and 10.3 are affected`(version: String, isPossible: Bool) {
     #expect(BFDStandoff.isPossible(in: version) == isPossible)
   }
 }

@@ -4,13 +4,13 @@ import Testing
 @testable import FRR
 
 @Suite struct FRRK8sChoiceTests {
-  /// frr-k8s and the object of a node, as time goes by.
+  /// Simulates frr-k8s and a node's object over time.
   private struct Node {
     var choice = FRRK8sChoice()
     var held: FRRConfiguration.Spec?
     var now = ContinuousClock.now
 
-    /// Returns the AS number that the object holds afterwards, and the complaint that is told.
+    /// Returns the AS number in the resulting spec, followed by the reported error, if any.
     mutating func want(
       _ asn: UInt32, complaint: String? = nil, after seconds: Int = 0
     ) -> [String] {
@@ -27,7 +27,7 @@ import Testing
     FRRConfiguration.Spec(bgp: FRRConfiguration.BGP(routers: [FRRConfiguration.Router(asn: asn)]))
   }
 
-  @Test func `What is at fault gives way to the last good one, and is tried again`() {
+  @Test func `A rejected spec is rolled back to the last good spec and retried later`() {
     var node = Node()
     #expect(node.want(1) == ["1"])
     #expect(node.want(1, after: 6) == ["1"])
@@ -37,13 +37,13 @@ import Testing
     #expect(node.want(2, after: 200) == ["1", "no Secret"])
     #expect(node.want(2, after: 100) == ["2"])
     #expect(node.want(2, after: 6) == ["2"])
-    // Something else is another matter.
+    // A different spec is tried immediately.
     #expect(node.want(3) == ["3"])
     #expect(node.want(3, complaint: "x", after: 1) == ["2", "x"])
     #expect(node.want(4, after: 1) == ["4"])
   }
 
-  @Test func `A complaint that stays without us is about others`() {
+  @Test func `An error that persists after a rollback is attributed to other objects`() {
     var node = Node()
     _ = node.want(1)
     _ = node.want(1, after: 6)
@@ -57,7 +57,7 @@ import Testing
     #expect(node.want(3, after: 1) == ["3"])
   }
 
-  @Test func `Without a good one there is nothing to go back to`() {
+  @Test func `There is no rollback without a known good spec`() {
     var node = Node()
     #expect(node.want(1, complaint: "x") == ["1", "x"])
     #expect(node.want(1, complaint: "x", after: 60) == ["1", "x"])

@@ -8,9 +8,11 @@ import Testing
 
 @testable import FRR
 
-/// What goes to frr-k8s, held against what the real one was seen to refuse.
+/// Checks the generated frr-k8s objects against the rules that the real frr-k8s was observed to enforce.
 @Suite struct FRRK8sConfigurationTests {
-  @Test(arguments: Feature.all) func `frr-k8s refuses none of it`(feature: Feature) throws {
+  @Test(arguments: Feature.all) func `The generated spec satisfies the validation rules of frr-k8s`(
+    feature: Feature
+  ) throws {
     let configuration = try feature.configuration(for: .frrK8s)
     #expect(configuration.problems.isEmpty)
     let spec = configuration.frrK8sSpec(hostname: "worker-1", passwords: .written)
@@ -45,7 +47,7 @@ import Testing
     }
   }
 
-  @Test func `Every field arrives, and Secrets by reference`() throws {
+  @Test func `Every field is converted, and Secrets are passed by reference`() throws {
     let peer = peer("a") {
       $0.sourceAddress = "192.0.2.9"
       $0.localASN = 64_600
@@ -75,7 +77,7 @@ import Testing
     #expect(neighbor.enableGracefulRestart == true)
     #expect(neighbor.password == "secret")
     #expect(neighbor.toAdvertise?.withCommunity?.map(\.community) == ["large:1:2:3"])
-    // Only peers of our AS hear it.
+    // Local preference applies only to iBGP peers.
     #expect(neighbor.toAdvertise?.withLocalPref == nil)
     #expect(written.bgp?.bfdProfiles?.map(\.spec.receiveInterval) == [50])
 
@@ -94,7 +96,7 @@ import Testing
       $0.keepaliveTime = "9s"
     },
   ])
-  func `What frr-k8s alone refuses is left out for it alone`(bad: BGPPeer) throws {
+  func `A peer that only frr-k8s rejects is excluded only for frr-k8s`(bad: BGPPeer) throws {
     let peers = try configured([bad, peer("good", "192.0.2.77")])
     for (keeper, count) in [(IntegratedConfiguration.Keeper.frr, 2), (.frrK8s, 1)] {
       let configuration = IntegratedConfiguration(

@@ -21,7 +21,7 @@ import Testing
     return session
   }
 
-  @Test func `Each change of a session is told once`() throws {
+  @Test func `Each session change is reported once`() throws {
     var book = FRRSessionBook()
     let peers = try configured([peer("a"), peer("other", "192.0.2.2")])
     func update(_ session: FRRSessionState, after seconds: Int64) -> [PeerReport.Event] {
@@ -43,14 +43,16 @@ import Testing
     #expect(book.peers.first?.since == start + .seconds(21))
     #expect(book.peers.first?.failingSince == nil)
     #expect(book.peers.first?.lastFailure == nil)
-    // It fell and came back between two looks.
+    // The session went down and came back between two polls.
     #expect(
       update(session("Established", since: 1_700_000_030), after: 31) == [.established(nil)])
     #expect(update(session("Idle", "BFD down received"), after: 32) == [.lost(.bfdDown)])
     #expect(update(session("Idle", "BFD down received"), after: 60) == [])
   }
 
-  @Test func `A session that was up before this process is no news`() throws {
+  @Test func `A session that was already up at startup is not reported as newly established`()
+    throws
+  {
     var book = FRRSessionBook()
     let reports = book.update(
       [session("Established", since: 1_699_999_000)], of: try configured([peer("a")]), now: start,
@@ -59,8 +61,8 @@ import Testing
     #expect(book.peers.first?.since == start - .seconds(1000))
   }
 
-  /// bfdd begins once the session is up: what was written of it then would stay.
-  @Test func `BFD that comes up or goes is told, though the session stays`() throws {
+  /// bfdd starts only once the session is up. Without an event, the status written at that time would never be updated.
+  @Test func `A BFD state change is reported while the session stays up`() throws {
     var book = FRRSessionBook()
     let peers = try configured([peer("a")])
     func update(_ state: String, isPathUp: Bool) -> [PeerReport.Event] {
@@ -75,7 +77,7 @@ import Testing
     #expect(update("Established", isPathUp: false) == [.synchronized])
   }
 
-  @Test func `Objects of frr-k8s name neighbours as its labels do`() {
+  @Test func `The label-style neighbor address in frr-k8s objects is parsed`() {
     var status = BGPSessionState.Status()
     status.peer = "2001-0db8-0000-0000-0000-0000-0000-0002"
     status.bgpStatus = "Established"

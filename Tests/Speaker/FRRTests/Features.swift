@@ -7,7 +7,7 @@ import Testing
 
 @testable import FRR
 
-/// One thing that users configure, and `Golden/NAME.conf`, which it amounts to.
+/// A feature that users can configure, whose expected output is in `Golden/NAME.conf`.
 struct Feature: Sendable, CustomTestStringConvertible {
   var name: String
   var peers: [BGPPeer]

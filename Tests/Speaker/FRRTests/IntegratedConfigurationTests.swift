@@ -10,7 +10,9 @@ import Testing
 @testable import FRR
 
 @Suite(.timeLimit(.minutes(3))) struct IntegratedConfigurationTests {
-  @Test(arguments: Feature.all) func `Its text is the recorded one`(feature: Feature) throws {
+  @Test(arguments: Feature.all) func `The configuration matches the golden file`(feature: Feature)
+    throws
+  {
     let configuration = try feature.configuration()
     #expect(configuration.problems.isEmpty)
     try expectGolden(configuration.text, "\(feature.name).conf")
@@ -21,7 +23,7 @@ import Testing
   }
 
   @Test(.enabled(if: hasShell, "needs the Debian package frr"), arguments: Feature.all)
-  func `FRR understands it`(feature: Feature) async throws {
+  func `vtysh accepts the configuration`(feature: Feature) async throws {
     let file = FileManager.default.temporaryDirectory.appending(path: "\(UUID().uuidString).conf")
     try Data(feature.configuration().text.utf8).write(to: file)
     defer { try? FileManager.default.removeItem(at: file) }
@@ -67,7 +69,7 @@ import Testing
   ]
 
   @Test(arguments: refusals)
-  func `A peer that FRR cannot hold is left out and named, the others stay`(
+  func `A peer that FRR does not support is excluded and reported, and other peers are kept`(
     refusal: Refusal
   ) throws {
     let good = peer("good", "192.0.2.77")
@@ -85,7 +87,7 @@ import Testing
     #expect(configuration.text == alone.text)
   }
 
-  @Test func `Of peers that one node cannot hold together the first stays`() throws {
+  @Test func `The first of several conflicting peers is kept`() throws {
     let others = [
       peer("b", "192.0.2.2") { $0.myASN = 64_999 },
       peer("c", "192.0.2.1"),
@@ -103,7 +105,7 @@ import Testing
       ])
   }
 
-  @Test func `The line break of a Secret that a file was made into does not count`() throws {
+  @Test func `A trailing newline in a password is ignored`() throws {
     let text = { (password: String) in
       IntegratedConfiguration(
         hostname: "worker-1", peers: try configured([peer("a") { $0.password = password }]),

@@ -20,7 +20,7 @@ import Testing
 
   private static let marked = AnnouncementAttributes(communities: [.standard(64_512, 7)])
 
-  @Test func `A new address is one line`() throws {
+  @Test func `A new address adds one network line`() throws {
     let before = [route("198.51.100.1")]
     let changes = try RouteChanges(
       from: Self.text(before), to: Self.text(before + [route("198.51.100.2")]))
@@ -30,7 +30,7 @@ import Testing
     #expect(commands[2].hasPrefix("  network 198.51.100.2/32 route-map announced-"))
   }
 
-  @Test func `Maps come before the routes that need them, and go after them`() throws {
+  @Test func `Route maps are added before their routes and removed after them`() throws {
     let (plain, marked) = ([route("198.51.100.1")], [route("198.51.100.1", Self.marked)])
     let changes = try #require(RouteChanges(from: Self.text(plain), to: Self.text(marked)))
     let commands = changes.commands
@@ -42,12 +42,12 @@ import Testing
     #expect(!commands.contains { $0.contains("no network") })
   }
 
-  @Test func `Nothing to do is no line`() throws {
+  @Test func `An unchanged configuration produces no commands`() throws {
     let text = try Self.text([route("198.51.100.1")], extras: "route-map x permit 1")
     #expect(RouteChanges(from: text, to: text)?.commands == [])
   }
 
-  @Test func `Anything else is left to FRR's tool`() throws {
+  @Test func `Changes other than routes are left to the reload tool`() throws {
     let text = try Self.text([route("198.51.100.1")])
     for other in [
       try Self.text([route("198.51.100.1")], peers: [peer("a")]),
@@ -59,7 +59,7 @@ import Testing
     }
   }
 
-  /// Follows the lines as FRR does.
+  /// Applies configuration lines the way FRR does.
   private struct Follower {
     var lines: Set<String> = []
 
@@ -87,7 +87,8 @@ import Testing
   }
 
   @Test(arguments: 0..<10 as Range<UInt64>)
-  func `Changes lead to where the whole text leads`(seed: UInt64) throws {
+  func `Incremental changes produce the same result as the full configuration`(seed: UInt64) throws
+  {
     var random = SeededGenerator(seed: seed)
     let attributes = [
       AnnouncementAttributes(), Self.marked, AnnouncementAttributes(localPref: 5),
