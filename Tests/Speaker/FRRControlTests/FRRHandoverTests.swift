@@ -4,7 +4,7 @@ import Testing
 
 @testable import FRRControl
 
-/// With a script that behaves as upstream's reloader does.
+/// Tests that use a script that emulates upstream's reloader.
 @Suite(.timeLimit(.minutes(3))) struct FRRHandoverTests {
   private func withReloader(
     answer: String = "success", _ body: (URL, FRRHandover) async throws -> Void
@@ -24,7 +24,7 @@ import Testing
         _ = try await Subprocess.run(
           .name("bash"), arguments: [script.path], output: .discarded, error: .discarded)
       }
-      // The shell makes the file before it writes its number into it.
+      // The shell creates the file before it writes its PID to it.
       let pidFile = folder.appending(path: "reloader.pid")
       while (try? String(contentsOf: pidFile, encoding: .utf8))?.hasSuffix("\n") != true {
         try await Task.sleep(for: .milliseconds(5))
@@ -40,7 +40,9 @@ import Testing
       pidFile: folder.appending(path: "reloader.pid").path, timeout: timeout)
   }
 
-  @Test func `Each configuration gets its own answer, though all read alike`() async throws {
+  @Test func `Each handover waits for its own result even if the status text is unchanged`()
+    async throws
+  {
     try await withReloader { folder, handover in
       for text in ["first", "second", "third"] {
         let outcome = try await handover.hand(over: text)
@@ -51,7 +53,7 @@ import Testing
     }
   }
 
-  @Test func `A refusal says why, where the reloader does`() async throws {
+  @Test func `A rejection includes the reason if the reloader provides it`() async throws {
     try await withReloader(answer: "failure") { folder, handover in
       let first = try await handover.hand(over: "a")
       #expect(first == .refused("check the logs of the reloader container"))
@@ -62,8 +64,9 @@ import Testing
     }
   }
 
-  /// As FRR's tool ends when the container `frr` does not run.
-  @Test func `An FRR that does not run refuses nothing, and nobody reads of its tool`() async throws
+  /// The output is what FRR's reload tool prints when the `frr` container is not running.
+  @Test func `A stopped FRR is not reported as a rejection, and tracebacks are removed`()
+    async throws
   {
     let stack = """
       Traceback (most recent call last):
@@ -84,7 +87,7 @@ import Testing
     }
   }
 
-  @Test func `Nobody else is signalled in place of a reloader that is gone`() async throws {
+  @Test func `A stale PID file does not cause another process to be signaled`() async throws {
     let folder = FileManager.default.temporaryDirectory.appending(path: "frr-\(UUID())")
     try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(at: folder) }
@@ -92,7 +95,7 @@ import Testing
     let nobody = FRRHandover.Outcome.unheard("the FRR reloader is not running")
     let outcome = try await handover(folder).hand(over: "a")
     #expect(outcome == nobody)
-    // SIGHUP would end this process.
+    // SIGHUP would terminate this process.
     for text in ["\(getpid())", "1", "", "nonsense", "2147483647"] {
       try text.write(to: pidFile, atomically: true, encoding: .utf8)
       let outcome = try await handover(folder).hand(over: "a")

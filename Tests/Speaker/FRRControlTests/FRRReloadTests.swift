@@ -5,9 +5,9 @@ import Testing
 @testable import FRR
 @testable import FRRControl
 
-/// What is asked of FRR's programs, for which scripts stand in.
+/// The commands that are run against FRR, with scripts standing in for its binaries.
 @Suite(.timeLimit(.minutes(3))) struct FRRReloadTests {
-  /// Programs that note what they are asked, and fail where a file `refuse COMMAND` exists.
+  /// Fake binaries that record their arguments and fail if a file named `refuse COMMAND` exists.
   private struct Stage {
     let folder: URL
     var reload: FRRReload
@@ -32,7 +32,7 @@ import Testing
         tool: [script, "tool"])
     }
 
-    /// The lines since the last time.
+    /// Returns the commands recorded since the last call.
     func asked() -> [String] {
       let file = folder.appending(path: "asked")
       defer { try? FileManager.default.removeItem(at: file) }
@@ -63,7 +63,8 @@ import Testing
     try await body(&stage)
   }
 
-  @Test func `A first configuration is checked, then handed to FRR's tool`() async throws {
+  @Test func `The first configuration is checked and then passed to the reload tool`() async throws
+  {
     try await withStage { stage in
       #expect(try await stage.take("198.51.100.1", now: 1_700_000_000) == .applied)
       #expect(
@@ -77,7 +78,9 @@ import Testing
     }
   }
 
-  @Test func `Routes take a few lines, also after the reloader has started anew`() async throws {
+  @Test func `Route changes are applied incrementally, even after the reloader restarts`()
+    async throws
+  {
     try await withStage { stage in
       _ = try await stage.take("198.51.100.1")
       _ = stage.asked()
@@ -100,7 +103,7 @@ import Testing
     }
   }
 
-  @Test func `Lines that FRR does not take are left to its tool`() async throws {
+  @Test func `Rejected incremental changes fall back to the reload tool`() async throws {
     try await withStage { stage in
       _ = try await stage.take("198.51.100.1")
       _ = stage.asked()
@@ -114,7 +117,7 @@ import Testing
     }
   }
 
-  @Test func `What fails the check changes nothing, and its secrets are told to nobody`()
+  @Test func `A configuration that fails the check changes nothing, and passwords are redacted`()
     async throws
   {
     try await withStage { stage in
@@ -135,7 +138,7 @@ import Testing
     }
   }
 
-  @Test func `After a refusal the last good configuration comes back`() async throws {
+  @Test func `The last good configuration is restored after a rejection`() async throws {
     try await withStage { stage in
       _ = try await stage.take("198.51.100.1")
       let good = stage.text(stage.reload.startupFile)
@@ -151,7 +154,7 @@ import Testing
     }
   }
 
-  @Test func `A file that is not there is a refusal`() async throws {
+  @Test func `A missing configuration file is reported as a rejection`() async throws {
     try await withStage { stage in
       let outcome = try await stage.reload.run(now: 6)
       #expect(outcome == .refused("no such file or directory"))

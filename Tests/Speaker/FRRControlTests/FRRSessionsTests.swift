@@ -3,7 +3,7 @@ import Testing
 
 @testable import FRRControl
 
-/// Answers of `vtysh` in JSON, cut down to what is read and a little beside it.
+/// JSON output from `vtysh`, reduced to the fields that are parsed and a few others.
 @Suite struct FRRSessionsTests {
   private static let bgp = """
     {"default": {"vrfId": 0, "vrfName": "default",
@@ -38,7 +38,7 @@ import Testing
     #expect(sessions.bfd[1].counters["control_packet_input"] == 0)
   }
 
-  @Test func `Without configuration there is no session`() throws {
+  @Test func `Empty output yields no sessions, and invalid output throws`() throws {
     let sessions = try FRRSessions(bgp: "\n", bfd: "", bfdCounters: "[]\n")
     #expect(sessions.bgp.isEmpty && sessions.bfd.isEmpty)
     #expect(throws: (any Error).self) {
@@ -46,7 +46,7 @@ import Testing
     }
   }
 
-  @Test func `The page has upstream's series`() throws {
+  @Test func `The metrics use upstream's names`() throws {
     let page = FRRExporter.page(
       try FRRSessions(bgp: Self.bgp, bfd: Self.bfd, bfdCounters: Self.counters))
     for line in [
@@ -61,7 +61,7 @@ import Testing
     }
   }
 
-  @Test func `Five daemons have to run`() {
+  @Test func `Missing daemons are detected`() {
     #expect(FRRDaemons.missing(in: " zebra bgpd watchfrr staticd bfdd\n").isEmpty)
     #expect(FRRDaemons.missing(in: " zebra watchfrr staticd") == ["bgpd", "bfdd"])
   }

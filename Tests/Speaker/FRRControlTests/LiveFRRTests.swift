@@ -10,7 +10,7 @@ import Testing
 
 @testable import FRRControl
 
-/// FRR beside a speaker and a router with FRR, as what it is told changes.
+/// Configuration changes against a real FRR sidecar that peers with an FRR router.
 @Suite(
   .serialized, .timeLimit(.minutes(3)),
   .enabled(if: TestNamespace.missingPrivilege == nil, "\(TestNamespace.missingPrivilege ?? "")"),
@@ -45,7 +45,7 @@ struct LiveFRRTests {
     }
   }
 
-  @Test func `An address comes, changes its communities and goes, without FRR's own tool`()
+  @Test func `A route is added, changed and withdrawn without the reload tool`()
     async throws
   {
     try await RunningFRR.withLink(router: Self.passive) { node, router in
@@ -54,7 +54,7 @@ struct LiveFRRTests {
       let many = (0..<200).map { route("198.51.101.\($0)") }
       try await take(text([peer()], many), &reload)
       try await router.until("show bgp summary json") { $0.contains("\"pfxRcd\":200") }
-      // What cannot be asked, cannot help: a route alone needs neither vtysh nor FRR's tool.
+      // Make vtysh and the reload tool fail, to prove that a route-only change needs neither.
       reload = FRRReload(
         directory: reload.directory, startupFile: reload.startupFile, sockets: node.folder.path,
         shell: VTYShell(program: "false"), tool: ["false"])
@@ -79,7 +79,9 @@ struct LiveFRRTests {
     #expect(outcome == .applied)
   }
 
-  @Test func `Both families travel to a numbered and an unnumbered neighbour, with BFD`()
+  @Test
+  func
+    `Both families are advertised to a numbered neighbor with BFD and to an unnumbered neighbor`()
     async throws
   {
     let lines = """
@@ -125,7 +127,7 @@ struct LiveFRRTests {
     }
   }
 
-  @Test func `A password of any characters is the same at both ends`() async throws {
+  @Test func `A password with special characters reaches FRR unchanged`() async throws {
     let password = #"a"b'c!#$\|?;é<>"#
     let lines = Self.passive + " neighbor 192.0.2.1 password \(password)\n"
     try await RunningFRR.withLink(router: lines) { node, router in
@@ -141,7 +143,7 @@ struct LiveFRRTests {
     "router bgp 64512\n neighbour 192.0.2.2 shutdown\n",
     "route-map 192.0.2.2-out deny 1\nrouter bgp 64512\n neighbor 192.0.2.2 local-as 64512\n",
   ])
-  func `What FRR refuses is told, and the last good configuration stays`(
+  func `A configuration that FRR rejects is reported and the last good configuration is kept`(
     extras: String
   ) async throws {
     try await RunningFRR.withLink(router: Self.passive) { node, router in
