@@ -4,14 +4,14 @@ import SeededRandomness
 import Testing
 
 @Suite struct CryptographyTests {
-  /// Bytes in hexadecimal.
+  /// Parses hexadecimal digits into bytes.
   private static func bytes(_ text: String) -> [UInt8] {
     let digits = text.compactMap { $0.hexDigitValue.map(UInt8.init) }
     return stride(from: 0, to: digits.count, by: 2).map { digits[$0] << 4 | digits[$0 + 1] }
   }
 
-  /// FIPS 180-4, example of one block.
-  @Test func `Digests of a known message`() {
+  /// The one-block example from FIPS 180-4.
+  @Test func `Digests match the published test vectors`() {
     let message = Array("abc".utf8)
     #expect(
       SHA256Digest(of: message).bytes
@@ -29,7 +29,7 @@ import Testing
   }
 
   /// Test case 4 of McGrew and Viega, "The Galois/Counter Mode of Operation".
-  @Test func `Seals as published, and opens nothing that was changed`() throws {
+  @Test func `AES-GCM matches the published test vector and rejects modified input`() throws {
     let key = Self.bytes("feffe9928665731c6d6a8f9467308308")
     let nonce = Self.bytes("cafebabefacedbaddecaf888")
     let header = Self.bytes("feedfacedeadbeeffeedfacedeadbeefabaddad2")
@@ -74,7 +74,7 @@ import Testing
   private static let authorityName = CertificateSubject(
     commonName: "authority", organizations: ["example", "Ünïcode"])
 
-  @Test func `Another library reads what is issued`() throws {
+  @Test func `NIOSSL can parse the issued certificates`() throws {
     let authorityKey = try PrivateKey.rsa()
     let validity: Range<Int64> = 1_767_225_600..<2_600_000_000
     let authority = try CertificateTemplate(.authority, Self.authorityName, validity: validity)
@@ -105,7 +105,7 @@ import Testing
     #expect(other._subjectAlternativeNames().count == 3)
   }
 
-  @Test func `Keys are read in the forms in which they are written`() throws {
+  @Test func `Keys round-trip through both PEM formats and verify their own signatures`() throws {
     for key in [try PrivateKey.rsa(), try PrivateKey.p256()] {
       for text in [key.pem, key.traditionalPEM] {
         #expect(try PrivateKey(pem: Array(text.utf8)).publicKey == key.publicKey)
@@ -119,8 +119,9 @@ import Testing
     }
   }
 
-  /// `openssl genpkey -algorithm ed25519 -aes128 -pass pass:secret`. OpenSSL would ask for the password on the terminal.
-  @Test func `A key behind a password is refused without a question`() {
+  /// Generated with `openssl genpkey -algorithm ed25519 -aes128 -pass pass:secret`. By default, OpenSSL would prompt
+  /// for the password on the terminal.
+  @Test func `An encrypted key is rejected without a password prompt`() {
     let text = """
       -----BEGIN ENCRYPTED PRIVATE KEY-----
       MIGbMFcGCSqGSIb3DQEFDTBKMCkGCSqGSIb3DQEFDDAcBAjL31avoHHhXwICCAAw
@@ -132,7 +133,7 @@ import Testing
     #expect(throws: CryptographyError.self) { try PrivateKey(pem: Array(text.utf8)) }
   }
 
-  @Test func `Any bytes are read or refused (long)`() throws {
+  @Test func `Corrupted certificates and keys never trap (long)`() throws {
     let key = try PrivateKey.p256()
     let certificate = try CertificateTemplate(
       .authority, Self.authorityName, dnsNames: ["one.example"], validity: 0..<86_400

@@ -4,7 +4,7 @@ import NIOCore
 import NIOPosix
 import Testing
 
-/// Errors as they are really thrown, and what people are told.
+/// Real errors, and the descriptions that users see for them.
 @Suite(.timeLimit(.minutes(3))) struct ErrorPlainTextTests {
   struct Mishap: CustomTestStringConvertible {
     var testDescription: String
@@ -74,7 +74,7 @@ import Testing
   ]
 
   @Test(arguments: mishaps)
-  func `An error is told in words, and names no type`(mishap: Mishap) async throws {
+  func `Errors have readable descriptions without type names`(mishap: Mishap) async throws {
     let error = await #expect(throws: (any Error).self) { try await mishap.cause() }
     let text = try #require(error?.plainText)
     #expect(text == mishap.text)

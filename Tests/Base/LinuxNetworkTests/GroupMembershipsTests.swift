@@ -20,7 +20,7 @@ struct GroupMembershipsNamespaceTests {
     try await TestNamespace.with { namespaces in
       try await namespaces[0].ip("link", "add", "a0", "type", "veth", "peer", "name", "b0")
       try await namespaces[0].ip("link", "set", "a0", "addrgenmode", "none", "up")
-      // A small quota per socket, where the kernel (6.8) has one for each namespace.
+      // Set a small per-socket quota if the kernel has this setting per namespace (6.8 and later).
       try await namespaces[0].run(
         "sh", "-c", "echo 4096 > /proc/sys/net/core/optmem_max || true")
       let counts = try await NetworkThread.run(

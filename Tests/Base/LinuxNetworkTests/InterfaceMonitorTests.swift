@@ -5,7 +5,7 @@ import Testing
 
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct InterfaceMonitorNamespaceTests {
-  /// Runs a monitor on its own thread until `isFinished`, and returns the changes it saw.
+  /// Runs a monitor on its own thread until `isFinished` returns true, and returns the observed changes.
   private func follow(
     _ namespace: TestNamespace, until isFinished: @escaping @Sendable ([NetworkInterface]) -> Bool,
     whenReady: @escaping @Sendable () -> Void

@@ -10,7 +10,7 @@ import Testing
     InterfaceAddress(address: try #require(IPAddress(text)), prefixLength: 24)
   }
 
-  @Test func `A message that says nothing new is no change`() throws {
+  @Test func `A repeated message produces no change`() throws {
     var table = InterfaceTable()
     #expect(table.apply(.link(eth0)) == .updated(eth0))
     #expect(table.apply(.link(eth0)) == nil)
@@ -21,7 +21,7 @@ import Testing
     #expect(table.apply(.address(one, interface: 2)) == nil)
   }
 
-  @Test func `An address may be told before its link`() throws {
+  @Test func `An address may arrive before its link`() throws {
     var table = InterfaceTable()
     let one = try address("10.0.0.1")
     #expect(table.apply(.address(one, interface: 2)) == nil)
@@ -30,7 +30,7 @@ import Testing
     #expect(table.apply(.link(eth0)) == .updated(expected))
   }
 
-  @Test func `A removed link takes its addresses with it`() throws {
+  @Test func `Removing a link removes its addresses`() throws {
     var table = InterfaceTable()
     _ = table.apply(.link(eth0))
     _ = table.apply(.address(try address("10.0.0.1"), interface: 2))
@@ -51,7 +51,7 @@ import Testing
     #expect(table.interface(2)?.addresses == [long])
   }
 
-  @Test func `What a dump does not mention is gone`() throws {
+  @Test func `Links and addresses that are missing from a dump are removed`() throws {
     var table = InterfaceTable()
     let one = try address("10.0.0.1")
     let two = try address("10.0.0.2")
@@ -67,7 +67,7 @@ import Testing
     #expect(table.endDump() == [])
   }
 
-  @Test func `A notification between the messages of a dump counts`() {
+  @Test func `A notification during a dump is applied`() {
     var table = InterfaceTable()
     table.beginDump()
     _ = table.apply(.link(eth0))

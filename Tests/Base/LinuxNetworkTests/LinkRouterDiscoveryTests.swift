@@ -32,7 +32,7 @@ struct LinkRouterDiscoveryNamespaceTests {
     if case .found(let address, _) = link { "\(address)" } else { nil }
   }
 
-  @Test func `Two ends of a link find each other, whenever the link comes`() async throws {
+  @Test func `Both ends of a link discover each other whenever the link comes up`() async throws {
     try await TestNamespace.with(2) { namespaces in
       for namespace in namespaces {
         try await namespace.run(
@@ -44,7 +44,7 @@ struct LinkRouterDiscoveryNamespaceTests {
           (namespaces[0], "x0", "02:00:00:00:00:01"), (namespaces[1], "x0", "02:00:00:00:00:02"))
         await wait(discoveries[0]) { address($0) == "fe80::ff:fe00:2" }
         await wait(discoveries[1]) { address($0) == "fe80::ff:fe00:1" }
-        // An independent witness asks, and is told that this is no gateway.
+        // Verify with an independent tool that the advertisement does not offer a gateway.
         let told = try await namespaces[1].run("rdisc6", "-1", "-r", "10", "x0")
         #expect(told.contains("Router lifetime           :            0"))
         #expect(told.contains("fe80::ff:fe00:1"))

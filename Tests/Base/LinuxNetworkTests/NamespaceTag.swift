@@ -2,7 +2,7 @@ import NamespaceTesting
 import Testing
 
 extension Tag {
-  /// Needs root and makes network namespaces.
+  /// Requires root and creates network namespaces.
   @Tag static var namespaces: Self
 }
 

@@ -5,7 +5,7 @@ import Testing
 @testable import LinuxNetwork
 
 @Suite struct NetfilterMessageTests {
-  /// An answer of the kernel with two elements, 192.0.2.1 and 192.0.2.2.
+  /// A kernel response with two elements, 192.0.2.1 and 192.0.2.2.
   private var elements: [UInt8] {
     var writer = NetfilterWriter()
     writer.message(NFT_MSG_NEWSETELEM, sequence: 7) {
@@ -19,14 +19,14 @@ import Testing
     return writer.bytes
   }
 
-  @Test func `Keys of elements are found behind three levels of attributes`() {
+  @Test func `Element keys are decoded from nested attributes`() {
     #expect(
       NetfilterMessage.decode(elements.span.bytes) == [
         NetfilterMessage(sequence: 7, body: .elements([[192, 0, 2, 1], [192, 0, 2, 2]]))
       ])
   }
 
-  /// An entry of connection tracking: a SYN from 10.0.0.2 to port 80 of 192.0.2.1.
+  /// Returns a conntrack entry for a SYN from 10.0.0.2 to port 80 of 192.0.2.1.
   private func connection(status: UInt32 = 8, state: UInt8 = 1) -> [UInt8] {
     var writer = NetfilterWriter()
     writer.message(IPCTNL_MSG_CT_NEW, flags: 0, sequence: 1, family: 2) {
@@ -50,7 +50,7 @@ import Testing
     return writer.bytes
   }
 
-  @Test func `Only a client that nobody has answered counts as unanswered`() throws {
+  @Test func `Only entries without a reply or NAT are decoded as unanswered`() throws {
     func read(_ bytes: [UInt8]) -> UnansweredConnection? {
       guard case .connection(let connection) = NetfilterMessage.decode(bytes.span.bytes).first?.body
       else { return nil }
@@ -65,7 +65,7 @@ import Testing
     #expect(read(connection(state: 3)) == nil, "open")
   }
 
-  @Test(arguments: [0, 1]) func `Any bytes decode without a trap`(kind: Int) {
+  @Test(arguments: [0, 1]) func `Corrupted messages never trap`(kind: Int) {
     var random = SeededGenerator(seed: 28)
     let whole = kind == 0 ? elements : connection()
     for length in 0...whole.count {

@@ -8,7 +8,7 @@ import Testing
 struct NetfilterSocketTests {
   private static let table = "trial"
 
-  /// Every kind of step, set and chain.
+  /// A transaction with every kind of expression, set and chain.
   private var everything: NetfilterTransaction {
     var transaction = NetfilterTransaction(table: Self.table)
     transaction.addTable()
@@ -64,7 +64,7 @@ struct NetfilterSocketTests {
     }
   }
 
-  @Test func `nft reads every kind of rule and set as it was meant`() async throws {
+  @Test func `nft lists every kind of rule and set as intended`() async throws {
     try await TestNamespace.with { namespaces in
       let transaction = everything
       try await with(namespaces[0]) { try $0.commit(transaction) }
@@ -98,12 +98,12 @@ struct NetfilterSocketTests {
     }
   }
 
-  @Test func `Elements are read back, and renewed by removing and adding them at once`()
+  @Test func `Elements can be listed, and renewed by removing and adding them in one transaction`()
     async throws
   {
     try await TestNamespace.with { namespaces in
       let transaction = everything
-      // More than one message holds, for a buffer of more than one datagram.
+      // Use enough elements to need several messages and several datagrams.
       let elements = (0..<5000).map { NetfilterElement([10, 1, UInt8($0 / 256), UInt8($0 % 256)]) }
       try await with(namespaces[0]) { socket in
         try socket.commit(transaction)
@@ -115,7 +115,7 @@ struct NetfilterSocketTests {
         renewal.add(elements, to: "hosts")
         try socket.commit(renewal)
       }
-      // The kernel goes on sorting the set for a moment.
+      // The kernel keeps reorganizing the set for a moment.
       try await TestProcess.until("all elements are listed once") {
         let keys = try await with(namespaces[0]) { try $0.keys(of: "hosts", in: Self.table) }
         return keys.count == 5001 && Set(keys) == Set(elements.map(\.key) + [[192, 0, 2, 1]])
@@ -131,7 +131,7 @@ struct NetfilterSocketTests {
     }
   }
 
-  @Test func `Only connections without an answer are listed, and can be forgotten one by one`()
+  @Test func `Only unanswered connections are listed, and they can be deleted individually`()
     async throws
   {
     try await TestNamespace.with(2) { namespaces in
@@ -142,7 +142,7 @@ struct NetfilterSocketTests {
         try await namespace.ip("addr", "add", "10.0.0.\(host)/24", "dev", "eth0")
         try await namespace.ip("addr", "add", "fd00:1::\(host)/64", "dev", "eth0", "nodad")
       }
-      // A rule that asks for the state of connections has the kernel track them.
+      // A rule that matches on connection state enables connection tracking.
       try await node.run(
         "nft",
         """
@@ -177,13 +177,13 @@ struct NetfilterSocketTests {
       let datagrams = all.filter { $0.port == 53 }
       try await with(node) { try $0.forget(datagrams) }
       #expect(try await summary(list()) == ["192.0.2.1 echo", "fd00:2::1 echo", "fd00:2::1 6/80"])
-      // One that is gone already is no fault.
+      // Deleting an entry that no longer exists is not an error.
       try await with(node) { try $0.forget(all) }
       #expect(try await list().isEmpty)
     }
   }
 
-  /// Begins five connections, of which the node answers the second.
+  /// A script that starts five connections. The node replies only to the second.
   private static let senders = """
     import socket
     def send(kind, protocol, address, message=None):
@@ -202,7 +202,7 @@ struct NetfilterSocketTests {
     ]
     """
 
-  @Test func `Chains and rules that drop are found, also those of iptables`() async throws {
+  @Test func `Chains and rules that drop forwarded packets are found`() async throws {
     try await TestNamespace.with { namespaces in
       try await namespaces[0].run(
         "nft",
@@ -231,7 +231,7 @@ struct NetfilterSocketTests {
     }
   }
 
-  @Test func `A flushed table has no rules, and the generation says that something changed`()
+  @Test func `Flushing the ruleset removes the rules and changes the generation`()
     async throws
   {
     try await TestNamespace.with { namespaces in

@@ -15,14 +15,14 @@ struct NetworkThreadTests {
     }
   }
 
-  @Test func `Work runs on a thread of its own that carries the name`() async throws {
+  @Test func `Work runs on a dedicated thread with the given name`() async throws {
     let name = try await NetworkThread.run(name: "metallb-layer2-long") {
       try String(contentsOfFile: "/proc/thread-self/comm", encoding: .utf8)
     }
     #expect(name == "metallb-layer2-\n")
   }
 
-  @Test func `Cancelling the task stops the thread`() async throws {
+  @Test func `Canceling the task stops the thread`() async throws {
     let signal = try ThreadSignal()
     let (started, continuation) = AsyncStream.makeStream(of: Void.self)
     let task = Task {
@@ -31,7 +31,7 @@ struct NetworkThreadTests {
         try poller.add(signal.descriptor, token: 9)
         continuation.finish()
         var tokens: [UInt64] = []
-        // The cancellation may come before the first wait, which then returns at once.
+        // The cancellation may happen before the first wait, which then returns immediately.
         repeat { try poller.wait(timeout: nil, into: &tokens) } while !signal.isStopped
         return tokens
       }
@@ -41,7 +41,7 @@ struct NetworkThreadTests {
     #expect(try await task.value == [9])
   }
 
-  @Test func `A wake-up is seen once, however often it was asked for`() throws {
+  @Test func `Multiple wake-ups are coalesced`() throws {
     let signal = try ThreadSignal()
     let poller = try Poller()
     try poller.add(signal.descriptor, token: 1)
@@ -79,7 +79,7 @@ struct NetworkThreadTests {
 
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct NetworkThreadNamespaceTests {
-  @Test func `Only the thread enters a namespace`() async throws {
+  @Test func `Entering a namespace affects only the new thread`() async throws {
     try await TestNamespace.with { namespaces in
       let current = { @Sendable in
         try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/thread-self/ns/net")

@@ -3,8 +3,8 @@ import Glibc
 import LinuxNetwork
 import Testing
 
-/// The kernel itself runs the programs here, on datagrams of a UNIX socket pair: those have no VLAN tag and count as
-/// sent to this host.
+/// These tests run the filters in the kernel, on datagrams of a UNIX socket pair. Such datagrams have no VLAN tag and
+/// are classified as addressed to this host.
 @Suite struct PacketFilterTests {
   private struct Filtered {
     var accepted: [Int] = []

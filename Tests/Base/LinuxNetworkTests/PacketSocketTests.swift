@@ -20,8 +20,8 @@ struct PacketSocketNamespaceTests {
       + [UInt8](repeating: 0, count: 18)
   }
 
-  /// Sends frames from one end of a veth pair and returns the marks of those that the other end's filter let through.
-  /// The last frame must be one that passes: it shows that the others had their chance.
+  /// Sends frames from one end of a veth pair and returns the marks of those that pass the filter at the other end. The
+  /// last frame must pass, because its arrival shows that all earlier frames have been processed.
   private func marksReceived(
     of frames: [[UInt8]], prepare: (TestNamespace, TestNamespace) async throws -> Void = { _, _ in }
   ) async throws -> [UInt8] {
@@ -76,7 +76,7 @@ struct PacketSocketNamespaceTests {
     #expect(try await marksReceived(of: frames) == Array(1...200))
   }
 
-  @Test func `Frames of a VLAN that nobody configured are dropped, priority tags are not`()
+  @Test func `Frames of an unconfigured VLAN are dropped, but priority-tagged frames pass`()
     async throws
   {
     let marks = try await marksReceived(of: [
@@ -100,7 +100,9 @@ struct PacketSocketNamespaceTests {
     #expect(marks == [2, 3])
   }
 
-  @Test func `Nothing waiting is an empty batch, and a missing interface an error`() async throws {
+  @Test func `An idle socket returns an empty batch, and a missing interface is an error`()
+    async throws
+  {
     try await TestNamespace.with { namespaces in
       let waiting = try await NetworkThread.run(
         name: "empty", in: namespaces[0].networkNamespace

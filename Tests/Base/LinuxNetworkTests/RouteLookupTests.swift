@@ -6,7 +6,10 @@ import Testing
 
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(1)))
 struct RouteLookupTests {
-  @Test func `The kernel tells the link and the distance of a destination`() async throws {
+  @Test
+  func `A lookup returns the interface and whether the destination is local, on-link or routed`()
+    async throws
+  {
     try await TestNamespace.with(2) { namespaces in
       let (host, other) = (namespaces[0], namespaces[1])
       try await TestNamespace.connect(

@@ -40,13 +40,14 @@ import Testing
     #expect(loopback.kind == nil)
   }
 
-  @Test func `A link-local address counts once duplicate address detection is over`() throws {
+  @Test func `A link-local address is used only after duplicate address detection finishes`() throws
+  {
     #expect(try interface("eth0", after: "both ends up")?.linkLocalAddress == nil)
     #expect(
       try interface("eth0", after: "link-local addresses found free")?.linkLocalAddress != nil)
   }
 
-  @Test func `Changes of address, master and size are followed`() throws {
+  @Test func `Changes of MAC address, master, MTU and link state are tracked`() throws {
     #expect(
       try interface("eth0", after: "mac changed")?.hardwareAddress
         == MACAddress("02:00:00:00:00:1b"))
@@ -61,25 +62,25 @@ import Testing
     #expect(!withoutCarrier.flags.contains(.running))
   }
 
-  @Test func `A port that leaves its bridge stays an interface`() throws {
-    // The bridge says RTM_DELLINK with family AF_BRIDGE.
+  @Test func `A port that leaves its bridge is not removed`() throws {
+    // The bridge sends RTM_DELLINK with family AF_BRIDGE.
     let port = try #require(try interface("peer0", after: "port left bridge"))
     #expect(port.master == nil)
   }
 
-  @Test func `A deleted pair disappears`() throws {
+  @Test func `Deleting a veth pair removes both interfaces`() throws {
     let table = try replay(through: "veth pair deleted")
     #expect(table.interfaces.map(\.name) == ["lo", "br0"])
   }
 
-  @Test func `The end of a dump carries the request's number`() throws {
+  @Test func `The end of a dump carries the request's sequence number`() throws {
     let ends = try RouteRecording.datagrams().filter { $0.step.hasPrefix("dump") }
       .flatMap { RouteMessage.decode($0.bytes.span.bytes) }
       .filter { $0.body == .done }
     #expect(ends.map(\.sequence) == [1, 2])
   }
 
-  @Test func `A refused request carries its errno`() {
+  @Test func `The response to a rejected request carries the errno`() {
     // NLMSG_ERROR with -16 (EBUSY) for request 7, followed by the request's header.
     var bytes: [UInt8] = [36, 0, 0, 0, 2, 0, 0, 0, 7, 0, 0, 0, 0, 0, 0, 0, 0xf0, 0xff, 0xff, 0xff]
     bytes += [16, 0, 0, 0, 18, 0, 1, 3, 7, 0, 0, 0, 0, 0, 0, 0]
@@ -89,7 +90,7 @@ import Testing
       ])
   }
 
-  @Test func `A dump that the kernel interrupted says so`() {
+  @Test func `An interrupted dump is flagged`() {
     let bytes: [UInt8] = [20, 0, 0, 0, 3, 0, 0x12, 0, 9, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]
     #expect(
       RouteMessage.decode(bytes.span.bytes) == [
@@ -97,8 +98,8 @@ import Testing
       ])
   }
 
-  @Test func `A bond and a VLAN device are read as such`() throws {
-    // Not recorded: built after linux/if_link.h, as kernels without these drivers cannot show them.
+  @Test func `A VLAN device and a bond member are decoded`() throws {
+    // These messages are built from linux/if_link.h, because they cannot be recorded on a kernel without the drivers.
     var link = LinkMessage(index: 7, flags: 0x1043)
     link.attribute(3, Array("bond0.5\0".utf8))
     link.attribute(1, [2, 0, 0, 0, 0, 9])
@@ -122,14 +123,14 @@ import Testing
     #expect(slave.master == 6)
   }
 
-  @Test func `A wireless event does not describe the link`() {
+  @Test func `A wireless event is not decoded as a link`() {
     var event = LinkMessage(index: 3, flags: 0)
     event.attribute(3, Array("wlan0\0".utf8))
     event.attribute(11, [0, 0, 0, 0])
     #expect(RouteMessage.decode(event.bytes.span.bytes).map(\.body) == [.other(type: 16)])
   }
 
-  @Test func `Every truncation of a recorded datagram decodes to something`() throws {
+  @Test func `Truncated datagrams decode without the incomplete message`() throws {
     for (_, bytes) in try RouteRecording.datagrams() {
       let whole = RouteMessage.decode(bytes.span.bytes).count
       for length in 0..<bytes.count {
@@ -153,7 +154,7 @@ import Testing
     }
   }
 
-  @Test func `A request for a dump has the kernel's layout`() {
+  @Test func `A dump request matches the kernel's wire format`() {
     #expect(
       RouteRequest.links.encode(sequence: 5) == [
         32, 0, 0, 0, 18, 0, 1, 3, 5, 0, 0, 0, 0, 0, 0, 0,

@@ -9,7 +9,7 @@ struct RouterSearchTests {
   private let first = IPv6Address(rawValue: 0xfe80 << 112 | 1)
   private let second = IPv6Address(rawValue: 0xfe80 << 112 | 2)
 
-  @Test func `Advertisements come quickly at first, then every ten seconds`() {
+  @Test func `Advertisements are sent quickly at first, then every ten seconds`() {
     var search = RouterSearch(now: start)
     var times: [Duration] = []
     while times.count < 5 {
@@ -22,7 +22,7 @@ struct RouterSearchTests {
     #expect(times == [.zero, .seconds(1), .seconds(2), .seconds(12), .seconds(22)])
   }
 
-  @Test func `A solicitation is answered at once, but not more often than every three seconds`() {
+  @Test func `A solicitation triggers an immediate advertisement, at most every three seconds`() {
     var search = RouterSearch(now: start)
     for _ in 0..<3 { _ = search.takeAdvertisement(now: search.nextAdvertisement) }
     search.solicited(now: start + .seconds(6))
@@ -32,7 +32,7 @@ struct RouterSearchTests {
     #expect(search.nextAdvertisement == start + .seconds(9))
   }
 
-  @Test func `Two routers on a link do not take turns, but a new one replaces a silent one`() {
+  @Test func `The choice does not flap between two routers, but a silent router is replaced`() {
     var search = RouterSearch(now: start)
     for _ in 0..<10 {
       search.advertised(by: first)
@@ -45,7 +45,7 @@ struct RouterSearchTests {
     #expect(search.router == second)
   }
 
-  @Test func `The only neighbour is taken for the router until one advertises`() {
+  @Test func `The only neighbor is assumed to be the router until an advertisement arrives`() {
     var search = RouterSearch(now: start)
     search.consider([first, second])
     #expect(search.router == nil)
@@ -78,7 +78,7 @@ struct RouterDiscoveryMessageTests {
     #expect(try Self.decode(bytes) == .advertisement)
   }
 
-  @Test func `What was forwarded, is cut, or is something else does not count`() throws {
+  @Test func `Forwarded, truncated and unrelated messages are ignored`() throws {
     let bytes = RouterDiscoveryMessage.advertisement.encode(hardwareAddress: nil)
     #expect(try Self.decode(bytes, hopLimit: 254) == nil)
     #expect(try Self.decode(bytes, source: IPAddress("fd00::1")) == nil)
@@ -89,7 +89,7 @@ struct RouterDiscoveryMessageTests {
       try Self.decode([133, 0, 0, 0, 0, 0, 0, 0], source: IPAddress("::")) == .solicitation)
   }
 
-  @Test func `Arbitrary bytes are no trap`() throws {
+  @Test func `Arbitrary bytes never trap`() throws {
     var generator = SeededGenerator(seed: 1)
     for _ in 0..<10_000 {
       let count = Int.random(in: 0...40, using: &generator)

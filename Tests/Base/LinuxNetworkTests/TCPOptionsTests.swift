@@ -6,8 +6,8 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// Two namespaces with a link between them, and an event loop in each: `192.0.2.1` and `fd00::1` here, `192.0.2.2` and
-/// `fd00::2` there.
+/// Two linked namespaces with an event loop in each. The near side has `192.0.2.1` and `fd00::1`, and the far side has
+/// `192.0.2.2` and `fd00::2`.
 private struct TCPLink {
   /// What a test does to a socket before it connects or listens.
   typealias Preparation = @Sendable (Int32) throws -> Void
@@ -25,7 +25,7 @@ private struct TCPLink {
         try await namespace.ip("addr", "add", "192.0.2.\(host)/24", "dev", interface)
         try await namespace.ip("addr", "add", "fd00::\(host)/64", "dev", interface, "nodad")
       }
-      // A thread is born in the namespace of the one that starts it.
+      // A new thread inherits the namespace of the thread that starts it.
       func loop(_ namespace: TestNamespace) async throws -> MultiThreadedEventLoopGroup {
         try await NetworkThread.run(name: "loop", in: namespace.networkNamespace) {
           MultiThreadedEventLoopGroup(numberOfThreads: 1)
@@ -57,12 +57,12 @@ private struct TCPLink {
     }
   }
 
-  /// Listens over there while `body` runs, which gets a way to change the socket.
+  /// Listens on the far side while `body` runs. `body` receives a function for reconfiguring the socket.
   func listening(
     on address: String = "::", _ preparation: @escaping Preparation = { _ in },
     _ body: ((@escaping Preparation) async throws -> Void) async throws -> Void
   ) async throws {
-    // A socket is made by the thread that asks for it, and so in that thread's namespace.
+    // A socket belongs to the namespace of the thread that creates it.
     let channel = try await farLoop.next().flatSubmit { [farLoop] in
       ServerBootstrap(group: farLoop)
         .serverChannelInitializer { Self.prepare($0, preparation) }
@@ -88,7 +88,7 @@ private struct TCPLink {
     }.get().close()
   }
 
-  /// A connection that has to fail because nobody answers.
+  /// Expects a connection attempt to time out.
   func expectSilence(
     from address: String = "192.0.2.2", sourceLocation: SourceLocation = #_sourceLocation,
     _ preparation: @escaping Preparation = { _ in }
@@ -105,12 +105,12 @@ struct TCPSignatureNamespaceTests {
     .init(try #require(CIDRBlock(block)))
   }
 
-  /// Gives a socket the key for everybody.
+  /// Returns a preparation that sets the key for a block of addresses.
   private static func key(_ key: String, _ block: String = "192.0.2.2/32") -> TCPLink.Preparation {
     { try TCPSignature.setKey(key, for: try peers(block), on: $0) }
   }
 
-  @Test func `Only a peer with the same key gets in`() async throws {
+  @Test func `Only a peer with the same key can connect`() async throws {
     try await TCPLink.with { link in
       try await link.listening(on: "192.0.2.2", Self.key("right", "192.0.2.1/32")) { _ in
         try await link.connect(Self.key("right"))
@@ -120,7 +120,7 @@ struct TCPSignatureNamespaceTests {
     }
   }
 
-  @Test func `A key for a block holds for each address, and that of a smaller block goes first`()
+  @Test func `A key applies to a whole block, and a more specific block takes precedence`()
     async throws
   {
     try await TCPLink.with { link in
@@ -135,7 +135,7 @@ struct TCPSignatureNamespaceTests {
     }
   }
 
-  @Test func `Keys change while a socket listens`() async throws {
+  @Test func `Keys can be changed while a socket is listening`() async throws {
     try await TCPLink.with { link in
       let block = "192.0.2.0/24"
       try await link.listening(Self.key("old", block)) { change in
@@ -149,7 +149,7 @@ struct TCPSignatureNamespaceTests {
     }
   }
 
-  @Test func `A socket for both families holds the keys of both`() async throws {
+  @Test func `A dual-stack socket holds keys for both families`() async throws {
     try await TCPLink.with { link in
       try await link.listening {
         try Self.key("four", "192.0.2.0/24")($0)
@@ -167,7 +167,7 @@ struct TCPSignatureNamespaceTests {
     try await TCPLink.with { link in
       let peers = try Self.peers("192.0.2.0/24")
       var vrf = peers
-      // The loopback is none.
+      // Index 1 is the loopback interface, which is not a VRF.
       vrf.vrf = 1
       for (key, peers) in [
         ("", peers), (String(repeating: "ü", count: 41), peers), ("secret", vrf),
@@ -191,13 +191,13 @@ struct TCPOptionsNamespaceTests {
   }
 
   @Test(arguments: ["192.0.2.2", "fd00::2"])
-  func `With GTSM only packets from the same link count`(address: String) async throws {
+  func `GTSM accepts only packets within the hop limit`(address: String) async throws {
     try await TCPLink.with { link in
       let secured = Self.options(TCPOptions(ttlSecurityHops: 1, userTimeout: .seconds(30)))
       // One socket for both families.
       try await link.listening(secured) { change in
         try await link.connect(to: address, secured)
-        // Comes with a TTL of 64, as if from 192 routers away.
+        // This connection arrives with a TTL of 64, as if it came from 192 hops away.
         await link.expectSilence(from: address)
         try await change(Self.options(TCPOptions(ttlSecurityHops: 192)))
         try await link.connect(to: address)
@@ -205,11 +205,11 @@ struct TCPOptionsNamespaceTests {
     }
   }
 
-  @Test func `A connection leaves by the interface that was named`() async throws {
+  @Test func `A connection uses the specified interface`() async throws {
     try await TCPLink.with { link in
       try await link.listening { _ in
         try await link.connect(Self.options(TCPOptions(device: "a0")))
-        // Nothing but itself is behind the loopback.
+        // The peer is not reachable through the loopback interface.
         await #expect(throws: (any Error).self) {
           try await link.connect(within: 300, Self.options(TCPOptions(device: "lo")))
         }

@@ -87,7 +87,7 @@ import Testing
     ("10.0.0.1-10.0.0.5", "10.0.0.6-10.0.0.9", false),
     ("0.0.0.0/0", "::/0", false), ("::/0", "::5", true),
   ])
-  func `Knows overlap`(left: String, right: String, expected: Bool) throws {
+  func `Detects overlapping ranges`(left: String, right: String, expected: Bool) throws {
     let left = try #require(AddressRange(left))
     let right = try #require(AddressRange(right))
     #expect(left.overlaps(right) == expected)
@@ -113,7 +113,7 @@ import Testing
       try #require(blocks.last?.last == last)
       for (left, right) in zip(blocks, blocks.dropFirst()) {
         try #require(left.last.advanced(by: 1) == right.first)
-        // Two neighbours of one length that share a parent would be one block.
+        // Two adjacent blocks of the same length with a common parent should have been merged.
         let parent = CIDRBlock(left.address, prefixLength: left.prefixLength - 1)
         try #require(left.prefixLength != right.prefixLength || parent?.contains(right) == false)
       }

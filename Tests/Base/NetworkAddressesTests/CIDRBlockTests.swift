@@ -12,7 +12,7 @@ import Testing
       ("1::/0", "::/0", "::", "ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff", .max),
       ("::/1", "::/1", "::", "7fff:ffff:ffff:ffff:ffff:ffff:ffff:ffff", 1 << 127),
     ] as [(String, String, String, String, UInt128)])
-  func `Masks host bits and knows its ends`(
+  func `Clears host bits and computes the first and last address`(
     text: String, canonical: String, first: String, last: String, count: UInt128
   ) throws {
     let block = try #require(CIDRBlock(text))
@@ -43,7 +43,7 @@ import Testing
         .mappedAddress(.v6(IPv6Address(mapping: IPv4Address(rawValue: 0x0a00_0000))))
       ),
     ] as [(String, AddressNotationError)])
-  func `Says what is wrong with a block`(text: String, expected: AddressNotationError) {
+  func `An invalid block is rejected with the cause`(text: String, expected: AddressNotationError) {
     #expect(throws: expected) { try CIDRBlock(notation: text) }
     #expect(CIDRBlock(text) == nil)
   }
@@ -64,7 +64,7 @@ import Testing
     #expect(right.overlaps(left) == overlaps)
   }
 
-  @Test func `Holds its ends and nothing beside them`() throws {
+  @Test func `Contains its first and last address but not the adjacent addresses`() throws {
     let block = try #require(CIDRBlock("10.0.1.0/24"))
     #expect(block.contains(block.first))
     #expect(block.contains(block.last))

@@ -74,7 +74,7 @@ struct Literal: CustomTestStringConvertible {
     "1.2.3.4::",
     "::1.2.3.4:5", "1:2:3:4:5:6:7:1.2.3.4", "::%", "[::1]", "::1/128", "::-1", "::ffff:1.2.3.4.",
   ])
-  func `Refuses everything else`(text: String) {
+  func `Rejects invalid literals`(text: String) {
     #expect(IPAddress(text) == nil)
   }
 
@@ -97,7 +97,7 @@ struct Literal: CustomTestStringConvertible {
     #expect(sorted == ["9.0.0.1", "10.0.0.9", "10.0.0.10", "::1", "::2"])
   }
 
-  @Test func `Arithmetic stops at the end of a family`() throws {
+  @Test func `Arithmetic returns nil past the end of the address space`() throws {
     let last4 = try #require(IPAddress("255.255.255.254"))
     #expect(last4.advanced(by: 1)?.description == "255.255.255.255")
     #expect(last4.advanced(by: 2) == nil)
@@ -114,7 +114,7 @@ struct Literal: CustomTestStringConvertible {
     ("ff02::1", "multicast"), ("0.0.0.0", "unspecified"), ("::", "unspecified"), ("10.0.0.1", ""),
     ("fec0::1", ""), ("128.0.0.1", ""), ("240.0.0.1", ""), ("2001:db8::1", ""),
   ])
-  func `Knows the special ranges`(text: String, expected: String) throws {
+  func `Recognizes special-purpose ranges`(text: String, expected: String) throws {
     let address = try #require(IPAddress(text))
     let kinds = [
       address.isLoopback ? "loopback" : nil, address.isLinkLocal ? "link-local" : nil,
@@ -123,10 +123,10 @@ struct Literal: CustomTestStringConvertible {
     #expect(kinds == (expected.isEmpty ? [] : [expected]))
   }
 
-  @Test func `Random addresses survive text and bytes`() throws {
+  @Test func `Random addresses round-trip through text and bytes`() throws {
     var generator = SeededGenerator(seed: 5952)
     for round in 0..<20_000 {
-      // Sparse numbers make runs of zero groups of every length and place.
+      // Sparse numbers produce runs of zero groups of every length and at every position.
       var number = UInt128.random(in: 0 ... .max, using: &generator)
       for group in 0..<8 where Bool.random(using: &generator) {
         number &= ~((0xffff as UInt128) << UInt128(16 * group))
@@ -145,7 +145,7 @@ struct Literal: CustomTestStringConvertible {
     }
   }
 
-  @Test func `No text makes the parser trap`() {
+  @Test func `Arbitrary text never makes the parser trap`() {
     var generator = SeededGenerator(seed: 4291)
     let alphabet = Array("0123456789abcdefABCDEFg:.:.:/%- ")
     for _ in 0..<50_000 {

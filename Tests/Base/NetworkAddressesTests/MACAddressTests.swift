@@ -18,15 +18,15 @@ import Testing
     "02:00:5e:10:00:0g",
     "0200.5e10.000f", ":00:5e:10:00:0f", "02:00:5e:10:00:0f:",
   ])
-  func `Refuses everything else`(text: String) {
+  func `Rejects other notations`(text: String) {
     #expect(MACAddress(text) == nil)
   }
 
-  @Test(arguments: [0, 5, 7]) func `Takes six octets only`(count: Int) {
+  @Test(arguments: [0, 5, 7]) func `Requires exactly six octets`(count: Int) {
     #expect(MACAddress(bytes: Array(repeating: 1, count: count)) == nil)
   }
 
-  @Test func `Takes numbers of 48 bits`() {
+  @Test func `Accepts numbers of up to 48 bits`() {
     #expect(MACAddress(number: 0x0200_5e10_000f)?.description == "02:00:5e:10:00:0f")
     #expect(MACAddress(number: 0xffff_ffff_ffff) == .broadcast)
     #expect(MACAddress(number: 1 << 48) == nil)

@@ -61,7 +61,7 @@ import Testing
         """)
   }
 
-  @Test func `A destroyed handler takes its series along`() {
+  @Test func `Destroying a handler removes its series`() {
     let series = ["a", "b"].map { ip in
       Gauge(label: "announced", dimensions: [("ip", ip)], factory: registry)
     }
@@ -85,7 +85,7 @@ import Testing
     #expect(registry.render() == "# TYPE events_total counter\nevents_total 1\n")
   }
 
-  @Test func `One name and label set is one series, whatever the order of labels`() {
+  @Test func `The order of labels does not affect the identity of a series`() {
     let first = Counter(label: "x", dimensions: [("a", "1"), ("b", "2")], factory: registry)
     let second = Counter(label: "x", dimensions: [("b", "2"), ("a", "1")], factory: registry)
     first.increment()
@@ -93,14 +93,14 @@ import Testing
     #expect(registry.render() == "# TYPE x counter\nx{a=\"1\",b=\"2\"} 2\n")
   }
 
-  @Test func `A second kind for a name stays off the page`() {
+  @Test func `A series whose kind conflicts with an existing metric is not exported`() {
     Counter(label: "x", factory: registry).increment()
     Gauge(label: "x", factory: registry).record(7)
     Timer(label: "x", factory: registry).recordSeconds(7)
     #expect(registry.render() == "# TYPE x counter\nx 1\n")
   }
 
-  @Test func `Escapes label values and help, and repairs names`() {
+  @Test func `Escapes label values and help text, and sanitizes names`() {
     registry.describe("a_b:c", help: "back\\slash\nsecond \"line\"")
     Counter(label: "a-b:c", dimensions: [("1l:x", "q\"b\\n\n"), ("ä", "ö")], factory: registry)
       .increment()
@@ -120,12 +120,12 @@ import Testing
       (-.infinity, "-Inf"), (4_294_967_296, "4294967296"),
       (0x1p63, "9.223372036854776e+18"),
     ] as [(Double, String)])
-  func `Writes numbers that Prometheus reads`(value: Double, text: String) {
+  func `Formats numbers in the Prometheus notation`(value: Double, text: String) {
     Gauge(label: "x", factory: registry).record(value)
     #expect(registry.render() == "# TYPE x gauge\nx \(text)\n")
   }
 
-  @Test func `Counters never fall`() {
+  @Test func `Counters never decrease`() {
     let counter = Counter(label: "x", factory: registry)
     counter.increment(by: 3)
     counter.increment(by: -5)

@@ -25,7 +25,10 @@ import Testing
     #expect(huge.delay(afterFailures: failures, using: &generator) <= huge.cap)
   }
 
-  @Test func `Jitter only shortens, by at most its share, and differs between calls`() {
+  @Test
+  func
+    `Jitter only shortens the delay, by at most the configured fraction, and varies between calls`()
+  {
     var generator = SeededGenerator(seed: 7)
     let backoff = Backoff(initial: .seconds(1), cap: .seconds(60), jitter: 0.25)
     let delays = (0..<1_000).map { _ in backoff.delay(afterFailures: 4, using: &generator) }
@@ -35,7 +38,7 @@ import Testing
     #expect(backoff.delay(afterFailures: 4, using: &again) == delays.first)
   }
 
-  @Test func `A cap below the initial delay wins`() {
+  @Test func `A cap below the initial delay takes precedence`() {
     var generator = SeededGenerator(seed: 1)
     let backoff = Backoff(initial: .seconds(9), cap: .seconds(3), jitter: 0)
     #expect(backoff.delay(afterFailures: 1, using: &generator) == .seconds(3))

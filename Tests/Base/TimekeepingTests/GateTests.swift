@@ -3,7 +3,7 @@ import Testing
 import Timekeeping
 
 @Suite struct GateTests {
-  @Test func `waiting ends when the gate opens`() async throws {
+  @Test func `Waiting ends when the gate opens`() async throws {
     let gate = Gate()
     #expect(!gate.isOpen)
     async let first: Void = gate.wait()
@@ -15,7 +15,7 @@ import Timekeeping
     #expect(gate.isOpen)
   }
 
-  @Test func `a cancelled task stops waiting`() async {
+  @Test func `A canceled task stops waiting`() async {
     let gate = Gate()
     await withTaskGroup(of: Bool.self) { group in
       group.addTask {

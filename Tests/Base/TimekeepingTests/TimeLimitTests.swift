@@ -5,19 +5,19 @@ import Timekeeping
 @Suite struct TimeLimitTests {
   private struct Fault: Error {}
 
-  /// The system's clock shares one timer between all limits; any other clock does not.
-  @Test func `A body in time gives its value or its error`() async throws {
+  /// The system clock shares one timer among all timeouts, whereas other clocks do not.
+  @Test func `A body that finishes in time returns its value or throws its error`() async throws {
     for time in [TimeSource.system, TimeSource(clock: ManualClock())] {
       #expect(try await time.limit(.seconds(60)) { 7 } == 7)
       await #expect(throws: Fault.self) { try await time.limit(.seconds(60)) { throw Fault() } }
     }
   }
 
-  @Test func `Bodies that take too long are cancelled, the others go on`() async throws {
+  @Test func `Bodies that time out are canceled without affecting the others`() async throws {
     let values = try await withThrowingTaskGroup(of: Int?.self) { group in
       for index in 0..<200 {
         group.addTask {
-          // Every second one has a short limit, and a body that ends only when it is cancelled.
+          // Every other task has a short timeout and a body that runs until it is canceled.
           try await TimeSource.system.limit(.milliseconds(index % 2 == 0 ? 60_000 : 10 + index)) {
             try await Task.sleep(for: index % 2 == 0 ? .milliseconds(300) : .seconds(600))
             return index
@@ -29,7 +29,8 @@ import Timekeeping
     #expect(values.compactMap(\.self).sorted() == Array(stride(from: 0, to: 200, by: 2)))
   }
 
-  @Test func `One alarm limits all steps, also those that begin after it`() async throws {
+  @Test func `One alarm limits all steps, including those that start after it fires`() async throws
+  {
     let clock = ManualClock()
     let result: Void? = try await TimeSource(clock: clock).withAlarm(after: .seconds(5)) { alarm in
       #expect(try await alarm.limit { 7 } == 7)
@@ -42,7 +43,8 @@ import Timekeeping
     #expect(result == nil)
   }
 
-  @Test func `The end of the caller ends the body, and is no time-out`() async throws {
+  @Test func `Canceling the caller cancels the body and is not reported as a timeout`() async throws
+  {
     let task = Task {
       try await TimeSource.system.limit(.seconds(60)) { try await Task.sleep(for: .seconds(600)) }
     }
