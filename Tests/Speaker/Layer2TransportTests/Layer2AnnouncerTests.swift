@@ -150,9 +150,10 @@ struct Layer2AnnouncerNamespaceTests {
           #expect(advertisement.source.description == "fe80::ff:fe00:d")
         }
       }
-      // Meant to wait for the lock under which frames are counted, but `interfaces` takes a different lock.
-      #expect(!link.announcer.interfaces.isEmpty)
-      #expect(try link.counter("gratuitous_sent", "fd98::1000") == 3)
+      // A frame is counted after it is sent.
+      try await TestProcess.until("the last frame to be counted") {
+        try link.counter("gratuitous_sent", "fd98::1000") == 3
+      }
     }
   }
 
