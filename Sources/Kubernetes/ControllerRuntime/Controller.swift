@@ -10,12 +10,11 @@ package enum ReconcileResult: Sendable, Hashable {
   case requeue(after: Duration)
 }
 
-/// The control loop: workers take keys from a queue and reconcile each of them.
+/// A control loop whose workers take keys from a queue and reconcile them.
 ///
-/// Level-based: a reconcile gets a key, reads the present state from stores and the API, compares,
-/// and writes what differs; it never learns which event queued the key. One key is never
-/// reconciled twice at the same time. An error is logged once and the key comes back after its own
-/// back-off; `CancellationError` ends the worker.
+/// Reconciliation is level-based: it receives a key, reads the current state from stores and the API, and writes the
+/// differences. It does not see which event queued the key. A key is never reconciled concurrently with itself. An
+/// error is logged once and the key is retried with per-key backoff; `CancellationError` stops the worker.
 package final class Controller<Key: Hashable & Sendable>: ServiceLifecycle.Service {
   package let name: String
   package let queue: WorkQueue<Key>
@@ -25,12 +24,16 @@ package final class Controller<Key: Hashable & Sendable>: ServiceLifecycle.Servi
   private let ready: @Sendable () async throws -> Void
   private let reconcile: @Sendable (Key) async throws -> ReconcileResult
 
+  /// Creates a controller.
+  ///
   /// - Parameters:
-  ///   - name: appears in log lines.
-  ///   - workers: how many keys are reconciled at the same time.
-  ///   - executor: the one that workers prefer: `RequestThread.shared` where a reconcile is little more than a request.
-  ///   - ready: returns when the first key may be reconciled: once informers are in sync, or this process leads.
-  ///   - reconcile: brings the cluster in line with the object behind the key.
+  ///   - name: The name used in log messages.
+  ///   - workers: The number of keys that are reconciled concurrently.
+  ///   - executor: The workers' preferred executor. Use `RequestThread.shared` if a reconcile does little more than
+  ///     send a request.
+  ///   - ready: Returns when reconciliation may start, for example once informers have synced or this process is the
+  ///     leader.
+  ///   - reconcile: Moves the cluster toward the desired state of the object that the key identifies.
   package init(
     name: String, queue: WorkQueue<Key> = WorkQueue(), workers: Int = 1,
     executor: (any TaskExecutor)? = nil, logger: Logger,
@@ -46,7 +49,7 @@ package final class Controller<Key: Hashable & Sendable>: ServiceLifecycle.Servi
     self.reconcile = reconcile
   }
 
-  /// Runs until graceful shutdown, which lets the present reconciles finish, or cancellation.
+  /// Runs until cancellation or graceful shutdown. A graceful shutdown lets in-flight reconciles finish.
   package func run() async throws {
     try await withGracefulShutdownHandler {
       do {

@@ -1,6 +1,6 @@
 internal import KubernetesAPI
 
-/// The content of an event without its times and its count.
+/// The content of an event, excluding its timestamps and count.
 struct EventFacts: Sendable, Hashable {
   var object: ObjectReference
   var type: EventType
@@ -8,10 +8,10 @@ struct EventFacts: Sendable, Hashable {
   var message: String
 }
 
-/// Decides whether a recorded event is created, counted or dropped, without waiting and without a clock of its own:
+/// Decides whether a recorded event is created, counted or dropped. It never blocks or reads a clock.
 ///
-/// - repeated facts increase the count of the existing event;
-/// - one object gets at most `burst` events at once and one more every `refill`.
+/// - A repeated event increments the count of the existing event.
+/// - Each object is rate limited to a burst of `burst` events, plus one event per `refill`.
 struct EventAggregation {
   typealias Instant = ContinuousClock.Instant
 
@@ -19,7 +19,7 @@ struct EventAggregation {
     case create(Event)
     /// Event `name` has now happened `count` times.
     case count(EventFacts, namespace: String, name: String, count: Int, last: Timestamp)
-    /// The object has too many events.
+    /// The object has exceeded its event rate limit.
     case drop
   }
 
@@ -29,17 +29,17 @@ struct EventAggregation {
     var lastUsed: Instant
   }
 
-  /// Tokens of one object; `tokens` as of `at`.
+  /// The token bucket of one object, which held `tokens` at time `at`.
   private struct Budget {
     var tokens: Double
     var at: Instant
   }
 
-  /// The time after which the same facts make a new event. Servers delete events after an hour.
+  /// The idle time after which a repeated event is created anew. The API server deletes events after an hour.
   static let lifetime = Duration.seconds(10 * 60)
   static let burst = 25.0
   static let refill = Duration.seconds(5 * 60)
-  /// The number of remembered facts and objects. Beyond it, the least recently used ones are forgotten.
+  /// The maximum number of tracked events and objects. Beyond this, the least recently used entries are evicted.
   static let capacity = 4096
 
   let component: String
@@ -67,7 +67,7 @@ struct EventAggregation {
     return .create(makeEvent(facts, now: now, wall: wall))
   }
 
-  /// The event to make instead of one that the server has forgotten.
+  /// Returns a replacement for an event that the server has deleted.
   mutating func recreate(_ facts: EventFacts, now: Instant, wall: Timestamp) -> Event {
     makeEvent(facts, now: now, wall: wall)
   }
@@ -90,14 +90,14 @@ struct EventAggregation {
     return event
   }
 
-  /// The object's name and a unique number: the time in nanoseconds, as other components do it, with a counter in the
-  /// last digits.
+  /// Returns the object's name with a unique suffix: the time in nanoseconds, as in other Kubernetes components, with a
+  /// counter in the last digits.
   private mutating func nextName(_ facts: EventFacts, wall: Timestamp) -> String {
     counter += 1
     let number = UInt64(bitPattern: wall.microseconds) &* 1000 &+ counter % 1000
     let suffix = ".\(String(number, radix: 16))"
     let object = facts.object.name ?? ""
-    // Names end at 253 characters (RFC 1123 subdomain).
+    // Names are limited to 253 characters (RFC 1123 subdomain).
     return String(object.prefix(253 - suffix.count)) + suffix
   }
 
@@ -126,12 +126,12 @@ struct EventAggregation {
 }
 
 extension EventFacts {
-  /// Events are in the namespace of their object; those of cluster-scoped objects in `default`.
+  /// The namespace of the event: that of its object, or `default` if the object is cluster-scoped.
   var namespace: String {
     object.namespace.flatMap { $0.isEmpty ? nil : $0 } ?? "default"
   }
 
-  /// Facts of two versions of one object are the same facts.
+  /// A copy without the resource version, so that events about different versions of an object compare equal.
   var withoutVersion: EventFacts {
     var facts = self
     facts.object = object.withoutVersion

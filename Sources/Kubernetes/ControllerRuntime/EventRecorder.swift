@@ -13,18 +13,20 @@ package enum EventType: String, Sendable, Hashable {
   case warning = "Warning"
 }
 
-/// Writes core/v1 Events. Recording never waits and never fails: events go through a bounded queue that ``run()``
-/// empties. A full queue drops and counts events, warnings last. Repetitions increase the count of the existing event
-/// (see `EventAggregation`).
+/// Writes core/v1 Events.
+///
+/// Recording never blocks or fails: events go into a bounded queue that ``run()`` drains. When the queue is full,
+/// events are dropped and counted, Normal events before warnings. A repeated event increments the count of the existing
+/// event (see `EventAggregation`).
 package final class EventRecorder: ServiceLifecycle.Service {
-  /// The number of attempts for one event while the server is busy or out of reach.
+  /// The maximum number of attempts per event while the server is overloaded or unreachable.
   private static let attempts = 4
-  /// The time for sending events after a graceful shutdown began.
+  /// How long events are still sent after a graceful shutdown begins.
   private static let farewell = Duration.seconds(2)
-  /// The longest time that an event waits while more urgent work is queued, and the interval between checks.
+  /// The maximum time that an event waits for more urgent work, and the polling interval while it waits.
   private static let courtesy = Duration.seconds(5)
   private static let pollInterval = Duration.milliseconds(50)
-  /// The time without events after the server forbade one.
+  /// How long events are suppressed after the server responds with 403 Forbidden.
   private static let mute = Duration.seconds(60)
 
   private struct State {
@@ -35,9 +37,9 @@ package final class EventRecorder: ServiceLifecycle.Service {
     var wake: AsyncStream<Void>.Continuation?
     /// Whether there is more urgent work for the same server.
     var isBusy: (@Sendable (_ waiting: Int) -> Bool)?
-    /// The server forbids events; nothing is sent before this moment.
+    /// The time until which events are suppressed because the server responded with 403 Forbidden.
     var mutedUntil: ContinuousClock.Instant?
-    /// The end of the time after a graceful shutdown in which queued events are still sent.
+    /// The deadline for sending queued events during a graceful shutdown.
     var end: ContinuousClock.Instant?
 
     mutating func remove(at index: Int) -> EventFacts {
@@ -55,10 +57,12 @@ package final class EventRecorder: ServiceLifecycle.Service {
   private let state = Mutex(State())
   private let backoff = Backoff(initial: .milliseconds(200), cap: .seconds(5), jitter: 0.5)
 
+  /// Creates a recorder.
+  ///
   /// - Parameters:
-  ///   - component: `source.component`, `metallb-controller` for example.
-  ///   - host: `source.host`: the node, where it matters.
-  ///   - capacity: how many events may wait.
+  ///   - component: The value of `source.component`, such as `metallb-controller`.
+  ///   - host: The value of `source.host`: the node name, if relevant.
+  ///   - capacity: The maximum number of queued events.
   package init(
     client: APIClient, component: String, host: String? = nil, capacity: Int = 1000,
     time: TimeSource = .system, logger: Logger
@@ -78,8 +82,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
     record(type, reason: reason, message, on: ObjectReference(object))
   }
 
-  /// Records an event on an object by reference; it goes to the object's namespace, to `default`
-  /// for cluster-scoped ones.
+  /// Records an event on a referenced object, in the object's namespace or, if it is cluster-scoped, in `default`.
   package func record(
     _ type: EventType, reason: String, _ message: String, on object: ObjectReference
   ) {
@@ -101,18 +104,17 @@ package final class EventRecorder: ServiceLifecycle.Service {
     }
   }
 
-  /// Delays events while there is more urgent work for the same server, each by a few seconds at most.
+  /// Delays each event by up to a few seconds while there is more urgent work for the same server.
   ///
-  /// - Parameter isBusy: gets the number of waiting events.
+  /// - Parameter isBusy: Receives the number of queued events and returns whether they should wait.
   package func makeWay(while isBusy: @escaping @Sendable (_ waiting: Int) -> Bool) {
     state.withLock { $0.isBusy = isBusy }
   }
 
-  /// Events that were never sent: the queue was full, their object had too many, or the server
-  /// refused them.
+  /// The number of events that were never written because of a full queue, the rate limit or a server error.
   package var droppedCount: Int { state.withLock { $0.dropped } }
 
-  /// Sends until graceful shutdown or cancellation. A graceful shutdown still sends queued events, for up to two seconds.
+  /// Sends events until cancellation or graceful shutdown. A graceful shutdown flushes the queue for up to two seconds.
   package func run() async throws {
     await withTaskExecutorPreference(RequestThread.shared) { await sendUntilShutdown() }
   }
@@ -124,7 +126,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
     var aggregation = EventAggregation(component: component, host: host)
     await withGracefulShutdownHandler {
       for await _ in wakes { await drain(&aggregation) }
-      // The loop ends with the stream, or with the cancellation of the task.
+      // The loop exits when the stream finishes or the task is canceled.
       await drain(&aggregation)
     } onGracefulShutdown: {
       let end = self.time.now.advanced(by: Self.farewell)
@@ -178,7 +180,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
           continue
         }
         failures += 1
-        // A previous attempt has created the event, although its answer got lost.
+        // An earlier attempt created the event, but its response was lost.
         if failures > 1, error.isAlreadyExists { return }
         guard error.isTransient, failures < Self.attempts else { return refuse(error) }
         var generator = SystemRandomNumberGenerator()
@@ -198,7 +200,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
 
   private func refuse(_ error: KubernetesError) {
     drop()
-    // A namespace that is being deleted accepts no events, which is no fault.
+    // A terminating namespace rejects events. That is expected, so it is not logged.
     let causes = error.status?.details?.causes ?? []
     if causes.contains(where: { $0.reason == "NamespaceTerminating" }) { return }
     if error.isForbidden {
@@ -210,7 +212,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
 }
 
 extension String {
-  /// The longest prefix of whole characters that fits.
+  /// Returns the longest prefix of whole characters that fits in `limit` UTF-8 bytes.
   fileprivate func truncated(utf8 limit: Int) -> String {
     var end = startIndex
     var size = 0
@@ -224,7 +226,7 @@ extension String {
 }
 
 extension ObjectReference {
-  /// A reference to this incarnation of an object.
+  /// Creates a reference to this instance of an object, including its UID.
   package init<R: KubernetesResource>(_ object: R) {
     self.init(
       apiVersion: R.resource.apiVersion, kind: R.resource.kind,

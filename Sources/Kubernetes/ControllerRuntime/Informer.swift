@@ -5,11 +5,11 @@ package import ServiceLifecycle
 internal import Synchronization
 package import Timekeeping
 
-/// Keeps a ``Store`` with the API server's objects of one kind, and calls handlers with the changes.
+/// Keeps a ``Store`` in sync with the API server's objects of one kind and notifies handlers of changes.
 ///
-/// Handlers run in order, one change after the other, on the informer's task: they must be quick, and usually add a key
-/// to a work queue. They see every object when it first appears, also after a reconnection that skipped events: then
-/// old and new state of the store are compared.
+/// Handlers run sequentially on the informer's task, one change at a time, so they must be fast. They typically add a
+/// key to a work queue. They are called for every object when it first appears. If events were missed during a
+/// reconnect, the changes are derived by comparing the old and new contents of the store.
 package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   package typealias Handler = @Sendable (Change<R>) -> Void
 
@@ -34,19 +34,21 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   private struct State {
     var handlers: [Handler] = []
     var ownWrites: OwnWrites?
-    /// Why the kind cannot be read at the moment.
+    /// The error that currently prevents reading the kind.
     var unavailable: KubernetesError?
   }
 
+  /// Creates an informer.
+  ///
   /// - Parameters:
-  ///   - kind: the resource to read, if it is not that of the type, as with `PartialObject`.
-  ///   - namespace: `nil` for all namespaces.
-  ///   - indexes: further ways to look objects up in the store.
-  ///   - resync: the interval at which handlers get every object again.
-  ///   - isOptional: the kind may be unknown (404) or forbidden (403). Then the store counts as in sync and empty, and
-  /// it is tried again with back-off. A kind that is not optional stays out of sync meanwhile. Both are logged
-  /// once, an unknown optional kind not as a warning.
-  ///   - transform: removes unused fields before an object is stored.
+  ///   - kind: The resource to read, if it differs from the type's resource, as with `PartialObject`.
+  ///   - namespace: The namespace to watch, or `nil` for all namespaces.
+  ///   - indexes: Secondary indexes for the store.
+  ///   - resync: The interval at which every object is redelivered to the handlers.
+  ///   - isOptional: Whether the kind may be unknown (404) or forbidden (403). If so, the store is treated as synced
+  ///     and empty while the informer retries with backoff. A required kind stays unsynced instead. Either case is
+  ///     logged once, as a warning unless an optional kind is unknown.
+  ///   - transform: Removes unused fields before an object is stored.
   package init(
     client: APIClient, _ type: R.Type = R.self, kind: ResourceKind = R.resource,
     namespace: String? = nil, labelSelector: String? = nil, fieldSelector: String? = nil,
@@ -67,24 +69,26 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     store = Store(indexes: indexes)
   }
 
-  /// Adds a handler. Register it before ``run()``; a later one first gets all present objects.
+  /// Adds a handler. Call this before ``run()``; a handler that is added later first receives all existing objects.
   package func onChange(_ handler: @escaping Handler) {
     state.withLock { $0.handlers.append(handler) }
     for (key, object) in store.snapshot { handler(Change(key: key, old: nil, new: object)) }
   }
 
-  /// Skips decoding of watch events for versions that we wrote ourselves, or have overwritten since. Call it before ``run()``.
+  /// Skips decoding watch events for versions that this process wrote or has since overwritten. Call this before
+  /// ``run()``.
   ///
   /// - Parameters:
-  ///   - last: the answer to the last write of an object, until the informer has delivered it.
-  ///   - areMany: whether a backlog is being written. Meanwhile, events are read in batches, and up to 0.1 s late.
+  ///   - last: Returns the response to the last write of an object, until the informer has delivered that version.
+  ///   - areMany: Returns whether a backlog is being written. While it is, events are read in batches, up to 0.1 s
+  ///     late.
   package func expectEchoes(
     of last: @escaping @Sendable (NamespacedName) -> R?, areMany: @escaping @Sendable () -> Bool
   ) {
     state.withLock { $0.ownWrites = OwnWrites(last: last, areMany: areMany) }
   }
 
-  /// Queues a key for every change; `nil` queues none.
+  /// Adds a key to `queue` for every change, unless `key` returns `nil`.
   package func enqueue<Key>(
     into queue: WorkQueue<Key>, _ key: @escaping @Sendable (Change<R>) -> Key?
   ) {
@@ -93,16 +97,16 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     }
   }
 
-  /// Whether the store has been filled once since the start.
+  /// Whether the initial list has been loaded into the store.
   package var hasSynced: Bool { synced.isOpen }
 
-  /// Why the server does not let us read the kind (403, 404), `nil` while it does.
+  /// The error (403 or 404) that prevents reading the kind, or `nil` if the kind is readable.
   package var unavailable: KubernetesError? { state.withLock { $0.unavailable } }
 
   /// Returns once the store has been filled; throws `CancellationError`.
   package func waitForSync() async throws { try await synced.wait() }
 
-  /// Lists and watches until graceful shutdown or cancellation. Errors of the API never end it.
+  /// Lists and watches until graceful shutdown or cancellation. API errors are retried and never thrown.
   package func run() async throws {
     let reflector = Reflector(
       client: client, selection: selection, ownWrites: state.withLock { $0.ownWrites },
@@ -145,7 +149,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
         return state.unavailable?.failure != error.failure
       }
       if isNews {
-        // A missing optional kind is no fault.
+        // A missing optional kind is expected.
         logger.log(
           level: isOptional && error.isNotFound ? .info : .warning,
           "cannot read the resource type; retrying periodically", metadata: ["error": "\(error)"])
@@ -163,7 +167,7 @@ package protocol AnyInformer: ServiceLifecycle.Service {
 
 extension Informer: AnyInformer {}
 
-/// An object of any kind with only its metadata. The server sends no other fields.
+/// The metadata of an object of any kind. The server sends no other fields.
 package struct PartialObject: KubernetesResource {
   package static let resource = ResourceKind(
     group: "meta.k8s.io", version: "v1", kind: "PartialObjectMetadata",

@@ -8,7 +8,7 @@ package import Timekeeping
 package enum LeaderElectionError: Error, Sendable, Hashable, CustomStringConvertible {
   /// The lease could not be renewed in time, or another process holds it.
   case lost(lease: NamespacedName)
-  /// This process is not the leader now: nothing may be written.
+  /// This process is not currently the leader and must not write.
   case notLeading(lease: NamespacedName)
   /// The server forbids Leases for this identity. The caller may decide to run without an election.
   case forbidden(lease: NamespacedName, KubernetesError)
@@ -22,12 +22,12 @@ package enum LeaderElectionError: Error, Sendable, Hashable, CustomStringConvert
   }
 }
 
-/// Elects a leader among several processes, which holds a `Lease`.
+/// Elects a leader among several processes by using a `Lease`.
 ///
-/// ``run()`` acquires the lease, renews it, and gives it up on graceful shutdown. When it ends with `LeaderElectionError.lost`,
-/// the caller discards its state and may run another elector. Between renewals leadership is a deadline on the monotonic clock:
-/// pass ``checkDeadline()`` to `APIClient.guardingWrites`, and no write is sent after the deadline, even after a pause of the
-/// process.
+/// ``run()`` acquires the lease, renews it, and releases it on graceful shutdown. If it throws
+/// `LeaderElectionError.lost`, the caller discards its state and may run a new elector. Between renewals, leadership
+/// lasts until a deadline on the monotonic clock. Pass ``checkDeadline()`` to `APIClient.guardingWrites` so that no
+/// write is sent after the deadline, even if the process was paused.
 package final class LeaderElector: ServiceLifecycle.Service {
   package let lease: NamespacedName
   package let identity: String
@@ -44,18 +44,20 @@ package final class LeaderElector: ServiceLifecycle.Service {
     var election: LeaseElection
     /// The record as it was last read or written.
     var record: Lease?
-    /// Whether the server may have stored this process as the holder, even by a request without an answer.
+    /// Whether the server may have recorded this process as the holder, possibly by a request whose response was lost.
     var mayHold = false
     /// Whether this process runs without an election, because the server forbids Leases.
     var isUnelected = false
   }
 
+  /// Creates an elector.
+  ///
   /// - Parameters:
-  ///   - client: a client without guarded writes.
-  ///   - identity: unique among the candidates that run: the name of the Pod.
-  ///   - owner: returns the owner for a lease without one, with which the lease is deleted.
-  ///   - mayRunUnelected: called when the server forbids Leases: `true` makes this process the leader without a lease,
-  ///     as long as it runs; `false` throws `LeaderElectionError.forbidden`.
+  ///   - client: A client without a write guard.
+  ///   - identity: A name that is unique among the running candidates, normally the Pod name.
+  ///   - owner: Returns the owner reference to set on a lease that has none, so that the lease is garbage collected.
+  ///   - mayRunUnelected: Called if the server forbids access to Leases. Return `true` to lead without a lease for the
+  ///     lifetime of the process, or `false` to throw `LeaderElectionError.forbidden`.
   package init(
     client: APIClient, lease: NamespacedName, identity: String,
     timing: LeaseTiming = LeaseTiming(), time: TimeSource = .system, logger: Logger,
@@ -76,20 +78,20 @@ package final class LeaderElector: ServiceLifecycle.Service {
       State(election: LeaseElection(lease: lease, identity: identity, timing: timing)))
   }
 
-  /// Whether this process leads at the given moment of the monotonic clock.
+  /// Returns whether this process is the leader at the given instant of the monotonic clock.
   package func isLeader(at instant: ContinuousClock.Instant) -> Bool {
     state.withLock { $0.isUnelected || $0.election.isLeader(at: instant) }
   }
 
-  /// Whether this process leads now.
+  /// Whether this process is currently the leader.
   package var isLeader: Bool { isLeader(at: time.now) }
 
-  /// Throws unless this process leads now. Call it right before every write.
+  /// Throws unless this process is currently the leader. Call this immediately before every write.
   package func checkDeadline() throws(LeaderElectionError) {
     guard isLeader else { throw .notLeading(lease: lease) }
   }
 
-  /// The last known holder of the lease. Nil without a holder.
+  /// The last known holder of the lease, or `nil` if there is none.
   package var holder: String? {
     let holder = state.withLock { $0.election.holder }
     return holder.isEmpty ? nil : holder
@@ -98,8 +100,9 @@ package final class LeaderElector: ServiceLifecycle.Service {
   /// Returns once this process has become the leader; throws `CancellationError`.
   package func waitForLeadership() async throws { try await leading.wait() }
 
-  /// Runs for election, then leads, until graceful shutdown (the lease is given up) or cancellation.
-  /// Throws `LeaderElectionError`.
+  /// Acquires the lease and keeps renewing it until graceful shutdown or cancellation, then releases it.
+  ///
+  /// - Throws: `LeaderElectionError`.
   package func run() async throws {
     do {
       try await cancelWhenGracefulShutdown {
@@ -135,7 +138,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
       } catch let error as KubernetesError {
         logger.warning("cannot acquire the lease", metadata: ["error": "\(error)"])
       }
-      // The random delay spreads candidates that start together: between one and 2.2 periods.
+      // Wait 1 to 2.2 retry periods. The jitter spreads out candidates that start at the same time.
       try await time.sleep(for: timing.retryPeriod * Double.random(in: 1...2.2))
     }
   }
@@ -160,10 +163,10 @@ package final class LeaderElector: ServiceLifecycle.Service {
     throw LeaderElectionError.lost(lease: lease)
   }
 
-  /// Takes or renews the lease, if possible. Returns whether this process holds it.
+  /// Tries to acquire or renew the lease. Returns whether this process holds it.
   private func attempt() async throws -> Bool {
     do {
-      // A leader knows its record, so one request is enough.
+      // The leader has a cached copy of the record, so a single request is enough.
       if let record = state.withLock({ $0.election.deadline == nil ? nil : $0.record }) {
         return try await write(record)
       }
@@ -211,8 +214,8 @@ package final class LeaderElector: ServiceLifecycle.Service {
     return lease
   }
 
-  /// Releases the lease, so that other candidates need not wait. It runs in a task of its own because the present one
-  /// is cancelled; the time-outs of its requests limit it.
+  /// Releases the lease so that other candidates do not have to wait for it to expire. The work runs in a separate task
+  /// because the current task is canceled; the request timeouts bound its duration.
   private func release() async {
     let mayHold = state.withLock { state in
       state.election.lose()
@@ -220,7 +223,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
     }
     guard mayHold else { return }
     let outcome = await Task {
-      // A running renewal may have succeeded or not, so the record is read again.
+      // An in-flight renewal may or may not have succeeded, so read the record again.
       try await retryOnConflict {
         let current = try await client.get(Lease.self, lease.name, namespace: lease.namespace)
         let wall = time.wall

@@ -1,13 +1,13 @@
 internal import KubernetesAPI
 internal import KubernetesClient
 
-/// The three durations of a lease; each is longer than the next.
+/// The timing parameters of a lease. Each duration must be longer than the next.
 package struct LeaseTiming: Sendable, Hashable {
   /// The time after which another candidate may take a lease that is not renewed.
   package var duration: Duration
   /// The time after which a leader that cannot renew the lease gives up.
   package var renewDeadline: Duration
-  /// The time between two attempts.
+  /// The interval between attempts to acquire or renew the lease.
   package var retryPeriod: Duration
 
   package init(
@@ -19,17 +19,17 @@ package struct LeaseTiming: Sendable, Hashable {
     self.retryPeriod = retryPeriod
   }
 
-  /// The time-out of each request about the lease: 4 s of the usual 10 s. So a write that is sent right before the
-  /// deadline cannot arrive after the end of the lease.
+  /// The timeout of each lease request: 4 s with the default renew deadline of 10 s. This keeps a write that is sent
+  /// just before the deadline from arriving after the lease expires.
   var requestTimeout: Duration { renewDeadline * 2 / 5 }
 }
 
-/// The decisions about a `Lease`, without waiting and without a clock of its own.
+/// The leader election logic for a `Lease`. It never blocks or reads a clock.
 ///
-/// Clocks of different machines are not compared: a candidate remembers when it saw the lease change last, on its own
-/// monotonic clock, and takes the lease over when `leaseDurationSeconds` of the record have passed since then without a
-/// change. A leader counts from the moment at which it sent the renewal, not from the answer, and stops `duration -
-/// renewDeadline` before another candidate may start.
+/// Clocks of different machines are never compared. A candidate records on its own monotonic clock when it last saw the
+/// lease change, and takes over once the record's `leaseDurationSeconds` have passed without another change. A leader
+/// measures from when it sent the renewal, not from the response, and stops leading `duration - renewDeadline` before
+/// another candidate may start.
 struct LeaseElection {
   typealias Instant = ContinuousClock.Instant
 
@@ -50,7 +50,7 @@ struct LeaseElection {
   let identity: String
   let timing: LeaseTiming
   private var observation: Observation?
-  /// The end of this process's leadership.
+  /// The time at which this process stops being the leader.
   private(set) var deadline: Instant?
 
   init(lease: NamespacedName, identity: String, timing: LeaseTiming) {
@@ -61,10 +61,10 @@ struct LeaseElection {
 
   func isLeader(at instant: Instant) -> Bool { deadline.map { instant < $0 } ?? false }
 
-  /// The last known holder of the lease. Empty without a holder.
+  /// The last known holder of the lease, or an empty string if there is none.
   var holder: String { observation?.record.holderIdentity ?? "" }
 
-  /// The next step for the lease as it is now. `current` is nil when there is none.
+  /// Returns the next step for the current lease. `current` is `nil` if the lease does not exist.
   mutating func next(_ current: Lease?, now: Instant, wall: Timestamp) -> Step {
     guard var lease = current else {
       var spec = Lease.Spec()
@@ -102,13 +102,13 @@ struct LeaseElection {
   /// The API accepts whole seconds, at least one.
   private var durationSeconds: Int { max(1, Int(timing.duration.components.seconds)) }
 
-  /// The server stored our record; the request was sent at `sentAt`.
+  /// Records that the server stored the lease from a request that was sent at `sentAt`.
   mutating func written(_ lease: Lease, sentAt: Instant) {
     observation = lease.spec.map { Observation(record: $0, at: sentAt) }
     deadline = sentAt.advanced(by: timing.renewDeadline)
   }
 
-  /// Gives up leadership. Returns the record that releases the lease; `nil` if this process does not lead.
+  /// Gives up leadership. Returns the record that releases the lease, or `nil` if this process is not the holder.
   mutating func release(_ current: Lease, wall: Timestamp) -> Lease? {
     deadline = nil
     guard current.spec?.holderIdentity == identity else { return nil }
@@ -120,6 +120,6 @@ struct LeaseElection {
     return lease
   }
 
-  /// Another process holds the lease, although this one took itself for the leader.
+  /// Records that this process is no longer the leader, for example because another process holds the lease.
   mutating func lose() { deadline = nil }
 }

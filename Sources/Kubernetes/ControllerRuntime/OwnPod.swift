@@ -2,7 +2,7 @@ package import KubernetesAPI
 package import KubernetesClient
 internal import Synchronization
 
-/// The Pod that this process runs in. It owns the status objects of the process, so that they are deleted with it.
+/// The Pod that this process runs in. It owns the process's status objects, so they are garbage collected with it.
 package final class OwnPod: Sendable {
   private let client: APIClient
   private let namespace: String
@@ -14,17 +14,18 @@ package final class OwnPod: Sendable {
     var controller: OwnerReference?
   }
 
-  /// - Parameter name: empty when unknown.
+  /// - Parameter name: The Pod name, or an empty string if it is unknown.
   package init(_ name: String, namespace: String, client: APIClient) {
     self.name = name
     self.namespace = namespace
     self.client = client
   }
 
-  /// Nil when the name is unknown, or the Pod does not exist. It is read once.
+  /// Returns an owner reference to the Pod, or `nil` if its name is unknown or it does not exist. The Pod is cached
+  /// after the first successful read.
   package func reference() async throws -> OwnerReference? { try await read()?.reference }
 
-  /// The controller of the Pod, such as a DaemonSet. Nil also for an unknown Pod.
+  /// Returns the Pod's controller, such as a DaemonSet, or `nil` if it has none or the Pod is unknown.
   package func controller() async throws -> OwnerReference? { try await read()?.controller }
 
   private func read() async throws -> Known? {

@@ -1,16 +1,16 @@
 package import KubernetesAPI
 
-/// The results of writes that an informer has not delivered yet. So a reconcile right after a write compares with the
-/// written object, not with the previous one.
+/// The results of writes that an informer has not delivered yet. They let a reconcile that immediately follows a write
+/// compare against the written object instead of a stale one.
 ///
-/// Each write is noted before it is sent, as the informer may deliver its result, or even a later deletion, before the
-/// answer. The owner of this value calls ``observe(_:_:)`` from the informer's handler.
+/// Register each write before sending it, because the informer may deliver the result, or even a later deletion, before
+/// the response arrives. Call ``observe(_:_:)`` from the informer's handler.
 ///
-/// The owner reads the informer's store while it holds the lock of this value. Otherwise the informer can deliver a write between
-/// the two reads, and both miss it.
+/// Read the informer's store while holding the lock that protects this value. Otherwise the informer can deliver a
+/// write between the two reads, and both miss it.
 package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResource>: Sendable {
   private enum State: Sendable {
-    /// The request is running. `seen` is the newest version that the informer has delivered since, 0 for none.
+    /// The request is in flight. `seen` is the newest version that the informer has delivered since it began, or 0.
     case writing(seen: UInt64)
     case written(Object)
     case deleted(uid: String?)
@@ -22,7 +22,9 @@ package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResourc
 
   package mutating func begin(_ key: Key) { states[key] = .writing(seen: 0) }
 
-  /// - Returns: whether the informer delivered another version during the request.
+  /// Records a successful write.
+  ///
+  /// - Returns: Whether the informer delivered a different version while the request was in flight.
   @discardableResult
   package mutating func finish(_ key: Key, written object: Object) -> Bool {
     guard case .writing(let seen) = states[key] else { return false }
@@ -38,14 +40,16 @@ package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResourc
     states[key] = .deleted(uid: object.metadata.uid)
   }
 
-  /// Notes a created object whose name the server chose, so the write could not be noted before.
+  /// Records the creation of an object with a server-generated name, which could not be registered in advance.
   ///
-  /// - Parameter shown: the informer's object with that name.
+  /// - Parameter shown: The informer's object with that name, if any.
   package mutating func add(_ key: Key, created object: Object, shown: Object?) {
     states[key] = shown == nil ? .written(object) : nil
   }
 
-  /// - Returns: whether the informer delivered a version during the request.
+  /// Records a failed write.
+  ///
+  /// - Returns: Whether the informer delivered a version while the request was in flight.
   @discardableResult
   package mutating func fail(_ key: Key) -> Bool {
     defer { states[key] = nil }
@@ -53,10 +57,10 @@ package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResourc
     return false
   }
 
-  /// Notes a change from the informer; nil for a deleted object.
+  /// Records a change from the informer. `object` is `nil` for a deletion.
   ///
-  /// - Returns: whether the change is new. Our own write is not; for a change during a request, the end of the request returns
-  ///   it.
+  /// - Returns: Whether the change needs handling. This is `false` for the echo of our own write, and for a change that
+  ///   arrives while a request is in flight, which is reported when the request completes.
   @discardableResult
   package mutating func observe(_ key: Key, _ object: Object?) -> Bool {
     let version = object?.metadata.version ?? .max
@@ -83,14 +87,14 @@ package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResourc
     }
   }
 
-  /// The answer to the last write, if it is newer than what the caller has read.
+  /// Returns the response to the last write if it is newer than `shown`.
   package func written(_ key: Key, after shown: ObjectMeta? = nil) -> Object? {
     guard case .written(let object) = states[key], (shown?.version ?? 0) < object.metadata.version
     else { return nil }
     return object
   }
 
-  /// The written objects that the informer has not delivered yet, in no order.
+  /// The written objects that the informer has not delivered yet, in no particular order.
   package var written: [Object] {
     states.values.compactMap { state in
       guard case .written(let object) = state else { return nil }
@@ -98,13 +102,14 @@ package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResourc
     }
   }
 
-  /// Forgets writes to objects that are gone.
+  /// Discards the pending writes of objects that no longer exist.
   package mutating func removeAll(where isGone: (Key) -> Bool) {
     states = states.filter { !isGone($0.key) }
   }
 }
 
 extension ObjectMeta {
-  /// Resource versions of one kind are decimal numbers that grow. Anything else counts as the newest.
+  /// The resource version as a number. Versions of one kind are increasing decimal numbers; any other value is treated
+  /// as the newest.
   var version: UInt64 { resourceVersion.flatMap { UInt64($0) } ?? .max - 1 }
 }

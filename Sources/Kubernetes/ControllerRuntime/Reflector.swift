@@ -4,8 +4,8 @@ internal import KubernetesClient
 internal import Logging
 internal import Timekeeping
 
-/// Drives a `WatchStateMachine`: performs its requests, decodes the answers, writes the store and calls handlers.
-/// Everything happens on this actor, so handlers see changes in order.
+/// Drives a `WatchStateMachine`: sends its requests, decodes the responses, updates the store and calls handlers. All
+/// of this runs on one actor, so handlers see changes in order.
 actor Reflector<R: KubernetesResource> {
   typealias Action = WatchStateMachine<R>.Action
 
@@ -16,12 +16,12 @@ actor Reflector<R: KubernetesResource> {
     var fieldSelector: String?
   }
 
-  /// The reports to the informer.
+  /// A notification to the informer.
   enum Report: Sendable {
     case changed(Change<R>)
     /// The store holds a complete list.
     case listed
-    /// The server does not know the kind, or forbids reading it.
+    /// The server does not serve the kind or forbids reading it.
     case unavailable(KubernetesError)
   }
 
@@ -55,7 +55,7 @@ actor Reflector<R: KubernetesResource> {
     self.report = report
   }
 
-  /// Lists and watches until the task is cancelled, and throws `CancellationError` then.
+  /// Lists and watches until the task is canceled, then throws `CancellationError`.
   func run() async throws {
     var operation = perform(step(.start))
     while true {
@@ -85,7 +85,7 @@ actor Reflector<R: KubernetesResource> {
     machine.step(event, now: time.now, using: &generator)
   }
 
-  /// Performs the immediate actions and returns the next operation; `nil` when the present watch continues.
+  /// Performs the immediate actions and returns the next operation, or `nil` if the current watch continues.
   @discardableResult
   private func perform(_ actions: [Action]) -> Action? {
     var operation: Action?
@@ -129,7 +129,7 @@ actor Reflector<R: KubernetesResource> {
     }
   }
 
-  /// Reads a watch until the machine asks for another operation, or for `silence` at most.
+  /// Reads a watch until the state machine requests another operation or `silence` has elapsed.
   private func watch(_ options: WatchOptions, silence: Duration) async throws -> Action? {
     let operation = try await withThrowingTaskGroup(of: Action?.self) { group in
       group.addTask { try await self.read(options) }
@@ -139,7 +139,7 @@ actor Reflector<R: KubernetesResource> {
       }
       var operation = try await group.next() ?? nil
       group.cancelAll()
-      // The watch and the alarm may end at the same moment: then the result of the watch counts.
+      // If the watch and the timer finish at the same time, the result of the watch takes precedence.
       while let result = await group.nextResult() {
         if case .success(let action?) = result { operation = action }
       }
@@ -159,8 +159,8 @@ actor Reflector<R: KubernetesResource> {
       let stream = try await client.watch(
         selection.kind, namespace: selection.namespace, options: options)
       perform(step(.watchOpened))
-      // Long lists are decoded beside each other. Objects that our writes will replace stay on the thread of requests, as malloc
-      // reuses freed memory only within a thread's arena.
+      // Long lists of different kinds are decoded in parallel. Objects that our own writes will replace are decoded on
+      // the request thread instead, because malloc reuses freed memory only within a thread's arena.
       let executor: any TaskExecutor =
         ownWrites == nil ? globalConcurrentExecutor : RequestThread.shared
       let (operation, rest) = try await withTaskExecutorPreference(executor) {
@@ -210,7 +210,7 @@ actor Reflector<R: KubernetesResource> {
       guard ObjectMeta(resourceVersion: version).version < written.metadata.version else {
         return decode(object)
       }
-      // The event of our own write follows.
+      // Skip this version: the event for our own, newer write will follow.
       return .bookmark(version: version, isEndOfInitialEvents: false)
     case .deleted(let object):
       let (key, version) = object.identity
@@ -240,7 +240,7 @@ actor Reflector<R: KubernetesResource> {
     if error.isNotFound || error.isForbidden { report(.unavailable(error)) }
     var metadata: Logger.Metadata = ["error": "\(error.plainText)"]
     metadata["retryIn"] = retry.map { "\($0)" }
-    // Errors with an immediate retry are normal for a watch.
+    // Errors that are retried immediately are routine for a watch.
     let level: Logger.Level =
       retry == nil || error.isNotFound || error.isForbidden ? .debug : .warning
     logger.log(level: level, "watch failed", metadata: metadata)

@@ -2,10 +2,10 @@ package import Logging
 package import ServiceLifecycle
 
 extension ServiceGroup {
-  /// A group that names its services for their types in log lines. The library would print each one with all its
-  /// properties, which takes a third of the time until a process sends its first request.
+  /// Creates a group that identifies its services by type name in log messages. By default the library prints each
+  /// service with all its properties, which takes a third of the time from process start to the first request.
   ///
-  /// - Parameter grace: the time for a graceful shutdown, after which the services are cancelled; nil for no limit.
+  /// - Parameter grace: How long a graceful shutdown may take before the services are canceled, or `nil` for no limit.
   package init(parts: [any Service], grace: Duration? = nil, logger: Logger) {
     var configuration = ServiceGroupConfiguration(
       services: parts.map { .init(service: $0, serviceName: "\(type(of: $0))") },

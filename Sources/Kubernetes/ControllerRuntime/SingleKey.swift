@@ -1,4 +1,4 @@
-/// The key of a controller that has one thing to reconcile.
+/// The queue key of a controller that reconciles a single target.
 package struct SingleKey: Hashable, Sendable, CustomStringConvertible {
   package let description: String
 

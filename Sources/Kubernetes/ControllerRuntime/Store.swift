@@ -1,7 +1,7 @@
 package import KubernetesAPI
 internal import Synchronization
 
-/// An index of objects by the keys that `keys` reads from each of them.
+/// A secondary index that looks up objects by the values that `keys` extracts from them.
 package struct StoreIndex<R: KubernetesResource>: Sendable {
   package var name: String
   package var keys: @Sendable (R) -> [String]
@@ -23,7 +23,7 @@ package final class Store<R: KubernetesResource>: Sendable {
 
   package subscript(key: NamespacedName) -> R? { contents.withLock { $0.objects[key] } }
 
-  /// All objects at one moment. It is cheap, but the next write has to copy if it is kept.
+  /// A snapshot of all objects. Taking it is cheap, but retaining it forces the next write to copy the dictionary.
   package var snapshot: [NamespacedName: R] { contents.withLock { $0.objects } }
 
   /// All objects, in no particular order.
@@ -35,7 +35,7 @@ package final class Store<R: KubernetesResource>: Sendable {
     snapshot.values.filter { $0.metadata.namespace == namespace }
   }
 
-  /// The objects whose index function gave `key`. An index that was not declared finds nothing.
+  /// Returns the objects for which the named index produced `key`. An undeclared index matches nothing.
   package func values(index: String, key: String) -> [R] {
     contents.withLock { contents in
       (contents.keys(index: index, key: key)).compactMap { contents.objects[$0] }
@@ -51,12 +51,12 @@ package final class Store<R: KubernetesResource>: Sendable {
   }
 }
 
-/// One difference between two states of a store. Not both sides are `nil`.
+/// A change to one object in a store. At least one of `old` and `new` is non-`nil`.
 package struct Change<R: KubernetesResource>: Sendable, Hashable {
   package var key: NamespacedName
-  /// `nil` when the object is new.
+  /// The previous object, or `nil` if the object was added.
   package var old: R?
-  /// `nil` when the object is gone.
+  /// The current object, or `nil` if the object was deleted.
   package var new: R?
 
   package init(key: NamespacedName, old: R?, new: R?) {
@@ -65,8 +65,8 @@ package struct Change<R: KubernetesResource>: Sendable, Hashable {
     self.new = new
   }
 
-  /// Whether the specification changed: false for updates that leave `generation` as it was, such
-  /// as status writes. Kinds without a generation always count as changed.
+  /// Whether the spec changed. This is `false` for updates that do not change `generation`, such as status writes, and
+  /// always `true` for kinds without a generation.
   package var isGenerationChange: Bool {
     guard let old, let new, let generation = new.metadata.generation else { return true }
     return old.metadata.generation != generation || old.metadata.uid != new.metadata.uid

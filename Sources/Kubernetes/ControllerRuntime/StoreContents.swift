@@ -11,7 +11,7 @@ struct StoreContents<R: KubernetesResource> {
 
   func keys(index: String, key: String) -> Set<NamespacedName> { indexed[index]?[key] ?? [] }
 
-  /// `nil` when the store already holds exactly this object.
+  /// Inserts or replaces an object. Returns `nil` if the store already holds an identical object.
   mutating func upsert(_ object: R) -> Change<R>? {
     let key = object.namespacedName
     let old = objects.updateValue(object, forKey: key)

@@ -1,10 +1,10 @@
 internal import KubernetesAPI
 
-/// One event of a watch, decoded as far as the machine needs it.
+/// A watch event, decoded as far as the state machine needs.
 enum WatchDelivery<R: KubernetesResource>: Sendable, Equatable {
   case upsert(R, version: String)
   case remove(NamespacedName, version: String)
-  /// An object that does not decode as its Swift type. The store keeps its last readable version.
+  /// An object that cannot be decoded as its Swift type. The store keeps its last readable version.
   case unreadable(NamespacedName, version: String)
   case bookmark(version: String, isEndOfInitialEvents: Bool)
   case error(APIStatus)
@@ -14,6 +14,6 @@ enum WatchDelivery<R: KubernetesResource>: Sendable, Equatable {
 struct WatchSnapshot<R: KubernetesResource>: Sendable, Equatable {
   var version = ""
   var objects: [NamespacedName: R] = [:]
-  /// Objects that exist and do not decode.
+  /// The objects that exist but cannot be decoded.
   var unreadable: Set<NamespacedName> = []
 }

@@ -2,8 +2,8 @@ internal import KubernetesAPI
 internal import KubernetesClient
 internal import Timekeeping
 
-/// Keeps a copy of a collection up to date: it lists, watches from the version of the list, and handles every way in
-/// which a watch can fail.
+/// Keeps a copy of a collection up to date by listing it, watching from the list's version, and recovering from every
+/// kind of watch failure.
 ///
 /// ```
 ///            ┌────────────── listed ──────────────┐
@@ -13,46 +13,47 @@ internal import Timekeeping
 ///         waitingToList          waitingToWatch ◀── (version kept)
 /// ```
 ///
-/// Where the server has streaming lists (Kubernetes 1.27 and newer), `streaming` takes the place of `listing`: one
-/// watch brings first all objects and then their changes. When a server refuses it, all later ones are lists; when it
-/// fails, only the next one is a list: an API server whose etcd is too old offers streaming lists and answers each with
-/// an error.
+/// If the server supports streaming lists (Kubernetes 1.27 and later), `streaming` replaces `listing`: a single watch
+/// delivers all existing objects and then their changes. If the server rejects a streaming list, regular lists are used
+/// from then on. If a streaming list fails, only the next attempt is a regular list. This covers an API server whose
+/// etcd is too old, which accepts streaming lists and then fails each of them.
 ///
-/// | What happens | What follows |
+/// | Condition | Response |
 /// |---|---|
-/// | 410, or a version that the server has not reached | a fresh list; the last copy stays until it is there |
-/// | 401 | credentials are renewed and the request repeated, at once the first time |
-/// | 409, 429 | again after `Retry-After`, or after the back-off |
-/// | 429 while the server's cache of the kind fills | again within milliseconds, and quietly, for a second |
-/// | 5xx, timeout, broken connection, garbage | again after the back-off, from the last version |
-/// | the server ended the watch | at once again from the last version |
-/// | silence beyond the server's timeout | the same, on a new connection |
+/// | 410, or a version that the server has not reached | Relist, keeping the old copy until the list is complete |
+/// | 401 | Renew the credentials and retry, immediately the first time |
+/// | 409, 429 | Retry after `Retry-After` or the backoff |
+/// | 429 while the server's watch cache initializes | Retry within milliseconds, without warnings, for about a second |
+/// | 5xx, timeout, broken connection, malformed data | Resume from the last version after the backoff |
+/// | The server closed the watch | Resume from the last version immediately |
+/// | The watch outlasts the server's timeout | Resume immediately on a new connection |
 ///
-/// A complete list replaces the copy in one step; the copy is never empty meanwhile. Events go in, actions come out;
-/// the machine neither waits nor reads a clock.
+/// A complete list replaces the copy atomically, so the copy is never temporarily empty. The state machine maps events
+/// to actions and never blocks or reads a clock.
 struct WatchStateMachine<R: KubernetesResource> {
   typealias Instant = ContinuousClock.Instant
 
-  /// The input from the shell.
+  /// An input from the driver, `Reflector`.
   enum Event: Sendable {
     case start
     case listed(WatchSnapshot<R>)
-    /// A list or a watch failed, before or after it had begun.
+    /// A list or watch failed, either when opening or midstream.
     case failed(KubernetesError)
     case watchOpened
     case received(WatchDelivery<R>)
     /// The server closed the watch.
     case watchEnded
-    /// The watch went on for longer than the requested time-out.
+    /// The watch stayed open for longer than the requested timeout.
     case watchSilent
-    /// The time of the last `wait` has passed.
+    /// The delay of the last `wait` action has elapsed.
     case waited
   }
 
-  /// The output to the shell, in order. The last action of a step is the next operation, unless an open watch continues.
+  /// An instruction to the driver. Actions are performed in order, and the last action of a step is the next operation,
+  /// unless an open watch continues.
   enum Action: Sendable, Equatable {
     case list
-    /// Opens a watch and reports silence after `silence`.
+    /// Open a watch, and report `watchSilent` if it is still open after `silence`.
     case watch(WatchOptions, silence: Duration)
     case wait(Duration)
     case renewCredentials
@@ -60,7 +61,7 @@ struct WatchStateMachine<R: KubernetesResource> {
     case replace(WatchSnapshot<R>)
     case upsert(R)
     case remove(NamespacedName)
-    /// For the log. `retry` is the delay before the next attempt; `nil` means almost none.
+    /// Log an error. `retry` is the delay before the next attempt, or `nil` if the retry is almost immediate.
     case report(KubernetesError, retry: Duration?)
   }
 
@@ -80,32 +81,31 @@ struct WatchStateMachine<R: KubernetesResource> {
     var hasReceived = false
   }
 
-  /// A watch that ends sooner than this, without an event, counts as failed: the server accepts
-  /// watches and closes them.
+  /// A watch that closes sooner than this without an event is treated as failed. This avoids a busy loop when the
+  /// server accepts watches and immediately closes them.
   static var shortestWatch: Duration { .seconds(1) }
-  /// The time that a server may take beyond the requested timeout.
+  /// How long the server may exceed the requested timeout.
   static var silenceMargin: Duration { .seconds(15) }
-  /// The longest `Retry-After` that is respected.
+  /// The longest `Retry-After` that is honored.
   static var longestRetryAfter: Duration { .seconds(300) }
 
-  /// The delay before the next request while a server fills its watch cache, for example after the creation of a CRD. The
-  /// server asks for a delay of one second, but needs only milliseconds.
+  /// The backoff while the server initializes its watch cache, for example after a CRD is created. The server requests
+  /// a delay of one second but needs only milliseconds.
   private static var fillingCache: Backoff {
     Backoff(initial: .milliseconds(20), cap: .milliseconds(640), jitter: 0)
   }
-  /// The number of such attempts. After them, `Retry-After` counts.
+  /// The number of attempts that use `fillingCache`. Later attempts honor `Retry-After`.
   private static var fillingCacheAttempts: Int { 6 }
 
   private let backoff: Backoff
   private var streamsLists: Bool
-  /// The last streaming list failed.
+  /// Whether the next attempt uses a regular list because the last streaming list failed.
   private var listsNext = false
   private var state = State.idle
-  /// The objects of a streaming list that is not complete. They are not in the state's payload, so that the array grows
-  /// in place.
+  /// The objects of an incomplete streaming list. They are stored outside `state` so that they can be mutated in place.
   private var collected = WatchSnapshot<R>()
   private var failures = 0
-  /// 401 answers in a row.
+  /// The number of consecutive 401 responses.
   private var refusals = 0
 
   init(
@@ -116,7 +116,7 @@ struct WatchStateMachine<R: KubernetesResource> {
     self.backoff = backoff
   }
 
-  /// Whether the present watch has not brought all existing objects yet.
+  /// Whether the current watch is still delivering the existing objects.
   var isStreamingList: Bool { if case .streaming = state { true } else { false } }
 
   mutating func step(
@@ -180,7 +180,8 @@ struct WatchStateMachine<R: KubernetesResource> {
     return watchAction(version: version, &generator)
   }
 
-  /// The time-out is random, between four and six minutes, so that many clients do not reconnect at the same time.
+  /// Returns a watch action with a random timeout of four to six minutes, so that clients do not all reconnect at the
+  /// same time.
   private func watchAction(
     version: String?, _ generator: inout some RandomNumberGenerator
   ) -> Action {
@@ -223,7 +224,7 @@ struct WatchStateMachine<R: KubernetesResource> {
   ) -> [Action] {
     switch error.failure {
     case .badRequest, .invalid:
-      // The feature is off, or the server is older than it.
+      // Streaming lists are disabled, or the server predates them.
       streamsLists = false
       return [startOver(&generator)]
     case .serverError, .timeout, .malformedResponse:
@@ -280,8 +281,8 @@ struct WatchStateMachine<R: KubernetesResource> {
     return failed(error, version: watching.version, &generator)
   }
 
-  /// Decides the next step after an error. `version` is the version from which to resume, `nil` without a complete
-  /// list.
+  /// Chooses the next actions after an error. `version` is the version to resume from, or `nil` if there is no complete
+  /// list yet.
   private mutating func failed(
     _ error: KubernetesError, version: String?, _ generator: inout some RandomNumberGenerator
   ) -> [Action] {
@@ -324,8 +325,8 @@ struct WatchStateMachine<R: KubernetesResource> {
 }
 
 extension KubernetesError {
-  /// The server has not reached the requested version, as after a restore from a backup. Until it catches up, the store
-  /// would keep outdated objects.
+  /// Whether the server has not reached the requested version, for example after a restore from backup. Without a
+  /// relist, the store would hold stale objects until the server catches up.
   var isVersionTooLarge: Bool {
     status?.details?.causes?.contains { $0.reason == "ResourceVersionTooLarge" } ?? false
   }

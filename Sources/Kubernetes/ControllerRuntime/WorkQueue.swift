@@ -1,9 +1,10 @@
 internal import Synchronization
 package import Timekeeping
 
-/// A queue of keys that need work. Adding never waits and never fails; a key that is queued or being
-/// processed is not queued twice (see `WorkQueueCore` for the rules). Delayed keys move while
-/// ``run()`` runs, which its controller does.
+/// A queue of keys that need to be reconciled.
+///
+/// Adding never blocks or fails. A key that is queued or being processed is not queued twice (see `WorkQueueCore` for
+/// the rules). Delayed keys require ``run()``, which the queue's controller calls.
 package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
   private struct State {
     var core: WorkQueueCore<Key>
@@ -19,9 +20,11 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
   private let state: Mutex<State>
   private let time: TimeSource
 
+  /// Creates an empty queue.
+  ///
   /// - Parameters:
-  ///   - baseDelay: the delay after the first failure of a key; each further failure doubles it.
-  ///   - maximumDelay: the longest delay.
+  ///   - baseDelay: The delay after a key's first failure. Each further failure doubles it.
+  ///   - maximumDelay: The upper limit of the delay.
   package init(
     baseDelay: Duration = .milliseconds(5), maximumDelay: Duration = .seconds(120),
     time: TimeSource = .system
@@ -30,20 +33,19 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
     state = Mutex(State(core: WorkQueueCore(baseDelay: baseDelay, maximumDelay: maximumDelay)))
   }
 
-  /// Keys of higher priority leave first; equal ones in order of arrival.
+  /// Adds a key. Keys are dequeued highest priority first, and in FIFO order within a priority.
   package func add(_ key: Key, priority: Int = 0) {
     change { $0.add(key, priority: priority) }
   }
 
-  /// Adds the key once `delay` has passed. An earlier scheduled time stays.
+  /// Adds the key once `delay` has passed. If the key is already scheduled for an earlier time, that time is kept.
   package func add(_ key: Key, after delay: Duration, priority: Int = 0) {
     if delay <= .zero { return add(key, priority: priority) }
     let due = time.now.advanced(by: delay)
     change { $0.add(key, due: due, priority: priority) }
   }
 
-  /// Adds the key after its own back-off, which doubles with each call until ``forget(_:)``.
-  /// Returns the delay.
+  /// Adds the key after its backoff delay, which doubles with each call until ``forget(_:)``. Returns the delay.
   @discardableResult
   package func addRateLimited(_ key: Key) -> Duration {
     let now = time.now
@@ -55,7 +57,7 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
     return delay
   }
 
-  /// Resets the back-off of a key after a success.
+  /// Resets the backoff of a key after a success.
   package func forget(_ key: Key) { state.withLock { $0.core.forget(key) } }
 
   /// The number of failures of the key since it was last forgotten.
@@ -63,7 +65,7 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
     state.withLock { $0.core.failureCount(key) }
   }
 
-  /// Keys that wait to be processed, without delayed ones.
+  /// The number of keys waiting to be processed, excluding delayed keys.
   package var count: Int { state.withLock { $0.core.queuedCount } }
 
   /// Whether nothing is queued, delayed or being processed.
@@ -75,8 +77,8 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
 
   package var isShutDown: Bool { state.withLock { $0.isShutDown } }
 
-  /// Waits for the next key; `nil` once the queue is shut down or the task is cancelled. Every key
-  /// must be given back with ``done(_:)``.
+  /// Waits for the next key. Returns `nil` once the queue is shut down or the task is canceled. Call ``done(_:)`` for
+  /// every returned key.
   package func next() async -> Key? {
     if !Task.isCancelled, let key = state.withLock({ $0.isShutDown ? nil : $0.core.next() }) {
       return key
@@ -103,10 +105,10 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
     }
   }
 
-  /// Ends the work on a key, successful or not. A key that was added meanwhile is queued again.
+  /// Marks a key as processed, whether or not it succeeded. If the key was added in the meantime, it is requeued.
   package func done(_ key: Key) { change { $0.done(key) } }
 
-  /// Ends all waiting; queued keys stay where they are.
+  /// Wakes all waiting workers with `nil`. Queued keys are not removed.
   package func shutDown() {
     let waiters = state.withLock { state in
       state.isShutDown = true
@@ -116,10 +118,10 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
     for waiter in waiters { waiter.continuation.resume(returning: nil) }
   }
 
-  /// Queues delayed keys when their time comes, until the task is cancelled.
+  /// Queues delayed keys as they become due, until the task is canceled.
   package func run() async {
     while !Task.isCancelled {
-      // Each round needs a new stream, as a cancelled wait finishes the stream.
+      // Each iteration needs a new stream, because canceling a wait finishes the stream.
       let (wakes, alarm) = AsyncStream.makeStream(
         of: Void.self, bufferingPolicy: .bufferingNewest(1))
       let due = state.withLock { state in

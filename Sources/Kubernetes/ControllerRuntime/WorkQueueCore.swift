@@ -1,7 +1,8 @@
 internal import DequeModule
 internal import HeapModule
 
-/// A delayed addition. It has a number in place of the key, as a heap of a generic type is many times slower.
+/// A delayed addition. It stores a sequence number instead of the key, because a heap of a generic type is many times
+/// slower.
 private struct Delayed: Comparable {
   var due: ContinuousClock.Instant
   var order: UInt64
@@ -11,14 +12,13 @@ private struct Delayed: Comparable {
   }
 }
 
-/// The rules of a work queue, without waiting and without a clock of its own:
+/// The logic of a work queue. It never blocks or reads a clock.
 ///
-/// - a key is queued at most once, however often it is added;
-/// - a key that is being processed is not handed out again: added meanwhile, it is queued when its
-///   processing is done;
-/// - of two delayed additions of a key the earlier one counts;
-/// - keys leave by priority, then in the order in which they became ready;
-/// - failures of a key double its delay until it is forgotten.
+/// - A key is queued at most once, no matter how often it is added.
+/// - A key that is added while it is being processed is queued when processing finishes.
+/// - If a key is added twice with a delay, the earlier time wins.
+/// - Keys are dequeued by priority, then in the order in which they became ready.
+/// - Each failure doubles a key's delay, until the key is forgotten.
 struct WorkQueueCore<Key: Hashable & Sendable> {
   typealias Instant = ContinuousClock.Instant
 
@@ -31,17 +31,17 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
   private enum Phase {
     case queued(order: UInt64, priority: Int)
     case processing
-    /// Changed while it was processed: to be queued again.
+    /// The key was added during processing and must be requeued.
     case processingAgain(priority: Int)
   }
 
-  /// The number of keys for which an empty queue keeps room.
+  /// The largest capacity, in keys, that an empty queue retains.
   private static var keptCapacity: Int { 256 }
 
   let baseDelay: Duration
   let maximumDelay: Duration
   private var phases: [Key: Phase] = [:]
-  /// The highest priority first.
+  /// The ready keys, highest priority first.
   private var ready: [Ready] = []
   private var delayed = Heap<Delayed>()
   /// The valid delayed addition of each key; other heap entries are outdated.
@@ -94,7 +94,7 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
     delayed.insert(entry)
   }
 
-  /// The delay after the next failure of the key: 1, 2, 4… times the base, up to the maximum.
+  /// Records a failure and returns the key's delay: 1, 2, 4… times the base delay, up to the maximum.
   mutating func nextDelay(_ key: Key) -> Duration {
     let count = failures[key, default: 0]
     failures[key] = count + 1
@@ -105,7 +105,7 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
   func failureCount(_ key: Key) -> Int { failures[key, default: 0] }
 
   mutating func forget(_ key: Key) {
-    // Mostly there are no failures.
+    // Skip hashing the key in the common case of no failures.
     if !failures.isEmpty { failures[key] = nil }
   }
 
@@ -124,7 +124,7 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
     return nil
   }
 
-  /// Hands out the next key; it counts as processing until ``done(_:)``.
+  /// Dequeues the next key and marks it as being processed until ``done(_:)`` is called.
   mutating func next() -> Key? {
     while let index = ready.firstIndex(where: { !$0.keys.isEmpty }) {
       let candidate = ready[index].keys.removeFirst()
@@ -144,7 +144,7 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
     case .processingAgain(let priority): enqueue(key, priority: priority)
     case .queued, nil: assertionFailure("done(_:) was called for a key that is not being processed")
     }
-    // Thousands of keys come once at a start, and their room is megabytes.
+    // Release the storage for the thousands of keys that arrive at startup, which can take megabytes.
     if phases.isEmpty, phases.capacity > Self.keptCapacity { (phases, ready) = ([:], []) }
     if dueTimes.isEmpty, dueTimes.capacity > Self.keptCapacity {
       (delayed, dueTimes, delayedKeys) = (Heap(), [:], [:])
