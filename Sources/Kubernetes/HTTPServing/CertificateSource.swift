@@ -8,16 +8,16 @@ import Synchronization
 
 /// The origin of a server's certificate.
 package enum CertificateSource: Sendable {
-  /// A certificate and key that exist only here.
+  /// An in-memory certificate and key.
   case fixed(ServingCertificate)
   /// A directory with `tls.crt` and `tls.key`, such as a mounted Secret.
   case directory(String)
-  /// Two files.
+  /// The paths of a certificate file and a key file.
   case files(certificate: String, key: String)
-  /// The present result of a function.
+  /// A closure that returns the current certificate.
   case changing(@Sendable () throws -> ServingCertificate)
 
-  /// Reads the present certificate. Blocks on files.
+  /// Loads the current certificate. This may block on file I/O.
   package func load() throws(CertificateError) -> ServingCertificate {
     switch self {
     case .fixed(let certificate): return certificate
@@ -49,9 +49,9 @@ extension CertificateSource {
   }
 }
 
-/// A place without a usable pair of certificate and key.
+/// A failure to load a usable certificate and key.
 package struct CertificateError: Error, CustomStringConvertible {
-  /// A directory, or the file with the certificate.
+  /// The directory, or the path of the certificate file.
   package var place: String
   package var cause: any Error
 
@@ -60,9 +60,9 @@ package struct CertificateError: Error, CustomStringConvertible {
   }
 }
 
-/// A certificate with its intermediate ones, and its key.
+/// A certificate chain and its private key.
 package struct ServingCertificate: Sendable {
-  /// The leaf first.
+  /// The certificates, leaf first.
   package var chain: [NIOSSLCertificate]
   package var key: NIOSSLPrivateKey
 
@@ -71,9 +71,9 @@ package struct ServingCertificate: Sendable {
     self.key = key
   }
 
-  /// A self-signed certificate for `names`: scrapers skip verification, as with upstream.
+  /// Creates a self-signed certificate for `names`. Scrapers are expected to skip verification, as with upstream.
   ///
-  /// - Parameter seconds: the present time since 1970.
+  /// - Parameter seconds: The current Unix time.
   package static func selfSigned(names: [String], at seconds: Int64) throws -> ServingCertificate {
     let (certificate, key) = try selfSignedPEM(names: names, at: seconds)
     return ServingCertificate(
@@ -85,7 +85,7 @@ package struct ServingCertificate: Sendable {
     names: [String], at seconds: Int64
   ) throws -> (certificate: String, key: String) {
     let key = try PrivateKey.p256()
-    // It is an authority, so that a scraper can trust exactly this certificate.
+    // Make it a CA certificate so that a scraper can use it as its trust root.
     let certificate = try CertificateTemplate(
       .authority, CertificateSubject(commonName: names.first ?? "metallb"), dnsNames: names,
       validity: seconds - 3600..<seconds + 365 * 86_400
@@ -94,7 +94,8 @@ package struct ServingCertificate: Sendable {
   }
 }
 
-/// The certificate that was read last. It stays in use while the source fails, as during the replacement of files.
+/// The most recently loaded certificate. It stays in use while loading fails, for example while files are being
+/// replaced.
 final class LatestCertificate: Sendable {
   private let source: CertificateSource
   private let logger: Logger
@@ -109,7 +110,7 @@ final class LatestCertificate: Sendable {
   /// The last certificate that was read.
   var certificate: ServingCertificate { latest.withLock { $0 } }
 
-  /// Reads the source again. Blocks on files.
+  /// Reloads the certificate and returns it, or returns the previous one on failure. This may block on file I/O.
   func refresh() -> ServingCertificate {
     do {
       let current = try source.load()
@@ -123,7 +124,7 @@ final class LatestCertificate: Sendable {
   }
 }
 
-/// The configuration of a server that asks its source for the certificate at each handshake.
+/// Returns a server configuration that reloads the certificate from `source` for each handshake.
 package func tlsConfiguration(
   source: CertificateSource, limits: TLSLimits, logger: Logger
 ) throws(CertificateError) -> TLSConfiguration {

@@ -3,11 +3,11 @@ import Glibc
 package import Logging
 package import NIOCore
 
-/// Limits the connections of a listening socket to ``ConnectionLimits``, so that a host that opens many takes no descriptors
-/// from the rest of the process. The speaker needs them for its packets, and without any, Swift's thread pool ends the
-/// process, as it reads the state of its threads from files.
+/// Enforces ``ConnectionLimits`` on a listening socket, so that a host that opens many connections cannot exhaust the
+/// process's file descriptors. The speaker needs descriptors for its packet sockets, and Swift's thread pool, which
+/// reads its threads' state from files, aborts the process if none are left.
 ///
-/// It also catches the errors of single connections, which the server would take for the end of its socket.
+/// It also catches per-connection errors, which the server would otherwise treat as a failure of the listening socket.
 package final class ConnectionGate: ChannelDuplexHandler {
   package typealias InboundIn = any Channel
   package typealias InboundOut = any Channel
@@ -17,7 +17,7 @@ package final class ConnectionGate: ChannelDuplexHandler {
   private var table: ConnectionTable
   /// All connections, including those that are being closed.
   private var channels: [UInt64: any Channel] = [:]
-  /// The number of open connections at which the next one waits until another is closed.
+  /// The number of open connections at which accepting pauses until a connection closes.
   private let most: Int
   private let logger: Logger
   private var isFull = false
@@ -36,14 +36,14 @@ package final class ConnectionGate: ChannelDuplexHandler {
     return Int(clamping: limit.rlim_cur)
   }
 
-  /// Installs a gate before all other handlers of a listening socket, and one for errors behind them.
+  /// Installs the gate as the first handler of a listening socket, and an error handler after the accept handler.
   package static func install(
     on channel: any Channel, _ limits: ConnectionLimits, logger: Logger
   ) async {
     let installed = channel.eventLoop.submit {
       let pipeline = channel.pipeline.syncOperations
       try pipeline.addHandler(ConnectionGate(limits, logger: logger), position: .first)
-      // SwiftNIO's name of the handler that sets up connections.
+      // This is SwiftNIO's name for the handler that sets up accepted connections.
       let setup = try pipeline.context(name: "AcceptHandler")
       try pipeline.addHandler(ConnectionErrors(logger: logger), position: .after(setup.handler))
     }
@@ -107,7 +107,8 @@ private final class ConnectionErrors: ChannelInboundHandler {
 }
 
 extension SocketAddress {
-  /// The address without the port. An IPv4-mapped address is the same client.
+  /// The IP address without the port. An IPv4-mapped address is converted to IPv4 so that it identifies the same
+  /// client.
   fileprivate var client: String {
     let text = ipAddress ?? ""
     let mapped = "::ffff:"

@@ -1,7 +1,8 @@
-/// The open connections of a server, by client.
+/// The open connections of a server, grouped by client.
 ///
-/// Every new connection is accepted, as it may be that of the kubelet or the API server. When there are too many, the oldest
-/// one is closed: that of the same client if it has too many, else that of the client with the most.
+/// Every new connection is accepted, because it may come from the kubelet or the API server. If the client exceeds its
+/// limit, its oldest connection is closed. If the total limit is exceeded, the oldest connection of the client with the
+/// most connections is closed.
 struct ConnectionTable: Sendable {
   /// The network address of a client.
   typealias Client = String
@@ -14,7 +15,7 @@ struct ConnectionTable: Sendable {
 
   init(_ limits: ConnectionLimits) { self.limits = limits }
 
-  /// Adds a connection. Returns its number, and that of a removed one to close.
+  /// Adds a connection. Returns its number and, if a connection was evicted, the number of the connection to close.
   mutating func add(from client: Client) -> (number: UInt64, surplus: UInt64?) {
     lastNumber += 1
     connections[client, default: []].append(lastNumber)
@@ -46,9 +47,9 @@ struct ConnectionTable: Sendable {
 /// The limits for the connections of a server.
 package struct ConnectionLimits: Sendable, Hashable {
   package var total: Int
-  /// The number of connections of one network address.
+  /// The maximum number of connections from one IP address.
   package var perClient: Int
-  /// The time for which a connection may be idle, and the time-out for sending a request's head or reading an answer.
+  /// The idle timeout. It also limits how long a client may take to send a request head or read a response.
   package var idleTime: Duration
 
   package init(total: Int, perClient: Int, idleTime: Duration) {
@@ -57,7 +58,7 @@ package struct ConnectionLimits: Sendable, Hashable {
     self.idleTime = idleTime
   }
 
-  /// The limits for a process with this number of descriptors, most of which are for other work.
+  /// Returns these limits scaled to a file descriptor limit, leaving most descriptors for other work.
   func fitting(descriptors: Int) -> ConnectionLimits {
     var limits = self
     limits.total = max(4, min(total, descriptors / 4))
@@ -65,6 +66,6 @@ package struct ConnectionLimits: Sendable, Hashable {
     return limits
   }
 
-  /// For metrics and probes. Prometheus reconnects when its connection was idle for too long.
+  /// The limits for metrics and health endpoints. Prometheus reconnects after an idle connection is closed.
   package static let pages = ConnectionLimits(total: 128, perClient: 32, idleTime: .seconds(60))
 }

@@ -4,9 +4,9 @@ import NIOCore
 import NIOSSL
 
 extension HTTPServerBuilder {
-  /// HTTP/1.1 with time-outs for connections.
+  /// Returns a builder for HTTP/1.1 connections with idle timeouts.
   ///
-  /// - Parameter tls: nil for plain HTTP.
+  /// - Parameter tls: The TLS configuration, or `nil` for plain HTTP.
   static func limited(_ limits: ConnectionLimits, _ tls: TLSConfiguration? = nil) -> Self {
     HTTPServerBuilder { responder in
       let plain = HTTP1Channel(

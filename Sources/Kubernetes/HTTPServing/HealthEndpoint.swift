@@ -4,10 +4,11 @@ package import Logging
 import NIOCore
 import ServiceLifecycle
 
-/// Answers the kubelet's probes over plain HTTP: `/healthz` says "ok" as long as the process runs, `/readyz` says
-/// "ok" or 503 with the failing checks.
+/// Serves the kubelet's probes over plain HTTP. `/healthz` returns "ok" as long as the process runs. `/readyz` returns
+/// "ok", or 503 with the failing checks.
 ///
-/// It needs only its socket, so it answers within milliseconds of the start, long before the process is ready.
+/// The endpoint depends only on its socket, so it responds within milliseconds of startup, long before the process is
+/// ready.
 package struct HealthEndpoint: Service {
   private let address: ListenAddress
   private let readiness: Readiness
@@ -15,7 +16,7 @@ package struct HealthEndpoint: Service {
   private let onListening: @Sendable (Int) async -> Void
   var limits = ConnectionLimits.pages
 
-  /// - Parameter onListening: called with the port once the socket is open, which matters for port 0.
+  /// - Parameter onListening: Called with the bound port once the socket is open, which is useful with port 0.
   package init(
     address: ListenAddress, readiness: Readiness, logger: Logger,
     onListening: @escaping @Sendable (Int) async -> Void = { _ in }
@@ -26,7 +27,7 @@ package struct HealthEndpoint: Service {
     self.onListening = onListening
   }
 
-  /// Throws when it cannot listen at the start.
+  /// Serves until shutdown. Throws if it cannot listen at startup.
   package func run() async throws {
     try await LastingServer(name: "health", logger: logger).run { listens in
       let server = RequestServer(

@@ -2,10 +2,10 @@ package import HummingbirdCore
 package import Logging
 package import NIOCore
 
-/// A connection that keeps its parts alive until it is closed.
+/// A child channel that keeps its connection's resources alive until the connection is closed.
 ///
-/// A server that loses its listening socket, or shuts down, drops the connections that it has not handled yet. SwiftNIO would
-/// end the process if one of them is still open.
+/// A server that shuts down or loses its listening socket drops the connections that it has not handled yet. SwiftNIO
+/// aborts the process if a dropped connection is still open.
 package struct LastingConnection<Base: ServerChildChannel>: ServerChildChannel {
   private let base: Base
 

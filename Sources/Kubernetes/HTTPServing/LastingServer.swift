@@ -4,23 +4,23 @@ import ServiceLifecycle
 import Synchronization
 import Timekeeping
 
-/// Runs a server, and restarts it after its listening socket was lost. An error before it has listened for the first time
-/// is thrown, such as a port in use.
+/// Runs a server and restarts it if its listening socket fails. Errors that occur before the server first listens, such
+/// as a port being in use, are thrown instead.
 package struct LastingServer: Sendable {
   private static let backoff = Backoff(initial: .milliseconds(100), cap: .seconds(30))
 
   private let name: String
   private let logger: Logger
 
-  /// - Parameter name: for the log.
+  /// - Parameter name: The name used in log messages.
   package init(name: String, logger: Logger) {
     self.name = name
     self.logger = logger
   }
 
-  /// Returns after graceful shutdown or cancellation.
+  /// Runs until graceful shutdown or cancellation.
   ///
-  /// - Parameter serve: runs one server to its end, and calls `listens` once it listens.
+  /// - Parameter serve: Runs the server until it stops, and calls `listens` once it is listening.
   package func run(
     _ serve: (_ listens: @escaping @Sendable () -> Void) async throws -> Void
   ) async throws {

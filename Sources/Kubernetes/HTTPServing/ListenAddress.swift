@@ -6,7 +6,7 @@ import NIOCore
 package struct ListenAddress: Sendable, Hashable {
   /// An address literal.
   package var host: String
-  /// 0 lets the kernel choose.
+  /// The port, or 0 to let the kernel choose one.
   package var port: Int
 
   package init(host: String, port: Int) {
@@ -18,14 +18,14 @@ package struct ListenAddress: Sendable, Hashable {
     ListenAddress(host: "127.0.0.1", port: port)
   }
 
-  /// All addresses of the host, of both families where the kernel has IPv6.
+  /// Returns the wildcard address, which is dual-stack if the kernel supports IPv6.
   package static func everywhere(port: Int) -> ListenAddress {
     let hasIPv6 = access("/proc/net/if_inet6", R_OK) == 0
     return ListenAddress(host: hasIPv6 ? "::" : "0.0.0.0", port: port)
   }
 
-  /// Runs a server that listens here.
-  /// - Throws: ``ListenError`` when its socket cannot be opened.
+  /// Runs a server that listens on this address.
+  /// - Throws: ``ListenError`` if its socket cannot be opened.
   func serving(_ run: () async throws -> Void) async throws {
     do {
       try await run()
@@ -35,13 +35,13 @@ package struct ListenAddress: Sendable, Hashable {
   }
 }
 
-/// An address on which no socket can be opened.
+/// A failure to listen on an address.
 package struct ListenError: Error, CustomStringConvertible {
-  /// The kernel's answers when an address cannot be bound. No later operation of a server returns them.
+  /// The `errno` values of a failed `bind`. No later server operation returns them.
   fileprivate static let codes = [EADDRINUSE, EADDRNOTAVAIL, EACCES]
 
   package var address: ListenAddress
-  /// Whether another process listens there.
+  /// Whether another process is already listening on the address.
   package var isTaken: Bool
   package var cause: any Error
 

@@ -4,19 +4,19 @@ package import KubernetesClient
 import Synchronization
 package import Timekeeping
 
-/// Authorizes readers of metrics: a client needs a bearer token that the API server knows, of a user with the right to
-/// `get` the path `/metrics`.
+/// Authorizes metrics requests. The client needs a bearer token that the API server accepts, for a user with RBAC
+/// permission to `get` the path `/metrics`.
 ///
-/// Decisions are cached, so that a scrape does not need two requests each time: for a minute if positive, for ten
-/// seconds if negative. Tokens are kept only as digests.
+/// Decisions are cached so that a scrape does not cost two API requests: approvals for a minute and denials for ten
+/// seconds. Only digests of tokens are stored.
 package final class MetricsAuthorizer: Sendable {
   package enum Decision: Sendable {
     case allowed
-    /// No token, or one that the API server does not know.
+    /// The token is missing, or the API server does not accept it.
     case unauthenticated
-    /// A known user without the right.
+    /// The user is authenticated but lacks the permission.
     case denied
-    /// The API server could not be asked.
+    /// The request to the API server failed.
     case failed(any Error)
   }
 
@@ -31,7 +31,7 @@ package final class MetricsAuthorizer: Sendable {
   private let time: TimeSource
   private let cache = Mutex<[SHA256Digest: Entry]>([:])
 
-  /// - Parameter review: asks for a decision on one token.
+  /// - Parameter review: Returns the decision for a token.
   package init(
     time: TimeSource = .system,
     review: @escaping @Sendable (_ token: String) async throws -> Decision
@@ -40,7 +40,7 @@ package final class MetricsAuthorizer: Sendable {
     self.review = review
   }
 
-  /// Asks the API server by TokenReview and SubjectAccessReview.
+  /// Creates an authorizer that queries the API server with a TokenReview and a SubjectAccessReview.
   package convenience init(client: APIClient, time: TimeSource = .system) {
     let client = client.timeout(.seconds(5))
     self.init(time: time) { token in
@@ -53,10 +53,12 @@ package final class MetricsAuthorizer: Sendable {
     }
   }
 
-  /// The number of cached answers, for tests of the bound.
+  /// The number of cached decisions. Tests use it to check the size limit.
   var cachedCount: Int { cache.withLock { $0.count } }
 
-  /// - Parameter authorization: the value of the request's `Authorization` field.
+  /// Decides whether a request may read the metrics.
+  ///
+  /// - Parameter authorization: The value of the request's `Authorization` header.
   func decide(authorization: String?) async -> Decision {
     guard let authorization, let token = Self.bearerToken(authorization) else {
       return .unauthenticated
@@ -84,7 +86,7 @@ package final class MetricsAuthorizer: Sendable {
     return decision
   }
 
-  /// RFC 6750 §2.1; the scheme is compared without case (RFC 9110 §11.1).
+  /// Extracts a bearer token (RFC 6750 §2.1). The scheme is case-insensitive (RFC 9110 §11.1).
   private static func bearerToken(_ authorization: String) -> String? {
     let parts = authorization.split(separator: " ", omittingEmptySubsequences: true)
     guard parts.count == 2, parts[0].lowercased() == "bearer" else { return nil }

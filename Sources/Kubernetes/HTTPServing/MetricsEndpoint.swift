@@ -7,8 +7,10 @@ import NIOSSL
 package import PrometheusMetrics
 import ServiceLifecycle
 
-/// Serves Prometheus text, mostly of a registry, on `/metrics`: over HTTPS with a certificate of its own or from a directory,
-/// or over plain HTTP; to all clients, or only to those that the API server authorizes.
+/// Serves metrics in the Prometheus text format on `/metrics`, usually from a registry.
+///
+/// It uses plain HTTP, or HTTPS with a self-signed or mounted certificate. Access can be restricted to clients that the
+/// API server authorizes.
 package struct MetricsEndpoint: Service {
   /// The transport of the metrics page.
   package enum Security: Sendable {
@@ -25,13 +27,15 @@ package struct MetricsEndpoint: Service {
   private let logger: Logger
   private let onListening: @Sendable (Int) async -> Void
   var limits = ConnectionLimits.pages
-  /// A path without authorization, and its check: the reason why the process is unhealthy, or `nil`.
+  /// An optional unauthenticated liveness path. `check` returns the reason why the process is unhealthy, or `nil`.
   package var liveness: (path: String, check: @Sendable () async throws -> String?)?
 
+  /// Creates an endpoint that serves the output of a closure.
+  ///
   /// - Parameters:
-  ///   - path: of the page.
-  ///   - authorizer: authorizes clients; nil serves all of them.
-  ///   - makePage: renders the page for each request.
+  ///   - path: The URL path of the metrics.
+  ///   - authorizer: Authorizes clients. Pass `nil` to allow all clients.
+  ///   - makePage: Renders the metrics for each request.
   package init(
     address: ListenAddress, security: Security, path: String = "/metrics",
     authorizer: MetricsAuthorizer?, logger: Logger,
@@ -47,9 +51,11 @@ package struct MetricsEndpoint: Service {
     self.onListening = onListening
   }
 
+  /// Creates an endpoint that serves a registry.
+  ///
   /// - Parameters:
-  ///   - authorizer: authorizes clients; nil serves all of them.
-  ///   - onListening: called with the port once the socket is open, which matters for port 0.
+  ///   - authorizer: Authorizes clients. Pass `nil` to allow all clients.
+  ///   - onListening: Called with the bound port once the socket is open, which is useful with port 0.
   package init(
     address: ListenAddress, security: Security, registry: PrometheusRegistry,
     authorizer: MetricsAuthorizer?, logger: Logger,
@@ -61,7 +67,8 @@ package struct MetricsEndpoint: Service {
     ) { registry.render() }
   }
 
-  /// Throws when it cannot listen at the start, and ``CertificateError`` when there is no usable certificate then.
+  /// Serves until shutdown. Throws if it cannot listen at startup, or ``CertificateError`` if it cannot load the
+  /// initial certificate.
   package func run() async throws {
     let connections: HTTPServerBuilder =
       switch security {

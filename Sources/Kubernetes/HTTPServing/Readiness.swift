@@ -1,9 +1,9 @@
 import Synchronization
 
-/// The named conditions that must hold before a process may serve.
+/// The named checks that must pass before a process is ready.
 ///
-/// Shells report; ``HealthEndpoint`` answers `/readyz` from it. All checks fail until they are first reported ready, so
-/// a process that has just started is never ready by accident.
+/// Components report their state here, and ``HealthEndpoint`` serves it on `/readyz`. Every check fails until it is
+/// first marked ready, so a process that has just started is never ready by accident.
 package final class Readiness: Sendable {
   /// A failing check, with the reason if it is known.
   package struct Failure: Sendable, Hashable {
@@ -14,7 +14,7 @@ package final class Readiness: Sendable {
   private let failures: Mutex<[String: String]>
   private let questions = Mutex<[String: @Sendable () -> String?]>([:])
 
-  /// - Parameter checks: the names of all checks; each starts as failing.
+  /// - Parameter checks: The names of all checks. Each check initially fails.
   package init(_ checks: [String]) {
     failures = Mutex(Dictionary(checks.map { ($0, "not ready yet") }) { first, _ in first })
   }
@@ -27,13 +27,14 @@ package final class Readiness: Sendable {
     failures.withLock { $0[check] = detail }
   }
 
-  /// Computes a check for each request of `/readyz`: `failure` returns why it fails, or nil.
+  /// Registers a check that is evaluated for each `/readyz` request. `failure` returns the reason for failing, or
+  /// `nil`.
   package func check(_ check: String, failure: @escaping @Sendable () -> String?) {
     markReady(check)
     questions.withLock { $0[check] = failure }
   }
 
-  /// The failing checks by name; empty when ready.
+  /// The failing checks, sorted by name. The array is empty when the process is ready.
   package var failing: [Failure] {
     let answers = questions.withLock { $0 }.compactMapValues { $0() }
     return failures.withLock { $0 }

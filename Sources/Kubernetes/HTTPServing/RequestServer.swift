@@ -5,9 +5,9 @@ package import NIOCore
 import NIOPosix
 import ServiceLifecycle
 
-/// One listening socket whose requests `respond` answers.
+/// An HTTP server that passes the requests of one listening socket to `respond`.
 package struct RequestServer: ServiceLifecycle.Service {
-  /// Answers a request from this address.
+  /// Returns the response to a request from the given remote address.
   package typealias Responder = @Sendable (Request, SocketAddress?) async -> Response
 
   private let address: ListenAddress
@@ -17,9 +17,11 @@ package struct RequestServer: ServiceLifecycle.Service {
   private let onListening: @Sendable (Int) async -> Void
   private let respond: Responder
 
+  /// Creates a server.
+  ///
   /// - Parameters:
-  ///   - connections: the protocols of each connection: TLS, HTTP/1.1, HTTP/2.
-  ///   - onListening: called with the port once the socket is open.
+  ///   - connections: Sets up the protocols of each connection: TLS, HTTP/1.1 or HTTP/2.
+  ///   - onListening: Called with the bound port once the socket is open.
   package init(
     address: ListenAddress, connections: HTTPServerBuilder, limits: ConnectionLimits,
     logger: Logger, onListening: @escaping @Sendable (Int) async -> Void = { _ in },
@@ -56,7 +58,8 @@ package struct RequestServer: ServiceLifecycle.Service {
   }
 }
 
-/// A response that did not reach its client. HummingbirdCore would answer a bare parser error with a second response.
+/// A failure to deliver a response. The cause is wrapped because HummingbirdCore would react to a bare parser error by
+/// sending a second response.
 private struct LostConnection: Error {
   var cause: any Error
 }

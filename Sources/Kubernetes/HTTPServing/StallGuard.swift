@@ -1,6 +1,7 @@
 import NIOCore
 
-/// Closes a connection without progress for a while, including one whose client does not read its answer.
+/// Closes a connection that makes no progress within the idle timeout, including one whose client does not read the
+/// response.
 final class StallGuard: ChannelInboundHandler, RemovableChannelHandler {
   typealias InboundIn = Any
   typealias InboundOut = Any

@@ -3,23 +3,24 @@ package import NIOSSL
 /// The values of the TLS flags `--tls-min-version`, `--tls-cipher-suites` and `--tls-curve-preferences`.
 package struct TLSLimits: Sendable, Hashable {
   package var minimumVersion: TLSVersion = .tlsv13
-  /// For TLS 1.2; empty for the defaults.
+  /// The TLS 1.2 cipher suites, or empty for the defaults.
   package var cipherSuites: [NIOTLSCipher] = []
-  /// In order of preference; empty for the defaults.
+  /// The curves in order of preference, or empty for the defaults.
   package var curves: [NIOTLSCurve] = []
 
-  /// TLS 1.3 with the library's suites and curves.
+  /// Creates the default settings: TLS 1.3 with the library's cipher suites and curves.
   package init() {}
 
-  /// Reads the values of the flags; empty texts mean the defaults.
+  /// Parses the flag values. An empty string selects the default.
   ///
-  /// A cluster's TLS profile is written for all kinds of servers. Allowed values that this server does not support
-  /// (versions before 1.2, suites without forward secrecy, some curves) are left out. Other values are never offered.
+  /// A cluster's TLS profile applies to many kinds of servers, so valid values that this server does not support are
+  /// ignored: versions before 1.2, suites without forward secrecy, and some curves. The server never offers a value
+  /// that the profile does not allow.
   ///
   /// - Parameters:
-  ///   - minimumVersion: `VersionTLS10` to `VersionTLS13`; below 1.2 means 1.2.
-  ///   - cipherSuites: IANA names, separated by commas. Those of TLS 1.3 are always on, and the others need TLS 1.2.
-  ///   - curvePreferences: numbers of the TLS Supported Groups registry, separated by commas.
+  ///   - minimumVersion: `VersionTLS10` to `VersionTLS13`. Versions below 1.2 are treated as 1.2.
+  ///   - cipherSuites: Comma-separated IANA names. TLS 1.3 suites are always enabled; other suites require TLS 1.2.
+  ///   - curvePreferences: Comma-separated numbers from the TLS Supported Groups registry.
   package init(
     minimumVersion: String, cipherSuites: String, curvePreferences: String
   ) throws(TLSLimitsError) {
@@ -30,10 +31,10 @@ package struct TLSLimits: Sendable, Hashable {
     if let first = problems.first { throw first }
   }
 
-  /// The same without errors, for values that are shared by several servers, as in an environment. Invalid values are
-  /// left out: then the newest version counts, and the default suites and curves.
+  /// Parses the values leniently, for settings that several servers share, such as environment variables. Invalid
+  /// values are ignored, falling back to the newest version and the default suites and curves.
   ///
-  /// - Parameter problems: receives an error for each value that was left out.
+  /// - Parameter problems: Receives an error for each invalid value.
   package init(
     minimumVersion: String, cipherSuites: String, curvePreferences: String,
     problems: inout [TLSLimitsError]
@@ -55,7 +56,7 @@ package struct TLSLimits: Sendable, Hashable {
       problems.append(.cipherSuitesNeedTLS12)
       self.cipherSuites = []
     }
-    // No suite of TLS 1.2 remains, and an empty list would mean its defaults.
+    // No TLS 1.2 suite is left. An empty list would enable the default suites, so disable TLS 1.2 instead.
     if self.cipherSuites.isEmpty, !names.isEmpty { self.minimumVersion = .tlsv13 }
     var seen: Set<UInt16> = []
     for text in Self.items(curvePreferences) {
@@ -120,7 +121,7 @@ package struct TLSLimits: Sendable, Hashable {
   private static let unofferedCurves: Set<UInt16> = [4587, 4589]
 }
 
-/// A TLS flag with an invalid value.
+/// An invalid value of a TLS flag.
 package enum TLSLimitsError: Error, Hashable {
   case unknownVersion(String)
   case unknownCipherSuite(String)
@@ -130,7 +131,7 @@ package enum TLSLimitsError: Error, Hashable {
 }
 
 extension TLSLimitsError: CustomStringConvertible {
-  /// The flag that has the value.
+  /// The flag that has the invalid value.
   package var flag: String {
     switch self {
     case .unknownVersion: "--tls-min-version"
