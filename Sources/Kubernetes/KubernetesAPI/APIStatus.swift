@@ -2,7 +2,8 @@
 package struct APIStatus: Codable, Sendable, Hashable {
   package var status: String?
   package var message: String?
-  /// One of a closed list in the API: `NotFound`, `Conflict`, `AlreadyExists`, `Invalid`, `Expired`…
+  /// A value from the API's fixed set of reasons, such as `NotFound`, `Conflict`, `AlreadyExists`, `Invalid` or
+  /// `Expired`.
   package var reason: String?
   package var details: Details?
   package var code: Int?

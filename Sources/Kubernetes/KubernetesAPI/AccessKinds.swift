@@ -75,7 +75,7 @@ package struct Subject: Codable, Sendable, Hashable {
   }
 }
 
-/// Grants a role to subjects: in one namespace with the scope of ``Role``, everywhere with that of ``ClusterRole``.
+/// Grants a role to subjects: in one namespace if `Scope` is ``Role``, or cluster-wide if it is ``ClusterRole``.
 package struct Binding<Scope: KubernetesResource>: KubernetesResource {
   package static var resource: ResourceKind {
     var kind = Scope.resource
@@ -98,7 +98,7 @@ package struct Binding<Scope: KubernetesResource>: KubernetesResource {
 package typealias RoleBinding = Binding<Role>
 package typealias ClusterRoleBinding = Binding<ClusterRole>
 
-/// Asks the API server for the user of a token.
+/// A request to authenticate a token and return its user.
 package struct TokenReview: KubernetesResource {
   package static let resource = ResourceKind(
     group: "authentication.k8s.io", version: "v1", kind: "TokenReview", plural: "tokenreviews",
@@ -133,7 +133,7 @@ package struct TokenReview: KubernetesResource {
   }
 }
 
-/// Asks the API server whether a user may do something.
+/// A request to check whether a user is authorized to perform an action.
 package struct SubjectAccessReview: KubernetesResource {
   package static let resource = ResourceKind(
     group: "authorization.k8s.io", version: "v1", kind: "SubjectAccessReview",
@@ -163,7 +163,7 @@ package struct SubjectAccessReview: KubernetesResource {
     package var evaluationError: String?
   }
 
-  /// May `user` use `verb` (`get`) on `path` (`/metrics`)?
+  /// Creates a review of whether `user` may use `verb` (such as `get`) on `path` (such as `/metrics`).
   package init(user: TokenReview.UserInfo, path: String, verb: String) {
     metadata = ObjectMeta()
     spec = Spec(

@@ -1,5 +1,5 @@
 /// The `request` of an `admission.k8s.io/v1` `AdmissionReview`, which an API server sends to an admission webhook. Only
-/// the members that we read.
+/// the fields that we use are declared.
 package struct AdmissionRequest: Sendable, Hashable {
   package enum Operation: String, Sendable, Hashable, CaseIterable {
     case create = "CREATE"
@@ -13,10 +13,10 @@ package struct AdmissionRequest: Sendable, Hashable {
 
   package var uid: String
   package var operation: Operation
-  /// `group/version kind` of ``object`` and ``oldObject``.
+  /// The API version and kind of ``object`` and ``oldObject``.
   package var apiVersion: String
   package var kind: String
-  /// Empty when the server is still to generate it.
+  /// The object's name, or empty if the server has yet to generate it.
   package var name: String
   /// Empty for cluster-scoped objects.
   package var namespace: String
@@ -42,7 +42,7 @@ package struct AdmissionRequest: Sendable, Hashable {
     self.isDryRun = isDryRun
   }
 
-  /// Reads the body of a webhook call.
+  /// Parses the body of a webhook request.
   package init(review bytes: some Collection<UInt8>) throws(ReviewError) {
     let body = try ReviewBody(
       parsing: bytes, apiVersion: Self.apiVersion, kind: Self.reviewKind)
@@ -77,23 +77,23 @@ package struct AdmissionRequest: Sendable, Hashable {
   }
 }
 
-/// The answer of an admission webhook.
+/// The response of an admission webhook.
 package struct AdmissionResponse: Sendable, Hashable {
   package struct Refusal: Sendable, Hashable {
-    /// The text that the user reads after `admission webhook "…" denied the request:`.
+    /// The message shown to the user after `admission webhook "…" denied the request:`.
     package var message: String
     /// HTTP status code.
     package var code: Int
-    /// One of the API's list: `Forbidden`, `BadRequest`…
+    /// A `metav1.Status` reason, such as `Forbidden` or `BadRequest`.
     package var reason: String
   }
 
-  /// Absent: allowed.
+  /// The reason for denying the request, or `nil` if it is allowed.
   package var refusal: Refusal?
-  /// Shown to the user, also with a refusal. The API server cuts long ones.
+  /// Warnings for the user, which are shown even if the request is denied. The API server truncates long warnings.
   package var warnings: [String]
 
-  /// The length at which an API server may cut a warning.
+  /// The length, in characters, beyond which an API server may truncate a warning.
   static let warningLimit = 256
 
   package init(refusal: Refusal? = nil, warnings: [String] = []) {
@@ -105,23 +105,23 @@ package struct AdmissionResponse: Sendable, Hashable {
     AdmissionResponse(warnings: warnings)
   }
 
-  /// The object breaks a rule.
+  /// Denies a request whose object violates a validation rule.
   package static func denied(_ message: String, warnings: [String] = []) -> AdmissionResponse {
     AdmissionResponse(
       refusal: Refusal(message: message, code: 403, reason: "Forbidden"), warnings: warnings)
   }
 
-  /// The object does not have the schema of its kind.
+  /// Denies a request whose object does not match the schema of its kind.
   package static func undecodable(_ message: String) -> AdmissionResponse {
     AdmissionResponse(refusal: Refusal(message: message, code: 400, reason: "BadRequest"))
   }
 
-  /// The webhook could not decide.
+  /// Denies a request because of an internal error in the webhook.
   package static func failed(_ message: String) -> AdmissionResponse {
     AdmissionResponse(refusal: Refusal(message: message, code: 500, reason: "InternalError"))
   }
 
-  /// The body of the answer.
+  /// Returns the response body.
   package func review(uid: String) -> JSONValue {
     var response: JSONObject = ["uid": .string(uid), "allowed": .bool(refusal == nil)]
     if let refusal {
@@ -141,7 +141,7 @@ package struct AdmissionResponse: Sendable, Hashable {
 }
 
 extension String {
-  /// The text, cut with an ellipsis if it is longer than `limit` characters.
+  /// Returns the string, truncated with an ellipsis if it is longer than `limit` characters.
   fileprivate func shortened(to limit: Int) -> String {
     count <= limit ? self : "\(prefix(limit - 1))…"
   }

@@ -1,4 +1,4 @@
-/// RFC 4648 §4, without line breaks.
+/// Encodes bytes as Base64 (RFC 4648 §4) without line breaks.
 package func encodeBase64(_ bytes: [UInt8]) -> String {
   let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
   var text: [UInt8] = []
@@ -19,7 +19,7 @@ package func encodeBase64(_ bytes: [UInt8]) -> String {
   return String(decoding: text, as: UTF8.self)
 }
 
-/// RFC 4648 §4; line breaks between the characters are skipped, `nil` for anything else.
+/// Decodes Base64 (RFC 4648 §4), ignoring whitespace. Returns `nil` for invalid input.
 package func decodeBase64(_ text: String) -> [UInt8]? {
   var result: [UInt8] = []
   result.reserveCapacity(text.utf8.count / 4 * 3)

@@ -4,12 +4,12 @@ package struct ConversionRequest: Sendable, Hashable {
   static let reviewKind = "ConversionReview"
 
   package var uid: String
-  /// `metallb.io/v1beta2`
+  /// The version to convert to, such as `metallb.io/v1beta2`.
   package var desiredAPIVersion: String
-  /// Whole objects, of one kind in any of its versions.
+  /// The complete objects to convert. They are all of one kind but may be in any of its versions.
   package var objects: [JSONValue]
 
-  /// Reads the body of a webhook call.
+  /// Parses the body of a webhook request.
   package init(review bytes: some Collection<UInt8>) throws(ReviewError) {
     let body = try ReviewBody(
       parsing: bytes, apiVersion: Self.apiVersion, kind: Self.reviewKind)
@@ -25,12 +25,12 @@ package struct ConversionRequest: Sendable, Hashable {
   }
 }
 
-/// The answer of a conversion webhook: all objects in their order, or the reason for none.
+/// The response of a conversion webhook: all converted objects in request order, or an error message.
 package enum ConversionResponse: Sendable, Hashable {
   case converted([JSONValue])
   case failed(String)
 
-  /// The body of the answer.
+  /// Returns the response body.
   package func review(uid: String) -> JSONValue {
     let objects: [JSONValue]
     let result: JSONValue

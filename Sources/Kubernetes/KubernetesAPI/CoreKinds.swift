@@ -1,4 +1,4 @@
-// Kinds of the core group, as far as we read or write them.
+// Kinds of the core API group, limited to the fields that we read or write.
 
 package struct Namespace: KubernetesResource {
   package static let resource = ResourceKind(
@@ -90,7 +90,7 @@ package struct Node: KubernetesResource {
     self.status = status
   }
 
-  /// The status (`True`, `False`, `Unknown`) of one condition, `nil` when it is not there.
+  /// Returns the status (`True`, `False` or `Unknown`) of a condition, or `nil` if the condition is absent.
   package func condition(_ type: String) -> String? {
     status?.conditions?.first { $0.type == type }?.status
   }
@@ -201,6 +201,6 @@ package struct Event: KubernetesResource {
 }
 
 extension Secret {
-  /// The value of one key; nil when it is missing or no base64.
+  /// Returns the decoded value for a key, or `nil` if it is missing or not valid Base64.
   package func value(_ key: String) -> [UInt8]? { data?[key].flatMap { decodeBase64($0) } }
 }

@@ -1,7 +1,7 @@
-/// Durations as Go writes them, the text of `metav1.Duration` and of the ConfigMap's timers: `1m30s`, `150ms`, `1.5h`.
+/// Go's duration format, as used by `metav1.Duration` and the ConfigMap's timers: `1m30s`, `150ms`, `1.5h`.
 extension Duration {
-  /// Reads a sequence of decimal numbers, each with a unit (`ns`, `us`, `µs`, `ms`, `s`, `m`, `h`), with an optional
-  /// sign in front; a bare `0` needs no unit. Nil for anything else, and for what does not fit 64 bits of nanoseconds.
+  /// Parses an optional sign followed by decimal numbers, each with a unit (`ns`, `us`, `µs`, `ms`, `s`, `m`, `h`). A
+  /// bare `0` needs no unit. Returns `nil` if the text is invalid or overflows 64 bits of nanoseconds.
   package init?(goText text: some StringProtocol) {
     var rest = Substring(text)
     let negative = rest.first == "-"
@@ -27,7 +27,8 @@ extension Duration {
     self = .nanoseconds(negative ? -nanoseconds : nanoseconds)
   }
 
-  /// The shortest text that Go prints: hours, minutes and seconds, or one smaller unit below a second; `0s` for zero.
+  /// The duration as Go formats it: hours, minutes and seconds, or a single smaller unit below one second. Zero is
+  /// `0s`.
   package var goText: String {
     let (seconds, attoseconds) = components
     let sign = seconds < 0 || attoseconds < 0 ? "-" : ""
@@ -51,7 +52,8 @@ extension Duration {
     "m": 60_000_000_000, "h": 3_600_000_000_000,
   ]
 
-  /// `1.5` with a scale of 1000 is 1500; digits below a nanosecond are dropped.
+  /// Multiplies a decimal number by `scale`, so `1.5` with a scale of 1000 is 1500. Fractions of a nanosecond are
+  /// dropped.
   private static func nanoseconds(decimal text: Substring, scale: Int64) -> Int64? {
     let parts = text.split(separator: ".", maxSplits: 1, omittingEmptySubsequences: false)
     guard let whole = parts.first, parts.contains(where: { !$0.isEmpty }) else { return nil }

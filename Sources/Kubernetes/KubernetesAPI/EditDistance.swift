@@ -1,6 +1,6 @@
 extension String {
-  /// The smallest number of characters to add, remove, replace, or swap with their neighbour, that makes the other text of
-  /// this one.
+  /// Returns the minimum number of insertions, deletions, substitutions and adjacent transpositions that turn this
+  /// string into `other`.
   package func editDistance(to other: String) -> Int {
     let (from, to) = (Array(self), Array(other))
     guard !from.isEmpty, !to.isEmpty else { return Swift.max(from.count, to.count) }
@@ -22,8 +22,8 @@ extension String {
     return last[to.count]
   }
 
-  /// The names that were most likely meant: those with the fewest typing errors, two at most. Case and punctuation do not
-  /// count.
+  /// Returns the names that this string most likely misspells: those with the smallest edit distance, up to a distance
+  /// of two. Case and punctuation are ignored.
   package func nearestNames(among names: some Sequence<String>) -> [String] {
     let own = bare
     let distances = Set(names).map { (name: $0, distance: own.editDistance(to: $0.bare)) }

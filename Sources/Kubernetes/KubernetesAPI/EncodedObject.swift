@@ -1,14 +1,14 @@
-/// An object or a list as an API server sent it, not decoded yet.
+/// An undecoded object or list from the API server.
 ///
-/// A server answers in Protobuf only if the request accepts that, and may still answer in JSON. Methods throw `DecodingError`,
-/// `JSONParsingError`, `ProtobufError` or ``Fault``.
+/// The server responds in Protobuf only if the request accepts it, and may respond in JSON even then. Methods throw
+/// `DecodingError`, `JSONParsingError`, `ProtobufError` or ``Fault``.
 package enum EncodedObject: Sendable {
   case json(JSONText)
   case protobuf(ProtobufMessage)
 
   package enum Fault: Error, Hashable, CustomStringConvertible {
     case unexpectedProtobuf
-    /// The name of a member that is required.
+    /// The named required field is missing.
     case missing(String)
     case unknownEventType(String)
 
@@ -21,10 +21,11 @@ package enum EncodedObject: Sendable {
     }
   }
 
-  /// The start of the envelope `runtime.Unknown` (Kubernetes API concepts, "Protobuf encoding"). No JSON text begins like that.
+  /// The prefix of the `runtime.Unknown` envelope (Kubernetes API concepts, "Protobuf encoding"). It cannot begin valid
+  /// JSON.
   private static let magic = Array("k8s\0".utf8)
 
-  /// Reads the body of an answer in either encoding.
+  /// Parses a response body in either encoding.
   package init(parsing bytes: [UInt8]) throws {
     self =
       bytes.starts(with: Self.magic)
@@ -56,7 +57,7 @@ package enum EncodedObject: Sendable {
     throw Fault.missing("type or object")
   }
 
-  /// The answer to a request that accepts only JSON, with all its contents.
+  /// Returns the complete JSON value. Use this only for the response to a request that accepts nothing but JSON.
   package func value() throws -> JSONValue {
     guard case .json(let text) = self else { throw Fault.unexpectedProtobuf }
     return text.value
@@ -78,7 +79,7 @@ package enum EncodedObject: Sendable {
     }
   }
 
-  /// Key and resource version, also of an object that does not decode. Missing parts are empty.
+  /// The key and resource version, which are available even if the object cannot be decoded. Missing parts are empty.
   package var identity: (key: NamespacedName, version: String) {
     var namespace, name, version: String?
     switch self {
@@ -101,7 +102,7 @@ package enum EncodedObject: Sendable {
     return (NamespacedName(namespace: namespace ?? "", name: name ?? ""), version ?? "")
   }
 
-  /// Reads an error.
+  /// Decodes the object as a `metav1.Status` error.
   package func status() throws -> APIStatus {
     switch self {
     case .json(let text): try text.decode()

@@ -1,5 +1,5 @@
 extension JSONValue: Encodable {
-  /// Renders a typed value as JSON: absent optionals are left out, members keep declaration order.
+  /// Encodes a typed value as JSON. `nil` optionals are omitted, and members are in declaration order.
   package init(encoding value: some Encodable) throws {
     self = try JSONText(parsing: JSONOutput.bytes(of: value)).value
   }
@@ -83,7 +83,7 @@ extension JSONOutput: SingleValueEncodingContainer {
     closing = nil
     defer { closing = outer }
     if Value.self == [String: String].self, let strings = value as? [String: String] {
-      // Dictionaries have no order of their own; sorted ones print the same every time.
+      // Sort the keys so that the output is deterministic.
       open("{", "}")
       for (name, text) in strings.sorted(by: { $0.key < $1.key }) { next(name).encode(text) }
     } else {

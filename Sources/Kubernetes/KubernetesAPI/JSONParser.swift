@@ -1,4 +1,4 @@
-/// Why a text is not JSON. `offset` counts bytes from the start of the text.
+/// A JSON syntax error. `offset` is in bytes from the start of the input.
 package struct JSONParsingError: Error, Hashable, Sendable, CustomStringConvertible {
   package enum Reason: Hashable, Sendable {
     case unexpectedEnd
@@ -34,11 +34,11 @@ package struct JSONParsingError: Error, Hashable, Sendable, CustomStringConverti
 }
 
 extension JSONValue {
-  /// The largest depth of nested arrays and objects. Go stops at 10,000. We stop far earlier because reading recurses.
+  /// The maximum nesting depth of arrays and objects. It is far below Go's limit of 10,000 because parsing is
+  /// recursive.
   package static let depthLimit = 512
 
-  /// Parses one JSON text (RFC 8259) that fills `bytes`. Of duplicate members the last one counts,
-  /// as in Go's decoder.
+  /// Parses `bytes` as exactly one JSON text (RFC 8259). If a key is repeated, the last value wins, as in Go's decoder.
   package init(parsing bytes: some Collection<UInt8>) throws(JSONParsingError) {
     let bytes = bytes.withContiguousStorageIfAvailable { Array($0) } ?? Array(bytes)
     self = try JSONText(parsing: bytes).value
@@ -49,7 +49,7 @@ extension JSONValue {
   }
 }
 
-/// A recursive-descent parser over borrowed bytes. It checks the text and notes where each value is.
+/// A recursive-descent parser over borrowed bytes. It validates the text and records the position of each value.
 struct JSONParser: ~Escapable {
   private let bytes: Span<UInt8>
   private var offset = 0
@@ -67,7 +67,7 @@ struct JSONParser: ~Escapable {
     return parser.tokens
   }
 
-  /// The text of a checked string, from the bytes between its quotes.
+  /// Unescapes the bytes between the quotes of a validated string.
   static func unescaped(_ bytes: Span<UInt8>) -> String {
     var parser = JSONParser(bytes)
     var text: [UInt8] = []
@@ -102,7 +102,7 @@ struct JSONParser: ~Escapable {
     }
   }
 
-  /// Notes the token from `start` to the offset.
+  /// Records a token that extends from `start` to the current offset.
   private mutating func add(_ kind: JSONText.Token.Kind, from start: Int) {
     tokens.append(
       .init(kind: kind, start: Int32(start), end: Int32(offset), next: Int32(tokens.count + 1)))
@@ -113,7 +113,7 @@ struct JSONParser: ~Escapable {
     offset += 1
   }
 
-  /// Reads a value and the space around it.
+  /// Parses a value and the whitespace around it.
   private mutating func value(depth: Int) throws(JSONParsingError) {
     skipSpace()
     switch try peek() {
@@ -158,7 +158,7 @@ struct JSONParser: ~Escapable {
     tokens[index].next = Int32(tokens.count)
   }
 
-  /// RFC 8259 §6.
+  /// Parses a number (RFC 8259 §6).
   private mutating func number() throws(JSONParsingError) {
     let start = offset
     var isInteger = true
@@ -188,7 +188,7 @@ struct JSONParser: ~Escapable {
       skipDigits()
     }
     add(.number, from: start)
-    // Up to 18 digits fit 64 bits.
+    // An integer of up to 18 digits always fits in 64 bits.
     if isInteger, offset - start <= 18 { return }
     let text = bytes.extracting(start..<offset).withUnsafeBufferPointer {
       String(decoding: $0, as: UTF8.self)
@@ -234,7 +234,8 @@ struct JSONParser: ~Escapable {
   /// Skips printable ASCII up to a quote or a backslash.
   private mutating func skipPlainCharacters() {
     var end = offset
-    // Eight bytes at a time. The top bit is set in the first byte that is not plain; a borrow only changes later bytes.
+    // Scan eight bytes at a time. `marks` has the top bit set in the first special byte; a borrow affects only later
+    // bytes.
     let ones: UInt64 = 0x0101_0101_0101_0101
     while end + 8 <= bytes.count {
       let word = bytes.bytes.unsafeLoadUnaligned(fromByteOffset: end, as: UInt64.self).littleEndian
@@ -260,7 +261,7 @@ struct JSONParser: ~Escapable {
     }
   }
 
-  /// Reads what follows a backslash.
+  /// Parses the escape sequence after a backslash.
   private mutating func escape() throws(JSONParsingError) -> UnicodeScalar {
     let byte = try peek()
     offset += 1
@@ -276,7 +277,8 @@ struct JSONParser: ~Escapable {
     }
   }
 
-  /// RFC 8259 §7: surrogate pairs join; a lone surrogate becomes U+FFFD, as in Go's decoder.
+  /// Parses a Unicode escape (RFC 8259 §7). Surrogate pairs are combined, and a lone surrogate becomes U+FFFD, as in
+  /// Go's decoder.
   private mutating func unicodeEscape() throws(JSONParsingError) -> UnicodeScalar {
     let first = try hex4()
     guard 0xD800...0xDFFF ~= first else { return UnicodeScalar(first) ?? "\u{FFFD}" }

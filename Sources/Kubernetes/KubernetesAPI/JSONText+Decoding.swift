@@ -1,7 +1,7 @@
 extension JSONText {
-  /// Reads a typed value out of this JSON. A member that is `null` counts as absent.
+  /// Decodes a typed value. A `null` member is treated as absent.
   ///
-  /// - Throws: `DecodingError`, whose coding path names the field.
+  /// - Throws: `DecodingError`, whose coding path identifies the field.
   package func decode<Value: Decodable>(_ type: Value.Type = Value.self) throws -> Value {
     try JSONTextDecoder(text: self, root: index).decode(type)
   }
@@ -42,7 +42,7 @@ private struct JSONTextDecoder: Decoder {
 
   var userInfo: [CodingUserInfoKey: Any] { [:] }
 
-  /// Only errors need the path, so it is searched for and not recorded.
+  /// The path is needed only for errors, so it is computed on demand instead of being tracked.
   var codingPath: [any CodingKey] {
     var path: [any CodingKey] = []
     var outer = text.at(root)
@@ -138,7 +138,7 @@ extension JSONTextDecoder: SingleValueDecodingContainer {
   func decode(_ type: UInt64.Type) throws -> UInt64 { try integer(type) }
 
   func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
-    // Every object has such collections, and the standard library decodes them several times slower.
+    // Fast paths for collections that every object has. The standard library decodes them several times more slowly.
     if type == [String: String].self { return try cast(stringsByName()) }
     if type == [String].self {
       return try cast(elements.map { try decoder(of: $0).decode(String.self) })
@@ -146,7 +146,8 @@ extension JSONTextDecoder: SingleValueDecodingContainer {
     return try Value(from: self)
   }
 
-  /// Not inlined, as its callers would look up the metadata of `Value?` for every value.
+  /// Casts a collection to `Value`. If this were inlined, callers would look up the metadata of `Value?` for every
+  /// value.
   @inline(never)
   private func cast<Value: Decodable>(_ strings: some Any) throws -> Value {
     try strings as? Value ?? Value(from: self)
@@ -163,8 +164,8 @@ extension JSONTextDecoder: SingleValueDecodingContainer {
 
 /// Finds the members of one object.
 private struct JSONMembers {
-  /// The largest object that is searched from its start for each key. Larger ones get a table, or a dictionary would take
-  /// quadratic time.
+  /// The size of the largest object that is searched linearly for each key. Larger objects get a hash table, because
+  /// decoding a dictionary would otherwise take quadratic time.
   private static let searchLimit = 64
 
   let object: JSONTextDecoder

@@ -1,7 +1,8 @@
-/// One value in a JSON text that has been checked, and not yet converted.
+/// A value in a JSON text that has been validated but not yet decoded.
 ///
-/// Most of what an API server sends is never used, such as `managedFields`. So a text is only indexed at first. Members are found
-/// without allocations, and ``decode(_:)`` builds a typed value straight from the bytes. Each value keeps the whole text in memory.
+/// Most of what an API server sends, such as `managedFields`, is never used, so the text is initially only indexed.
+/// Member lookups do not allocate, and ``decode(_:)`` builds a typed value directly from the bytes. Each value retains
+/// the whole text.
 package struct JSONText: Sendable {
   /// One value, or the name of a member. Tokens are in the order of the text, so the contents of a container follow it.
   struct Token {
@@ -11,7 +12,7 @@ package struct JSONText: Sendable {
     /// The bytes of a number, or of a string without its quotes.
     var start: Int32
     var end: Int32
-    /// The index of the first token behind this value and its contents.
+    /// The index of the first token after this value and its contents.
     var next: Int32
   }
 
@@ -48,12 +49,12 @@ package struct JSONText: Sendable {
   private let storage: Storage
   private(set) var index: Int32 = 0
 
-  /// Checks one JSON text (RFC 8259) that fills `bytes`.
+  /// Validates and indexes `bytes` as exactly one JSON text (RFC 8259).
   package init(parsing bytes: [UInt8]) throws(JSONParsingError) { storage = try Storage(bytes) }
 
   var token: Token { storage.tokens[Int(index)] }
 
-  /// Another value of the same text.
+  /// Returns the value at another token index of the same text.
   func at(_ index: Int32) -> JSONText {
     var other = self
     other.index = index
@@ -67,14 +68,14 @@ package struct JSONText: Sendable {
 
   // MARK: Containers
 
-  /// The member of an object. Of duplicate members the last one counts, as in Go's decoder.
+  /// Looks up a member of an object. If the key is repeated, the last value wins, as in Go's decoder.
   package subscript(key: String) -> JSONText? {
     guard token.kind == .object else { return nil }
     var key = key
     return key.withUTF8 { storage.member($0, of: index) }.map(at)
   }
 
-  /// The elements of an array; of an object, names and values in turn.
+  /// The elements of an array, or the alternating names and values of an object.
   struct Contents: Sequence, IteratorProtocol {
     fileprivate var position: JSONText
     fileprivate let end: Int32
@@ -107,7 +108,7 @@ package struct JSONText: Sendable {
     }
   }
 
-  /// The value with all its contents. Integers that fit 64 bits stay integers.
+  /// The fully decoded value. Integers that fit in 64 bits remain integers.
   package var value: JSONValue {
     switch token.kind {
     case .null: return .null

@@ -1,10 +1,10 @@
 internal import OrderedCollections
 
-/// One JSON value (RFC 8259), as Kubernetes uses it: numbers keep whether they were written as an
-/// integer, objects keep the order in which their members were written.
+/// A JSON value (RFC 8259) as Kubernetes uses it. Integers are distinct from other numbers, and objects preserve the
+/// order of their members.
 ///
-/// This type serves for all JSON whose schema is not known at compile time: requests and answers, rendered objects
-/// before they are applied, pass-through fields.
+/// Use this type for JSON whose schema is not known at compile time: requests and responses, rendered objects before
+/// they are applied, and pass-through fields.
 package enum JSONValue: Sendable {
   case null
   case bool(Bool)
@@ -26,7 +26,7 @@ package struct JSONObject: Sendable {
 
   init(members: Members) { self.members = members }
 
-  /// The last of several members with the same key counts.
+  /// Creates an object from key-value pairs. If a key is repeated, the last value wins.
   package init(_ members: some Sequence<(String, JSONValue)>) {
     self.members = Members(members, uniquingKeysWith: { _, last in last })
   }
@@ -144,7 +144,7 @@ extension JSONValue {
   package var arrayValue: [JSONValue]? { if case .array(let value) = self { value } else { nil } }
   package var objectValue: JSONObject? { if case .object(let value) = self { value } else { nil } }
 
-  /// An integer, also one that was written with a fraction of zero (`3.0`).
+  /// The value as an integer, even if it was written with a zero fraction (`3.0`).
   package var integerValue: Int64? {
     switch self {
     case .integer(let value): value
@@ -161,8 +161,8 @@ extension JSONValue {
     }
   }
 
-  /// The member of an object. Setting a member of something that is no object makes it one;
-  /// setting `nil` removes the member.
+  /// Accesses a member of an object. Setting a member of a non-object replaces the value with an object. Setting `nil`
+  /// removes the member.
   package subscript(key: String) -> JSONValue? {
     get { if case .object(let object) = self { object[key] } else { nil } }
     set {
@@ -174,12 +174,12 @@ extension JSONValue {
     }
   }
 
-  /// The element of an array, or `nil` outside of its bounds.
+  /// The element at an array index, or `nil` if the index is out of bounds.
   package subscript(index: Int) -> JSONValue? {
     if case .array(let array) = self, array.indices.contains(index) { array[index] } else { nil }
   }
 
-  /// The value below a path of member names; setting creates the objects on the way.
+  /// Accesses the value at a path of member names. Setting a value creates any missing intermediate objects.
   package subscript(path path: [String]) -> JSONValue? {
     get {
       var value: JSONValue? = self

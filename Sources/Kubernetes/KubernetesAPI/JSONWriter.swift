@@ -1,5 +1,5 @@
 extension JSONValue {
-  /// Appends the compact JSON text of this value to `bytes`, members in the order they are kept.
+  /// Appends the compact JSON text of this value to `bytes`, with members in their stored order.
   package func write(to bytes: inout [UInt8]) {
     switch self {
     case .null: bytes.append(contentsOf: "null".utf8)
@@ -38,7 +38,7 @@ extension JSONValue {
 
   package var jsonText: String { String(decoding: jsonBytes, as: UTF8.self) }
 
-  /// JSON over several lines, two spaces a level, as `kubectl -o json` prints it with four.
+  /// Returns multiline JSON with `indent` spaces per level. `kubectl -o json` uses four.
   package func prettyText(indent: Int = 2) -> String {
     var bytes: [UInt8] = []
     writePretty(to: &bytes, indent: indent, level: 0)
@@ -93,7 +93,7 @@ extension JSONValue {
     bytes.append(UInt8(ascii: "\""))
     var text = text
     text.withUTF8 { utf8 in
-      // Few texts have characters to escape, so whole stretches are copied.
+      // Few strings need escaping, so copy whole runs of bytes at a time.
       var rest = utf8[...]
       while let index = rest.firstIndex(where: needsEscape) {
         bytes.append(contentsOf: rest[..<index])

@@ -1,10 +1,10 @@
-/// The names of one kind in the API: group, version, kind and the plural in paths.
+/// Identifies a kind in the API by its group, version, kind and plural resource name.
 package struct ResourceKind: Sendable, Hashable, CustomStringConvertible {
   /// Empty for the core group.
   package var group: String
   package var version: String
   package var kind: String
-  /// Lower-case, as in paths: `ipaddresspools`.
+  /// The lowercase resource name used in paths, such as `ipaddresspools`.
   package var plural: String
   package var isNamespaced: Bool
 
@@ -26,8 +26,8 @@ package struct ResourceKind: Sendable, Hashable, CustomStringConvertible {
     group.isEmpty ? "\(plural)/\(version)" : "\(plural).\(group)/\(version)"
   }
 
-  /// The path of the collection: `/apis/apps/v1/namespaces/NS/deployments`; without a namespace the
-  /// path of all objects in the cluster.
+  /// Returns the path of the collection, such as `/apis/apps/v1/namespaces/NS/deployments`. Without a namespace, the
+  /// path covers all namespaces.
   package func path(namespace: String? = nil) -> String {
     let root = group.isEmpty ? "/api/\(version)" : "/apis/\(group)/\(version)"
     guard isNamespaced, let namespace, !namespace.isEmpty else { return "\(root)/\(plural)" }
@@ -41,13 +41,13 @@ package struct ResourceKind: Sendable, Hashable, CustomStringConvertible {
   }
 }
 
-/// A kind of object with a Swift type. `apiVersion` and `kind` are not stored: they are the type's.
-/// Fields that the type does not declare are dropped when an object is decoded.
+/// A Kubernetes kind that has a Swift type. `apiVersion` and `kind` come from the type and are not stored. Decoding
+/// drops fields that the type does not declare.
 package protocol KubernetesResource: Codable, Sendable, Hashable {
   typealias ProtobufDecoder = @Sendable (ProtobufMessage) throws -> Self
 
   static var resource: ResourceKind { get }
-  /// Nil for kinds that are read only as JSON, which most are.
+  /// The Protobuf decoder, or `nil` if the kind is read only as JSON, as most kinds are.
   static var protobufDecoder: ProtobufDecoder? { get }
   var metadata: ObjectMeta { get set }
 }
@@ -57,13 +57,13 @@ extension KubernetesResource {
 
   package var namespacedName: NamespacedName { metadata.namespacedName }
 
-  /// The whole object as the API takes it, `apiVersion` and `kind` first.
+  /// Returns the complete object as the API expects it, starting with `apiVersion` and `kind`.
   package func jsonValue() throws -> JSONValue { try JSONText(parsing: jsonBytes()).value }
 
-  /// The text of ``jsonValue()``.
+  /// Returns ``jsonValue()`` in serialized form.
   package func jsonBytes() throws -> [UInt8] {
     var bytes = try JSONOutput.bytes(of: self)
-    // Behind the opening brace. Every object has `metadata`, so a member follows.
+    // Insert after the opening brace. The trailing comma is safe because every object has `metadata`.
     let head = #""apiVersion":"\#(Self.resource.apiVersion)","kind":"\#(Self.resource.kind)","#
     bytes.insert(contentsOf: Array(head.utf8), at: 1)
     return bytes
@@ -81,7 +81,7 @@ extension KubernetesResource {
 /// `metav1.ListMeta`.
 package struct ListMeta: Codable, Sendable, Hashable {
   package var resourceVersion: String?
-  /// The token of the next page. Absent or empty on the last one.
+  /// The token for the next page. It is absent or empty on the last page.
   package var `continue`: String?
   package var remainingItemCount: Int64?
 
@@ -94,7 +94,7 @@ package struct ListMeta: Codable, Sendable, Hashable {
   }
 }
 
-/// The answer to a list request.
+/// The response to a list request.
 package struct ResourceList<Item: KubernetesResource>: Sendable {
   package var metadata: ListMeta
   package var items: [Item]

@@ -25,8 +25,8 @@ package struct LabelSelector: Codable, Sendable, Hashable {
     (matchLabels ?? [:]).isEmpty && (matchExpressions ?? []).isEmpty
   }
 
-  /// Whether the labels satisfy every requirement. A requirement with an operator that does not
-  /// exist matches nothing; validation refuses it before.
+  /// Returns whether the labels satisfy every requirement. A requirement with an unknown operator matches nothing;
+  /// validation rejects it earlier.
   package func matches(_ labels: [String: String]) -> Bool {
     for (key, value) in matchLabels ?? [:] where labels[key] != value { return false }
     for requirement in matchExpressions ?? [] where !requirement.matches(labels) { return false }

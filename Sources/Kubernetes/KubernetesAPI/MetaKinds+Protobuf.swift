@@ -116,7 +116,7 @@ extension APIStatus.Cause: ProtobufDecodable {
 }
 
 extension ProtobufField {
-  /// The seconds of the years 0 to 9999, which RFC 3339 can write.
+  /// The Unix times of the years 0 to 9999, which is the range that RFC 3339 can represent.
   private static let years: ClosedRange<Int64> = -62_167_219_200...253_402_300_799
 
   /// `metav1.Time` in whole seconds; nil for the zero time, which is an empty message.

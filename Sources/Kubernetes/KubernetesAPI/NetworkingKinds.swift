@@ -29,7 +29,7 @@ package struct NetworkPolicy: KubernetesResource {
     package var from: [JSONValue]?
     package var to: [JSONValue]?
 
-    /// Without ports, the rule allows all protocols and ports.
+    /// Creates a rule. If `ports` is `nil`, the rule allows all protocols and ports.
     package init(ports: [Port]? = nil) { self.ports = ports }
   }
 
@@ -37,7 +37,7 @@ package struct NetworkPolicy: KubernetesResource {
     package var `protocol`: String?
     package var port: IntOrString?
 
-    /// Without a port, it means all ports of the protocol.
+    /// Creates a port specification. If `port` is `nil`, it matches all ports of the protocol.
     package init(protocol: String = "TCP", port: IntOrString? = nil) {
       self.protocol = `protocol`
       self.port = port

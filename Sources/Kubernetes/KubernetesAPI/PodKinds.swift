@@ -27,7 +27,7 @@ package struct PodTemplateSpec: Codable, Sendable, Hashable {
   }
 }
 
-/// `core/v1 PodSpec`. Fields that we only pass on (`affinity`, projected volumes…) stay JSON.
+/// `core/v1 PodSpec`. Pass-through fields, such as `affinity`, are kept as untyped JSON.
 package struct PodSpec: Codable, Sendable, Hashable {
   package var serviceAccountName: String?
   package var automountServiceAccountToken: Bool?
@@ -179,8 +179,8 @@ package struct EnvVar: Codable, Sendable, Hashable {
     package var apiVersion: String?
     package var fieldPath: String
 
-    /// The API version is written explicitly although it is the default. The reference is owned as a whole, so a client
-    /// that applies the same object without it would cause a conflict.
+    /// Creates a reference with an explicit API version, even though it is the default. Server-side apply treats the
+    /// reference as atomic, so applying the same object without the version would cause a conflict.
     package init(fieldPath: String) {
       apiVersion = "v1"
       self.fieldPath = fieldPath
@@ -204,7 +204,7 @@ package struct EnvVar: Codable, Sendable, Hashable {
     self.value = value
   }
 
-  /// A value of the downward API: `spec.nodeName`, `status.podIP`…
+  /// Creates a variable from a downward API field, such as `spec.nodeName` or `status.podIP`.
   package init(name: String, fieldPath: String) {
     self.name = name
     var source = Source()

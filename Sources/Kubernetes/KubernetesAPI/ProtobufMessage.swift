@@ -1,4 +1,4 @@
-/// Why bytes are not a Protobuf message of the expected type.
+/// A failure to decode bytes as a Protobuf message of the expected type.
 package enum ProtobufError: Error, Hashable, Sendable, CustomStringConvertible {
   case truncated
   case varintTooLong
@@ -17,11 +17,12 @@ package enum ProtobufError: Error, Hashable, Sendable, CustomStringConvertible {
   }
 }
 
-/// An unchecked message in the wire format of Protocol Buffers (protobuf.dev, "Encoding").
+/// An unvalidated message in the Protocol Buffers wire format (protobuf.dev, "Encoding").
 ///
-/// An API server writes built-in kinds in this format with a third of the work of JSON, and a reader skips unused fields such as
-/// `managedFields` by their length. We only read it, straight into the types that JSON has. Field numbers are those of
-/// `generated.proto` in k8s.io/api and k8s.io/apimachinery. Left out: groups and packed fields, which those files do not use.
+/// An API server encodes built-in kinds in this format at a third of the cost of JSON, and a reader can skip unused
+/// fields such as `managedFields` by their length. Only decoding is implemented, into the same types that are used for
+/// JSON. Field numbers come from `generated.proto` in k8s.io/api and k8s.io/apimachinery. Groups and packed fields are
+/// not supported, because those files do not use them.
 package struct ProtobufMessage: Sendable {
   /// The bytes of the fields that were not read yet.
   private(set) var bytes: ArraySlice<UInt8>
@@ -99,7 +100,7 @@ struct ProtobufField {
     return ProtobufMessage(payload)
   }
 
-  /// Invalid UTF-8 is replaced, as the server does in JSON.
+  /// Returns the field as a string. Invalid UTF-8 is replaced, matching what the server does in JSON.
   func string() throws(ProtobufError) -> String {
     try message().bytes.withUnsafeBufferPointer { String(decoding: $0, as: UTF8.self) }
   }
@@ -111,7 +112,7 @@ struct ProtobufField {
 protocol ProtobufDecodable {
   /// The value of a message without fields.
   static var empty: Self { get }
-  /// Takes one field, and ignores an unknown one.
+  /// Decodes one field into this value. Unknown fields are ignored.
   mutating func read(_ field: ProtobufField) throws(ProtobufError)
 }
 
@@ -135,13 +136,14 @@ extension [String: String] {
   }
 }
 
-/// Unless a Go field is a pointer, the server writes its zero value in Protobuf and omits it in JSON. Both have to read as nil.
+/// Maps a zero value to `nil`. For a non-pointer Go field, the server writes the zero value in Protobuf but omits it in
+/// JSON, and both must decode the same way.
 func omitting<Value: Equatable>(_ zero: Value, _ value: Value) -> Value? {
   value == zero ? nil : value
 }
 
 extension Optional {
-  /// Adds an element of a repeated field, which is nil without elements.
+  /// Appends an element to a repeated field, which is `nil` while it is empty.
   mutating func append<Element>(_ element: Element) where Wrapped == [Element] {
     if self?.append(element) == nil { self = [element] }
   }

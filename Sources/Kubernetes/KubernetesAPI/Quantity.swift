@@ -1,8 +1,7 @@
-/// `resource.Quantity`: a decimal number with a suffix, and its canonical text.
+/// `resource.Quantity`: a decimal number with a suffix.
 ///
-/// Canonical is the shortest text with an integral mantissa: `0.1` is `100m`, `1000m` is `1`,
-/// `1024Mi` is `1Gi`. Numbers are kept to a thousandth of a thousandth of a millionth (nano), as the
-/// API does, rounding up.
+/// The canonical form is the shortest text with an integer mantissa: `0.1` becomes `100m`, `1000m` becomes `1`, and
+/// `1024Mi` becomes `1Gi`. As in the API, values are rounded up to a precision of 10⁻⁹ (nano).
 package struct Quantity: Sendable, Hashable, Comparable {
   package enum Format: Sendable, Hashable { case decimalSI, binarySI, decimalExponent }
 
@@ -59,7 +58,7 @@ package struct Quantity: Sendable, Hashable, Comparable {
     return (.tens(power), .decimalExponent)
   }
 
-  /// `digits` × 10^`tens` × scale, rounded up to a nano; `nil` beyond what fits.
+  /// Returns `digits` × 10^`tens` × `scale` in nanos, rounded up, or `nil` on overflow.
   private static func nanos(_ digits: Int128, tens: Int, _ scale: Scale) -> Int128? {
     var value = digits
     var power = tens + 9
@@ -99,7 +98,7 @@ extension Quantity: CustomStringConvertible {
       var value = nanos / 1_000_000_000
       var suffix = ""
       for (name, _) in Self.binarySuffixes where value % 1024 == 0 {
-        // Only whole powers count: 1536Ki stays, 2048Ki is 2Mi.
+        // Use a larger suffix only if it divides evenly: 1536Ki is unchanged, and 2048Ki becomes 2Mi.
         value /= 1024
         suffix = name
       }

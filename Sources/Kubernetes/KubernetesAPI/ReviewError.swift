@@ -1,9 +1,9 @@
-/// A body that is no review of the expected kind and version.
+/// An error in a request body that is not a review of the expected kind and version.
 package enum ReviewError: Error, Hashable, Sendable {
   case notJSON(JSONParsingError)
-  /// The review has another `apiVersion` or `kind`.
+  /// The review has an unexpected `apiVersion` or `kind`.
   case wrongKind(expected: String, actual: String)
-  /// A member that is missing or of another type: `request.uid`.
+  /// A field, such as `request.uid`, is missing or has the wrong type.
   case malformed(field: String)
 }
 

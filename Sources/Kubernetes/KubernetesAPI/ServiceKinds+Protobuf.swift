@@ -1,5 +1,5 @@
-// Every speaker reads all Services and EndpointSlices of a cluster, so these kinds are read as Protobuf. A new property of them needs
-// its case here; `ProtobufTests` compares both encodings of a real server.
+// Every speaker reads all Services and EndpointSlices in the cluster, so these kinds are read as Protobuf. When you add
+// a property to them, add a case here too. `ProtobufTests` compares both encodings against a real server.
 
 extension Service: ProtobufDecodable {
   package static var protobufDecoder: ProtobufDecoder? { { try $0.decode() } }

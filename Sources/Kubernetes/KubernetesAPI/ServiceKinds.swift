@@ -119,7 +119,7 @@ package struct EndpointSlice: KubernetesResource {
     }
   }
 
-  /// The places from which an endpoint should be used.
+  /// The zones and nodes from which an endpoint should be used.
   package struct Hints: Codable, Sendable, Hashable {
     package var forZones: [Place]?
     package var forNodes: [Place]?

@@ -1,7 +1,7 @@
 package import Timekeeping
 
 extension TimeSource {
-  /// The wall clock, in the form for objects.
+  /// The current wall-clock time as a Kubernetes timestamp.
   package var wall: Timestamp { Timestamp(microseconds: 0).advanced(by: sinceEpoch) }
 }
 

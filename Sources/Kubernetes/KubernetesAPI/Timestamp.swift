@@ -1,13 +1,13 @@
 /// A point in time as Kubernetes writes it: `metav1.Time` (RFC 3339 in UTC, whole seconds) or
 /// `metav1.MicroTime` (six decimals).
 package struct Timestamp: Sendable, Hashable, Comparable {
-  /// Since 1970-01-01T00:00:00Z.
+  /// Microseconds since 1970-01-01T00:00:00Z.
   package var microseconds: Int64
 
   package init(microseconds: Int64) { self.microseconds = microseconds }
   package init(seconds: Int64) { microseconds = seconds * 1_000_000 }
 
-  /// Since 1970, without the fraction.
+  /// Whole seconds since 1970-01-01T00:00:00Z, rounded down.
   package var seconds: Int64 { microseconds.flooredQuotientAndRemainder(dividingBy: 1_000_000).0 }
 
   package static func < (left: Timestamp, right: Timestamp) -> Bool {
@@ -105,8 +105,8 @@ package struct Timestamp: Sendable, Hashable, Comparable {
     microseconds = seconds * 1_000_000 + micros
   }
 
-  /// Days since 1970-01-01 of a date in the proleptic Gregorian calendar, counted in eras of
-  /// 400 years that begin on March 1st, so that the leap day comes last.
+  /// Returns the number of days from 1970-01-01 to a date in the proleptic Gregorian calendar. The calculation uses
+  /// 400-year eras that begin on March 1, so that the leap day falls at the end of a year.
   private static func days(year: Int64, month: Int64, day: Int64) -> Int64 {
     let year = month <= 2 ? year - 1 : year
     let (era, yearOfEra) = year.flooredQuotientAndRemainder(dividingBy: 400)

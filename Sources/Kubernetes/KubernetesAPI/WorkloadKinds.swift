@@ -1,4 +1,4 @@
-// Kinds of the group apps.
+// Kinds of the `apps` API group.
 
 package struct Deployment: KubernetesResource {
   package static let resource = ResourceKind(
@@ -84,7 +84,7 @@ package struct DaemonSet: KubernetesResource {
       self.numberReady = numberReady
     }
 
-    /// A DaemonSet that no controller has looked at yet has an empty status.
+    /// Decodes missing counts as zero, because a DaemonSet has an empty status until a controller has observed it.
     package init(from decoder: any Decoder) throws {
       let container = try decoder.container(keyedBy: CodingKeys.self)
       func count(_ key: CodingKeys) throws -> Int? {
