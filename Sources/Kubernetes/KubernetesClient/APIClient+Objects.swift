@@ -1,6 +1,6 @@
 package import KubernetesAPI
 
-/// The answer to a list request whose items have no Swift type.
+/// The response to a list request, with untyped items.
 package struct JSONList: Sendable {
   package var metadata: ListMeta
   package var items: [JSONValue]
@@ -11,8 +11,8 @@ package struct JSONList: Sendable {
   }
 }
 
-/// Requests for objects of any kind as JSON. Name and namespace of a whole object come from its
-/// metadata; for namespaced kinds a namespace is required except in lists.
+/// Untyped JSON requests for objects of any kind. Methods that take a whole object read its name and namespace from its
+/// metadata. Namespaced kinds require a namespace, except when listing.
 extension APIClient {
   package func get(
     _ kind: ResourceKind, _ name: String, namespace: String? = nil, subresource: String? = nil
@@ -21,8 +21,8 @@ extension APIClient {
     return try await send(APIRequest(.get, path))
   }
 
-  /// All objects of a kind, in one namespace or everywhere. Follows pages; when the version of the first page expires
-  /// meanwhile (410), it starts once more from the beginning.
+  /// Lists all objects of a kind in one namespace or in all namespaces, following pagination. If the version of the
+  /// first page expires during the list (410), it restarts once from the beginning.
   package func list(
     _ kind: ResourceKind, namespace: String? = nil, options: ListOptions = ListOptions()
   ) async throws -> JSONList {
@@ -31,7 +31,8 @@ extension APIClient {
     return JSONList(metadata: metadata, items: items)
   }
 
-  /// The same with each object converted as it arrives, so that the text of all is never in memory at once.
+  /// Lists all objects of a kind and converts each one as it arrives, so that the encoded list is never entirely in
+  /// memory.
   package func list<Item>(
     _ kind: ResourceKind, namespace: String?, options: ListOptions,
     as convert: (EncodedObject) throws -> Item
@@ -52,8 +53,8 @@ extension APIClient {
     }
   }
 
-  /// Reads all objects of a kind page by page, for callers that need not have them all in memory. Unlike `list`, it
-  /// throws when the version of the first page expires meanwhile (410). It requests the next page while `body` runs.
+  /// Calls `body` for each object of a kind, page by page, without keeping all objects in memory. The next page is
+  /// prefetched while `body` runs. Unlike `list`, this throws if the version of the first page expires (410).
   @discardableResult
   package func forEach(
     _ kind: ResourceKind, namespace: String? = nil, options: ListOptions = ListOptions(),
@@ -91,7 +92,7 @@ extension APIClient {
     return try await send(request)
   }
 
-  /// Replaces the object; with a resource version in its metadata only at that version.
+  /// Replaces the object. If its metadata has a resource version, that version is a precondition.
   package func update(
     _ object: JSONValue, _ kind: ResourceKind, subresource: String? = nil,
     options: WriteOptions = WriteOptions()
@@ -113,8 +114,8 @@ extension APIClient {
       isIdempotent: patch.isIdempotent)
   }
 
-  /// Server-side apply: the object holds exactly the fields that `fieldManager` wants to own. Without `force`, a field
-  /// that another manager owns with another value leads to 409.
+  /// Performs a server-side apply. The object must contain exactly the fields that `fieldManager` should own. Without
+  /// `force`, changing a field that another manager owns fails with 409.
   package func apply(
     _ object: JSONValue, _ kind: ResourceKind, fieldManager: String, force: Bool = false,
     subresource: String? = nil, dryRun: Bool = false
@@ -125,7 +126,7 @@ extension APIClient {
       options: WriteOptions(fieldManager: fieldManager, dryRun: dryRun))
   }
 
-  /// Requests the deletion. The object may stay until its finalizers or its grace period end.
+  /// Requests deletion of an object. The object may remain until its finalizers are removed and its grace period ends.
   package func delete(
     _ kind: ResourceKind, _ name: String, namespace: String? = nil,
     options: DeleteOptions = DeleteOptions()
@@ -157,7 +158,7 @@ extension APIRequest {
     request.addQuery("fieldSelector", options.fieldSelector)
     if options.limit > 0 { request.addQuery("limit", String(options.limit)) }
     if let token {
-      // The token contains the version; the server refuses another one.
+      // The token encodes the resource version, and the server rejects requests that specify both.
       request.addQuery("continue", token)
     } else {
       request.addQuery("resourceVersion", options.resourceVersion)
@@ -196,7 +197,8 @@ extension JSONValue {
 }
 
 extension ResourceKind {
-  /// Refuses names that would silently address another resource: an empty one, or one with a slash.
+  /// Returns the path of an object. Throws for names that would silently address a different resource, such as an empty
+  /// name or one that contains a slash.
   func objectPath(
     namespace: String?, name: String, subresource: String? = nil
   ) throws(KubernetesError) -> String {

@@ -1,7 +1,7 @@
 import ErrorText
 package import KubernetesAPI
 
-/// The same requests for kinds that have a Swift type.
+/// Typed requests for kinds that have a Swift type.
 extension APIClient {
   package func get<R: KubernetesResource>(
     _ type: R.Type = R.self, _ name: String, namespace: String? = nil
@@ -9,7 +9,7 @@ extension APIClient {
     try await object(APIRequest(.get, R.resource.objectPath(namespace: namespace, name: name)))
   }
 
-  /// `nil` where `get` answers 404.
+  /// Gets an object, or returns `nil` if it does not exist (404).
   package func find<R: KubernetesResource>(
     _ type: R.Type = R.self, _ name: String, namespace: String? = nil
   ) async throws -> R? {
@@ -38,8 +38,8 @@ extension APIClient {
     return try await write(.post, object, to: path, options)
   }
 
-  /// Replaces the object. Fields that the type does not declare are lost: prefer `apply` or `patch`
-  /// for kinds that are declared in part.
+  /// Replaces the object. Fields that the type does not declare are lost, so prefer `apply` or `patch` for partially
+  /// declared kinds.
   package func update<R: KubernetesResource>(
     _ object: R, options: WriteOptions = WriteOptions()
   ) async throws -> R {
@@ -94,7 +94,7 @@ extension APIClient {
     try await delete(R.resource, name, namespace: namespace, options: options)
   }
 
-  /// Deletes exactly this incarnation of the object: its uid becomes a precondition.
+  /// Deletes exactly this instance of the object by using its UID as a precondition.
   package func delete<R: KubernetesResource>(
     _ object: R, options: DeleteOptions = DeleteOptions()
   ) async throws {
@@ -122,7 +122,7 @@ extension APIClient {
     }
   }
 
-  /// Sends a request whose answer is an object.
+  /// Sends a request and decodes the response as an object.
   private func object<R: KubernetesResource>(
     _ request: APIRequest, isIdempotent: Bool? = nil
   ) async throws -> R {
@@ -132,7 +132,7 @@ extension APIClient {
     return try decoding { try answer.decode() }
   }
 
-  /// Turns an error of decoding into that of a malformed answer.
+  /// Runs `body` and converts decoding errors to `malformedResponse` errors.
   private func decoding<R: KubernetesResource>(_ body: () throws -> R) throws -> R {
     do {
       return try body()

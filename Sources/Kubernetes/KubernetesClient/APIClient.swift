@@ -4,31 +4,33 @@ package import KubernetesAPI
 internal import NIOCore
 package import Timekeeping
 
-/// A client of one Kubernetes API server.
+/// A client for one Kubernetes API server.
 ///
-/// A value: copies share connections and credentials, and differ in their settings, so that leader election can use
-/// `client.timeout(.seconds(4))` while other callers have 30 s. Connections close with the last copy.
+/// This is a value type. Copies share connections and credentials but have their own settings, so leader election can
+/// use `client.timeout(.seconds(4))` while other callers keep the 30 s default. Connections close when the last copy is
+/// released.
 ///
-/// Requests are built as values (``APIRequest``), sent by the transport, and answered with typed objects
-/// or `JSONValue`s. Every method throws `KubernetesError`, or `CancellationError` when its task is
-/// cancelled. Idempotent requests that were answered 429 or 503 with `Retry-After` are sent again as
-/// long as that fits their timeout; a 401 renews the credentials and repeats once. A read is also repeated when the server closes
-/// its connection, as load balancers do with idle ones at any moment (RFC 9112, 9.3.1).
+/// Requests are built as ``APIRequest`` values and return typed objects or `JSONValue`s. Every method throws
+/// `KubernetesError`, or `CancellationError` if its task is canceled. An idempotent request that receives 429 or 503
+/// with `Retry-After` is retried as long as its timeout allows. After a 401, the credentials are renewed and the
+/// request is retried once. A read is also retried if the server closes the connection, which load balancers may do to
+/// idle connections at any time (RFC 9112 §9.3.1).
 ///
-/// Left out: HTTP/2, request bodies in Protobuf, proxies, exec and port-forward streams.
+/// HTTP/2, Protobuf request bodies, proxies, and exec and port-forward streams are not supported.
 package struct APIClient: Sendable {
-  /// The largest number of attempts for one request.
+  /// The maximum number of attempts for one request.
   static let attemptLimit = 4
 
   let transport: Transport
-  /// The namespace of the configuration: the context's, or the Pod's own.
+  /// The configured namespace, from the kubeconfig context or the Pod.
   package let namespace: String
-  /// The time-out for one request with all its repetitions. For watches, it applies only to the head of the answer.
+  /// The timeout for a request, including all retries. For a watch, it covers only the response head.
   package private(set) var requestTimeout: Duration = .seconds(30)
   private var writeCheck: (@Sendable () throws -> Void)?
 
-  /// - Parameter userAgent: the name of the program, from which the API server derives the field manager of plain
-  ///   writes.
+  /// Creates a client.
+  ///
+  /// - Parameter userAgent: The name of the binary. The API server derives the default field manager from it.
   package init(
     configuration: ClientConfiguration, userAgent: String = "metallb", time: TimeSource = .system
   ) {
@@ -36,15 +38,15 @@ package struct APIClient: Sendable {
     namespace = configuration.namespace
   }
 
-  /// The same client with another timeout.
+  /// Returns a copy of the client with a different request timeout.
   package func timeout(_ timeout: Duration) -> APIClient {
     var copy = self
     copy.requestTimeout = timeout
     return copy
   }
 
-  /// The same client with a check before every write, including each repetition. An error of `check` becomes the cause
-  /// of a `KubernetesError` of class `writeRefused`. A leader passes the check of its deadline here.
+  /// Returns a copy of the client that calls `check` before every write, including retries. If `check` throws, the
+  /// request fails with a `writeRefused` error that wraps the cause. A leader uses this to enforce its lease deadline.
   package func guardingWrites(
     _ check: @escaping @Sendable () throws -> Void
   ) -> APIClient {
@@ -53,13 +55,13 @@ package struct APIClient: Sendable {
     return copy
   }
 
-  /// Sends a request unchanged and parses the answer; a code other than 2xx is thrown.
+  /// Sends a request as is and parses the response. Throws if the status code is not 2xx.
   @discardableResult
   package func send(_ request: APIRequest, isIdempotent: Bool? = nil) async throws -> JSONValue {
     try await answer(to: request, isIdempotent: isIdempotent) { try $0.value() }
   }
 
-  /// The same with the answer converted by `read`, whose errors become those of a malformed answer.
+  /// Sends a request and converts the response with `read`. Errors from `read` become `malformedResponse` errors.
   func answer<Value>(
     to request: APIRequest, isIdempotent: Bool? = nil, _ read: (EncodedObject) throws -> Value
   ) async throws -> Value {
@@ -73,13 +75,13 @@ package struct APIClient: Sendable {
     }
   }
 
-  /// The text of an answer that need not be JSON: `/healthz`, `/metrics`.
+  /// Returns the body of an endpoint that may not serve JSON, such as `/healthz` or `/metrics`.
   package func text(_ path: String) async throws -> String {
     let response = try await exchange(APIRequest(.get, path, accept: "*/*"), isIdempotent: nil)
     return String(buffer: response.body)
   }
 
-  /// Discovery and version documents: `client.json("/version")`.
+  /// Gets a JSON document, such as `/version` or a discovery document.
   package func json(_ path: String, accept: String = "application/json") async throws -> JSONValue {
     try await send(APIRequest(.get, path, accept: accept))
   }
@@ -124,7 +126,8 @@ package struct APIClient: Sendable {
         response.code == 429 || response.code == 503,
         let wait = response.retryAfter, transport.time.now.advanced(by: wait) < alarm.deadline
       else { throw Self.error(response, request) }
-      // A cache fills within milliseconds, although the server asks for a second. Only the last attempt waits that long.
+      // The watch cache initializes within milliseconds, although the server requests a delay of one second. Wait the
+      // full delay only before the last attempt.
       let isBrief = attempts < Self.attemptLimit - 1 && Self.error(response, request).isCacheFilling
       try await transport.time.sleep(for: isBrief ? min(wait, .milliseconds(50 * attempts)) : wait)
     }
@@ -140,7 +143,7 @@ package struct APIClient: Sendable {
     }
   }
 
-  /// The error of an answer that is no success. Its body is a `Status`, unless a proxy answered.
+  /// Returns the error for an unsuccessful response. The body is a `Status` unless the response came from a proxy.
   static func error(_ response: APIResponse, _ request: APIRequest) -> KubernetesError {
     let body = try? EncodedObject(parsing: Array(buffer: response.body))
     var status = try? body?.status()

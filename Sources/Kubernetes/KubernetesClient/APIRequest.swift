@@ -1,6 +1,6 @@
 package import KubernetesAPI
 
-/// One request to the API server as a value, exactly as it is sent, but without server address and credentials.
+/// A request to the API server exactly as it is sent, excluding the server address and credentials.
 package struct APIRequest: Sendable, Hashable {
   package enum Method: String, Sendable, Hashable {
     case get = "GET"
@@ -9,7 +9,7 @@ package struct APIRequest: Sendable, Hashable {
     case patch = "PATCH"
     case delete = "DELETE"
 
-    /// Whether the request may be repeated even if the first one may have arrived.
+    /// Whether the request is safe to retry even if an earlier attempt may have reached the server.
     var isIdempotent: Bool {
       switch self {
       case .get, .put, .delete: true
@@ -26,7 +26,7 @@ package struct APIRequest: Sendable, Hashable {
   static let protobufType = "application/vnd.kubernetes.protobuf"
 
   package var method: Method
-  /// Starts with a slash; its components are percent-encoded.
+  /// The absolute path, with percent-encoded components.
   package var path: String
   package var query: [QueryItem]
   package var contentType: String?
@@ -45,7 +45,7 @@ package struct APIRequest: Sendable, Hashable {
     self.body = body
   }
 
-  /// With a JSON body.
+  /// Creates a request with a JSON body.
   package init(
     _ method: Method, _ path: String, query: [QueryItem] = [], json: JSONValue,
     contentType: String = "application/json"
@@ -75,7 +75,7 @@ package struct APIRequest: Sendable, Hashable {
 }
 
 extension String {
-  /// Everything but RFC 3986's unreserved characters as `%XX`.
+  /// The string with every byte except the unreserved characters of RFC 3986 encoded as `%XX`.
   package var percentEncoded: String {
     guard !utf8.allSatisfy(\.isUnreserved) else { return self }
     let digits = Array("0123456789ABCDEF".utf8)

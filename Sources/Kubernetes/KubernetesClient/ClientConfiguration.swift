@@ -1,19 +1,19 @@
-/// The address of an API server and the credentials for it. Made by ``inCluster(environment:root:)``,
+/// The address of an API server and the credentials for it. Create one with ``inCluster(environment:root:)``,
 /// ``kubeconfig(path:context:environment:)`` or ``automatic(kubeconfig:context:environment:)``.
 package struct ClientConfiguration: Sendable {
-  /// `https://10.96.0.1:443`, with a path where the server has one, without a slash at the end.
+  /// The server URL, such as `https://10.96.0.1:443`. It may include a path but has no trailing slash.
   package var server: String
-  /// The context's namespace, or the Pod's own; `default` when nothing says otherwise.
+  /// The namespace of the kubeconfig context or the Pod, or `default` if none is specified.
   package var namespace: String
   package var tls: TLS
   package var credentials: Credentials
 
   package struct TLS: Sendable, Hashable {
-    /// The authorities that may have signed the server's certificate. Nil means those of the system.
+    /// The CA certificates that verify the server's certificate, or `nil` to use the system trust store.
     package var certificateAuthority: Source?
     /// Accept any certificate. For development only.
     package var isVerificationSkipped: Bool
-    /// The name to ask for and to check, where it is not the server's host.
+    /// The name to use for SNI and certificate verification, if it differs from the server's host.
     package var serverName: String?
 
     package init(
@@ -52,12 +52,12 @@ package struct ClientConfiguration: Sendable {
   }
 }
 
-/// Why there is no usable configuration.
+/// A failure to load a usable client configuration.
 package enum ConfigurationError: Error, Sendable, Hashable {
   /// Neither a kubeconfig nor a Pod's environment was found.
   case notFound(searched: [String])
   case unreadable(path: String, reason: String)
-  /// Not YAML, or not the shape of a kubeconfig.
+  /// The file is not valid YAML or does not match the kubeconfig schema.
   case malformed(path: String, reason: String)
   case missingContext(name: String)
   case missingCluster(name: String)
@@ -88,15 +88,15 @@ extension ConfigurationError: CustomStringConvertible {
   }
 }
 
-/// A program that prints an `ExecCredential`, API `client.authentication.k8s.io/v1`.
+/// A credential plugin: an executable that prints a `client.authentication.k8s.io/v1` `ExecCredential`.
 package struct ExecPlugin: Sendable, Hashable {
   package var apiVersion: String
   package var command: String
   package var arguments: [String]
-  /// Added to the program's environment.
+  /// Additional environment variables for the plugin.
   package var environment: [String: String]
   package var installHint: String?
-  /// Whether the program learns the server and its CA through `KUBERNETES_EXEC_INFO`.
+  /// Whether the server URL and CA are passed to the plugin in `KUBERNETES_EXEC_INFO`.
   package var providesClusterInfo: Bool
 
   package init(

@@ -2,7 +2,7 @@ internal import AsyncHTTPClient
 internal import ErrorText
 internal import NIOSSL
 
-// The texts of `plainText` for errors of HTTP and TLS. Every program that uses either has this target.
+// `plainText` descriptions for HTTP and TLS errors. Every binary that uses either library links this target.
 
 extension HTTPClientError: ErrorInWords {
   var words: String { shortDescription.lowercasedFirst }

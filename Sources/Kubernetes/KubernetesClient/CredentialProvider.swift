@@ -5,19 +5,19 @@ internal import NIOSSL
 internal import Synchronization
 internal import Timekeeping
 
-/// The credentials of one request, and the trust roots for its answer.
+/// The credentials for a request, and the trust roots for verifying the server.
 struct RequestCredentials: Sendable {
   var token: SecretBytes?
   var tls: TLSConfiguration?
-  /// Changes with the contents of ``tls``.
+  /// A counter that increments whenever ``tls`` changes.
   var tlsGeneration = 0
 }
 
-/// Holds credentials and refreshes them: token files and certificate files are read again after a minute, exec plug-ins
-/// run again when their credentials expire, and all credentials are renewed after the server has refused them with 401.
+/// Caches and refreshes credentials. Token and certificate files are reloaded after a minute, exec plugins are rerun
+/// when their credentials expire, and all credentials are renewed after a 401 response.
 actor CredentialProvider {
-  /// Tokens of projected service account volumes live for at least ten minutes and are replaced
-  /// when 80 % of that has passed, so a minute is early enough.
+  /// How long file contents are cached. Projected service account tokens are valid for at least ten minutes and are
+  /// rotated at 80% of their lifetime, so one minute is short enough.
   static let fileLifetime = Duration.seconds(60)
 
   private let configuration: ClientConfiguration
@@ -41,12 +41,12 @@ actor CredentialProvider {
     self.runPlugin = runPlugin
   }
 
-  /// Nil when ``credentials()`` has to renew them.
+  /// The cached credentials, or `nil` if ``credentials()`` must renew them.
   nonisolated var valid: RequestCredentials? {
     current.withLock { $0.flatMap { isValid($0.validity) ? $0.credentials : nil } }
   }
 
-  /// The credentials to use now. Throws `KubernetesError` of class `credentials`.
+  /// Returns valid credentials, renewing them if necessary. Throws a `KubernetesError` with failure `credentials`.
   func credentials() async throws -> RequestCredentials {
     if let valid { return valid }
     do {
@@ -59,7 +59,7 @@ actor CredentialProvider {
     }
   }
 
-  /// Discards credentials that the server refused with 401, so that the next request gets new ones.
+  /// Discards credentials that the server rejected with 401, so that the next request renews them.
   nonisolated func invalidate() { current.withLock { $0 = nil } }
 
   private nonisolated func isValid(_ validity: Validity) -> Bool {
@@ -118,7 +118,7 @@ actor CredentialProvider {
     var tls = TLSConfiguration.makeClientConfiguration()
     tls.minimumTLSVersion = .tlsv12
     tls.applicationProtocols = ["http/1.1"]
-    // The client does not wait long for the server's answer to the end of TLS.
+    // Do not wait long for the server's TLS close_notify.
     tls.shutdownTimeout = .milliseconds(500)
     if let authority = configuration.tls.certificateAuthority {
       tls.trustRoots = .certificates(try NIOSSLCertificate.fromPEMBytes(authority.read()))

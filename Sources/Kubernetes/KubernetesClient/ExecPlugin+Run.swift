@@ -1,12 +1,12 @@
 internal import KubernetesAPI
 internal import Subprocess
 
-/// The `status` of an `ExecCredential`, which an exec plug-in prints.
+/// The `status` of the `ExecCredential` that an exec plugin prints.
 struct ExecCredential: Sendable {
   var token: SecretBytes?
   var clientCertificate: SecretBytes?
   var clientKey: SecretBytes?
-  /// `nil` means valid until the server refuses it.
+  /// The expiration time, or `nil` if the credential is valid until the server rejects it.
   var expiration: Timestamp?
 }
 
@@ -14,10 +14,10 @@ typealias ExecPluginRunner =
   @Sendable (ExecPlugin, ClientConfiguration) async throws -> ExecCredential
 
 extension ExecPlugin {
-  /// A plug-in that prints more than this is broken.
+  /// The maximum output size in bytes. A plugin that prints more is broken.
   private static let outputLimit = 1024 * 1024
 
-  /// Runs the program and reads its output. Standard error is discarded, as it may have secrets.
+  /// Runs the plugin and parses its output. Standard error is discarded because it may contain secrets.
   @Sendable
   static func run(
     _ plugin: ExecPlugin, for configuration: ClientConfiguration
@@ -30,7 +30,7 @@ extension ExecPlugin {
     let output: String
     do {
       let result = try await Subprocess.run(
-        // env(1) accepts paths as well as names in PATH, and ends with 127 when it finds neither.
+        // env(1) accepts both paths and names in PATH, and exits with 127 if it cannot find the command.
         .name("env"), arguments: Arguments([plugin.command] + plugin.arguments),
         environment: .inherit.updating(variables),
         output: .string(limit: outputLimit), error: .discarded)
@@ -52,7 +52,7 @@ extension ExecPlugin {
     return KubernetesError(.credentials, detail: "exec plugin \(command): \(reason)\(hint)")
   }
 
-  /// The `ExecCredential` that describes the request for the plug-in.
+  /// Returns the `ExecCredential` that is passed to the plugin as input.
   func execInfo(_ configuration: ClientConfiguration) throws -> JSONValue {
     var spec: JSONValue = ["interactive": false]
     if providesClusterInfo {

@@ -4,7 +4,7 @@
   internal import Darwin
 #endif
 
-/// Reads a whole small file. Files here are certificates, tokens and kubeconfigs.
+/// Reads a small file, such as a certificate, token or kubeconfig, into memory.
 func readFile(_ path: String) throws(ConfigurationError) -> [UInt8] {
   let descriptor = open(path, O_RDONLY | O_CLOEXEC)
   guard descriptor >= 0 else {

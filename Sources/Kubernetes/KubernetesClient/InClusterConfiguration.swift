@@ -1,9 +1,9 @@
 extension ClientConfiguration {
-  /// The folder in which the kubelet mounts a Pod's service account.
+  /// The directory in which the kubelet mounts a Pod's service account.
   package static let serviceAccountRoot = "/var/run/secrets/kubernetes.io/serviceaccount"
 
-  /// The configuration of a Pod: server from the environment, token, CA and namespace from the
-  /// projected service account volume. The token file is read again as it rotates.
+  /// Returns the in-cluster configuration. The server comes from the environment; the token, CA and namespace come from
+  /// the projected service account volume. The token file is reloaded as it rotates.
   package static func inCluster(
     environment: [String: String] = processEnvironment(), root: String = serviceAccountRoot
   ) throws(ConfigurationError) -> ClientConfiguration {
@@ -24,8 +24,8 @@ extension ClientConfiguration {
       credentials: .tokenFile(token))
   }
 
-  /// The configuration of a program without one of its own: the named kubeconfig, else `KUBECONFIG`, else the Pod's
-  /// service account, else `~/.kube/config`.
+  /// Returns the first available configuration from the given kubeconfig, `KUBECONFIG`, the Pod's service account and
+  /// `~/.kube/config`, in that order.
   package static func automatic(
     kubeconfig: String? = nil, context: String? = nil,
     environment: [String: String] = processEnvironment()
@@ -47,7 +47,7 @@ extension ClientConfiguration {
   }
 }
 
-/// The text of a file without white space at its ends.
+/// Decodes bytes as UTF-8 without leading and trailing whitespace.
 func trimmedText(_ bytes: [UInt8]) -> String {
   let isSpace = { (byte: UInt8) in byte == 0x20 || (0x09...0x0D).contains(byte) }
   let start = bytes.firstIndex { !isSpace($0) } ?? bytes.endIndex

@@ -18,7 +18,7 @@ struct Kubeconfig: Decodable, Sendable {
   struct Named<Value: Decodable & Sendable>: Decodable, Sendable {
     var name: String
     var value: Value?
-    /// The folder of the file that the entry came from: relative paths start there.
+    /// The directory of the file that defines the entry. Relative paths are resolved against it.
     var folder = ""
 
     init(from decoder: any Decoder) throws {
@@ -94,7 +94,7 @@ struct Kubeconfig: Decodable, Sendable {
 
   init() {}
 
-  /// Reads one file. `path` is for messages and gives relative paths their base.
+  /// Parses a kubeconfig file. `path` is used in error messages and to resolve relative paths.
   init(parsing bytes: [UInt8], path: String) throws(ConfigurationError) {
     do {
       let documents = try JSONValue.documents(yaml: String(decoding: bytes, as: UTF8.self))
@@ -108,7 +108,7 @@ struct Kubeconfig: Decodable, Sendable {
     for index in (users ?? []).indices { users?[index].folder = folder }
   }
 
-  /// kubectl's rule for a list of files: the first value of each field counts.
+  /// Merges another file as kubectl does: the first definition of each entry wins.
   mutating func merge(_ other: Kubeconfig) {
     if (currentContext ?? "").isEmpty { currentContext = other.currentContext }
     contexts = Self.joined(contexts, other.contexts)
@@ -125,12 +125,12 @@ struct Kubeconfig: Decodable, Sendable {
 }
 
 extension ClientConfiguration {
-  /// The configuration of one context.
+  /// Loads the configuration of one kubeconfig context.
   ///
   /// - Parameters:
-  ///   - path: the file; `nil` reads the files listed in `KUBECONFIG` (separated by colons, missing
-  ///     ones skipped), else `~/.kube/config`.
-  ///   - context: `nil` takes the current one.
+  ///   - path: The kubeconfig file. If `nil`, the colon-separated files in `KUBECONFIG` are merged, skipping missing
+  ///     files. If that variable is unset, `~/.kube/config` is used.
+  ///   - context: The context name, or `nil` for the current context.
   package static func kubeconfig(
     path: String? = nil, context: String? = nil,
     environment: [String: String] = processEnvironment()
@@ -148,8 +148,8 @@ extension ClientConfiguration {
     return try merged.configuration(context: context)
   }
 
-  /// The configuration of one context of a kubeconfig that is already in memory. Relative paths in
-  /// it start at the working folder.
+  /// Loads the configuration of one context from kubeconfig text. Relative paths are resolved against the working
+  /// directory.
   package static func kubeconfig(
     text: String, context: String? = nil
   ) throws(ConfigurationError) -> ClientConfiguration {
@@ -239,7 +239,7 @@ extension Kubeconfig {
         field: "an interactive exec plugin",
         fix: "use a plugin with interactiveMode IfAvailable or Never")
     }
-    // A command with a slash is a path, relative to the kubeconfig; without one PATH is searched.
+    // A command that contains a slash is a path relative to the kubeconfig. Any other command is looked up in PATH.
     return ExecPlugin(
       apiVersion: version,
       command: exec.command.contains("/") ? absolute(exec.command, folder: folder) : exec.command,

@@ -1,11 +1,11 @@
 package import KubernetesAPI
 
-/// The failure of a request to the API server. Its text names the request and the server's message, and never holds
+/// A failed request to the API server. The description includes the request and the server's message, but never
 /// credentials, headers or bodies.
 package struct KubernetesError: Error, Sendable {
-  /// The class of the failure, which alone decides the next step.
+  /// The category of a failure, which determines how it is handled.
   package enum Failure: Sendable, Hashable {
-    /// 400 and other 4xx answers that have no case of their own.
+    /// 400, or any other 4xx status that has no case of its own.
     case badRequest
     /// 401: credentials are missing, expired or wrong.
     case unauthorized
@@ -15,7 +15,7 @@ package struct KubernetesError: Error, Sendable {
     case methodNotAllowed
     /// 409 with reason `AlreadyExists`.
     case alreadyExists
-    /// 409: another client changed the object, or owns a field that is applied.
+    /// 409: another client changed the object or owns an applied field.
     case conflict
     /// 410: the resource version or continue token has expired.
     case gone
@@ -24,29 +24,29 @@ package struct KubernetesError: Error, Sendable {
     case tooManyRequests
     /// 5xx
     case serverError
-    /// No answer before the time-out of the request.
+    /// No response arrived before the request timed out.
     case timeout
-    /// No connection, or it broke: refused, reset, TLS, name resolution.
+    /// The connection could not be established or was lost: refused, reset, or a TLS or DNS failure.
     case connection
-    /// An answer that is not JSON, too large, or does not have the expected schema.
+    /// The response is not JSON, is too large, or does not match the expected schema.
     case malformedResponse
-    /// There are no credentials: file unreadable, exec plug-in failed.
+    /// Credentials are unavailable because a file is unreadable or an exec plugin failed.
     case credentials
-    /// The client refused the request before sending it.
+    /// The client rejected the request before sending it.
     case invalidRequest
-    /// The write was refused by a check on this side, see ``APIClient/guardingWrites(_:)``.
+    /// A client-side check blocked the write. See ``APIClient/guardingWrites(_:)``.
     case writeRefused
   }
 
   package var failure: Failure
-  /// `GET /api/v1/nodes`
+  /// The method and path of the request, such as `GET /api/v1/nodes`.
   package var request: String
-  /// HTTP status code, when the server answered.
+  /// The HTTP status code, if the server responded.
   package var code: Int?
   package var status: APIStatus?
-  /// The server's wish for the next attempt.
+  /// The retry delay that the server requested.
   package var retryAfter: Duration?
-  /// The client's own text, without a status.
+  /// The client's description of the failure, used if there is no `status`.
   package var detail: String
   package var cause: (any Error)?
 
@@ -63,11 +63,11 @@ package struct KubernetesError: Error, Sendable {
     self.cause = cause
   }
 
-  /// The error that a `Status` stands for, also in the `ERROR` event of a watch.
+  /// Creates an error from a `Status` in a response or in a watch's `ERROR` event.
   ///
   /// - Parameters:
-  ///   - code: the HTTP status code; `nil` takes the one in the status.
-  ///   - retryAfter: the header's value; `nil` takes the one in the status.
+  ///   - code: The HTTP status code, or `nil` to use the code in the status.
+  ///   - retryAfter: The value of the `Retry-After` header, or `nil` to use the value in the status.
   package init(
     _ status: APIStatus?, code: Int? = nil, retryAfter: Duration? = nil, request: String
   ) {
@@ -82,7 +82,8 @@ package struct KubernetesError: Error, Sendable {
   package var isConflict: Bool { failure == .conflict }
   package var isAlreadyExists: Bool { failure == .alreadyExists }
   package var isForbidden: Bool { failure == .forbidden }
-  /// Whether the user lacks a right. Webhooks and quotas answer 403 as well, and no role changes that.
+  /// Whether the user lacks an RBAC permission. This excludes 403 responses from webhooks and quotas, which no role can
+  /// fix.
   package var isMissingRight: Bool {
     let others = ["denied the request", "denied request", "exceeded quota", "is being terminated"]
     return isForbidden && !others.contains { message.contains($0) }
@@ -92,7 +93,7 @@ package struct KubernetesError: Error, Sendable {
   package var isInvalid: Bool { failure == .invalid }
   package var isTimeout: Bool { failure == .timeout }
 
-  /// Whether the same request may succeed later without a change.
+  /// Whether the same request may succeed if it is retried later.
   package var isTransient: Bool {
     switch failure {
     case .tooManyRequests, .serverError, .timeout, .connection, .unauthorized, .credentials: true
@@ -102,7 +103,7 @@ package struct KubernetesError: Error, Sendable {
     }
   }
 
-  /// True when every other request would fail in the same way: without a connection, or without valid credentials.
+  /// Whether every other request would fail in the same way, because there is no connection or no valid credentials.
   package var concernsAllRequests: Bool {
     switch failure {
     case .connection, .credentials, .unauthorized: true
@@ -113,7 +114,7 @@ package struct KubernetesError: Error, Sendable {
     }
   }
 
-  /// The server's message, or ours.
+  /// The server's message or, if there is none, ``detail``.
   package var message: String { status?.message ?? detail }
 }
 
@@ -138,7 +139,7 @@ extension KubernetesError: CustomStringConvertible {
 }
 
 extension KubernetesError.Failure {
-  /// The class of an HTTP status code, refined by the reason of the status that came with it.
+  /// Classifies an HTTP status code, taking the reason of the accompanying `Status` into account.
   init(code: Int, reason: String?) {
     self =
       switch code {
@@ -162,8 +163,8 @@ extension Error {
 }
 
 extension KubernetesError {
-  /// Servers since 1.31 refuse lists and watches until their cache of the kind is complete. Only the text distinguishes this from
-  /// an overloaded server.
+  /// Whether the server's watch cache for the kind is still initializing. Kubernetes 1.31 and later reject lists and
+  /// watches during that time, and only the message distinguishes this from an overloaded server.
   package var isCacheFilling: Bool {
     failure == .tooManyRequests && message.contains("storage is (re)initializing")
   }

@@ -3,14 +3,14 @@ internal import NIOHTTP1
 
 /// Sends the head of a request together with its body.
 ///
-/// The HTTP client flushes both on their own, which costs a second system call and packet, and wakes the server twice.
+/// The HTTP client flushes them separately, which costs an extra system call and packet and wakes the server twice.
 final class RequestHeadHolder: ChannelOutboundHandler {
   typealias OutboundIn = HTTPClientRequestPart
 
-  /// Whether the last write was a head. The body or the end follows at once.
+  /// Whether the last write was a request head. The body or end always follows immediately.
   private var isHolding = false
 
-  /// Call it on the event loop of a connection that has its HTTP handlers.
+  /// Adds the handler to a channel. Call this on the channel's event loop after its HTTP handlers are installed.
   static func add(to channel: any Channel) throws {
     let pipeline = channel.pipeline.syncOperations
     let encoder = try pipeline.handler(type: HTTPRequestEncoder.self)

@@ -5,17 +5,17 @@ package enum Representation: Sendable, Hashable {
   case json
   /// Protobuf, or JSON if the server prefers that. Only an `EncodedObject` can hold it.
   case protobuf
-  /// JSON with no more of each object than `metadata`, `kind` and `apiVersion`.
+  /// JSON that contains only the `metadata`, `kind` and `apiVersion` of each object.
   case metadata
 
   private static let protobufOrJSON = "\(APIRequest.protobufType),application/json"
 
-  /// The cheapest form with all contents that a type can read.
+  /// Selects the cheapest complete representation that the type can decode.
   package init<R: KubernetesResource>(of type: R.Type) {
     self = R.protobufDecoder == nil ? .json : .protobuf
   }
 
-  /// The header `Accept` (Kubernetes API concepts, "Alternate representations of resources").
+  /// Returns the `Accept` header value (Kubernetes API concepts, "Alternate representations of resources").
   func accept(isList: Bool) -> String {
     switch self {
     case .json: "application/json"
@@ -26,17 +26,17 @@ package enum Representation: Sendable, Hashable {
   }
 }
 
-/// The selection of a list or watch request.
+/// The selectors and pagination options of a list request.
 package struct ListOptions: Sendable, Hashable {
   /// `app=metallb,component in (speaker)`
   package var labelSelector: String?
   /// `metadata.name=config`
   package var fieldSelector: String?
-  /// Objects a page; the client follows pages and returns all of them. 0 requests a single page.
+  /// The number of objects per page, or 0 to disable pagination. The client follows pages and returns all objects.
   package var limit: Int
-  /// `nil` reads the newest state; `"0"` the server's cached state.
+  /// The version to read: `nil` for the most recent state, or `"0"` for the server's cached state.
   package var resourceVersion: String?
-  /// `NotOlderThan` or `Exact`; only with a version.
+  /// `NotOlderThan` or `Exact`. Requires `resourceVersion`.
   package var resourceVersionMatch: String?
   package var representation: Representation
 
@@ -56,9 +56,9 @@ package struct ListOptions: Sendable, Hashable {
 
 /// The options of create, update, patch and apply requests.
 package struct WriteOptions: Sendable, Hashable {
-  /// The owner of the fields that this request sets. The server falls back on the user agent.
+  /// The owner of the fields that this request sets. The server defaults it from the user agent.
   package var fieldManager: String?
-  /// Validate and answer as usual, and store nothing.
+  /// Whether the server validates the request and responds without persisting anything.
   package var dryRun: Bool
   /// `Ignore`, `Warn` or `Strict`.
   package var fieldValidation: String?
@@ -75,20 +75,20 @@ package struct WriteOptions: Sendable, Hashable {
 /// `metav1.DeleteOptions`.
 package struct DeleteOptions: Sendable, Hashable {
   package enum Propagation: String, Sendable, Hashable {
-    /// The object is deleted at once, its dependents afterwards.
+    /// The object is deleted immediately, and its dependents are deleted afterward.
     case background = "Background"
     /// The object stays until its dependents are gone.
     case foreground = "Foreground"
-    /// Dependents stay.
+    /// Dependents are not deleted.
     case orphan = "Orphan"
   }
 
   /// `nil` leaves the choice to the server.
   package var propagation: Propagation?
   package var gracePeriodSeconds: Int?
-  /// Delete only this incarnation of the object; another one answers 409.
+  /// A UID precondition. A mismatch fails with 409.
   package var uid: String?
-  /// Delete only at this version; another one answers 409.
+  /// A resource version precondition. A mismatch fails with 409.
   package var resourceVersion: String?
   package var dryRun: Bool
 
@@ -114,13 +114,13 @@ package struct DeleteOptions: Sendable, Hashable {
   }
 }
 
-/// The body of a patch request, in one of the four forms that the API takes.
+/// The body of a patch request, in one of the four formats that the API accepts.
 package enum Patch: Sendable, Hashable {
-  /// RFC 6902: an array of operations.
+  /// A JSON Patch (RFC 6902): an array of operations.
   case json(JSONValue)
-  /// RFC 7386.
+  /// A JSON Merge Patch (RFC 7386).
   case merge(JSONValue)
-  /// Kubernetes' own merge, which knows list keys; built-in kinds only.
+  /// A strategic merge patch, which merges lists by key. Only built-in kinds support it.
   case strategicMerge(JSONValue)
   /// Server-side apply; needs a field manager.
   case apply(JSONValue, force: Bool)
@@ -141,7 +141,7 @@ package enum Patch: Sendable, Hashable {
     }
   }
 
-  /// Merging or applying the same values twice has the same result; a repeated list of operations may not.
+  /// Whether the patch is safe to repeat. Merges and applies are, but a list of JSON Patch operations may not be.
   var isIdempotent: Bool {
     switch self {
     case .json: false

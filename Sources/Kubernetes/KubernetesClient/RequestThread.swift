@@ -1,10 +1,10 @@
 internal import NIOCore
 internal import NIOPosix
 
-/// The one thread that has all connections to API servers, as an executor for tasks.
+/// A task executor for the single thread that owns all API server connections.
 ///
-/// Waking another thread costs more than the JSON of a request. So tasks that do little but send requests or read watches prefer
-/// this executor. They must not block, as every request of the process would wait.
+/// Waking another thread costs more than encoding a request, so tasks that mostly send requests or read watches prefer
+/// this executor. They must not block, because that would stall every request in the process.
 package final class RequestThread: TaskExecutor {
   package static let shared = RequestThread()
 

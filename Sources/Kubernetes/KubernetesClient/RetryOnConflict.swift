@@ -1,5 +1,5 @@
-/// Repeats read-change-write steps after a conflict with another writer: `body` runs again after 409 Conflict, at most
-/// `attempts` times, and has to read the object anew each time. Any other error, and the last conflict, is thrown.
+/// Retries a read-modify-write operation after 409 Conflict, running `body` at most `attempts` times. `body` must
+/// reread the object each time. Other errors and the final conflict are rethrown.
 package func retryOnConflict<Value>(
   attempts: Int = 5, _ body: () async throws -> Value
 ) async throws -> Value {

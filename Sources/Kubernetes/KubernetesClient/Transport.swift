@@ -13,7 +13,7 @@ internal import Timekeeping
   internal import Darwin
 #endif
 
-/// An uninterpreted answer.
+/// A raw HTTP response.
 struct APIResponse: Sendable {
   var code: Int
   /// `Retry-After` in seconds, the only form that API servers send.
@@ -21,9 +21,10 @@ struct APIResponse: Sendable {
   var body: ByteBuffer
 }
 
-/// Connections with the same certificates. They close with the last reference.
+/// A pool of connections that share a TLS configuration. The connections close when the pool is released.
 ///
-/// Certificates could also go with each request, but the HTTP client would then encode and hash them every time.
+/// Certificates could be passed with each request instead, but the HTTP client would then encode and hash them every
+/// time.
 final class ConnectionPool: Sendable {
   fileprivate let http: HTTPClient
 
@@ -36,10 +37,10 @@ final class ConnectionPool: Sendable {
   deinit { _ = http.shutdown() }
 }
 
-/// Sends requests over HTTPS. One connection carries one request at a time (HTTP/1.1 is chosen on
-/// purpose): a broken connection then stalls a single request, and a watch cannot block others.
+/// Sends requests over HTTPS. It deliberately uses HTTP/1.1, with one request per connection at a time, so that a
+/// broken connection stalls only one request and a watch cannot block other requests.
 final class Transport: Sendable {
-  /// The largest size of an answer. A page of 500 of the largest objects stays below.
+  /// The maximum response size in bytes. A page of 500 of the largest objects fits within it.
   static let bodyLimit = 512 * 1024 * 1024
 
   let server: String
@@ -48,7 +49,7 @@ final class Transport: Sendable {
   private let userAgent: String
   private let hostHeader: String?
   private let options: HTTPClient.Configuration
-  /// The connections of the latest credentials.
+  /// The connection pool for the most recent credentials.
   private let latest = Mutex<(tlsGeneration: Int, pool: ConnectionPool)?>(nil)
 
   init(configuration: ClientConfiguration, userAgent: String, time: TimeSource) {
@@ -60,10 +61,10 @@ final class Transport: Sendable {
       timeout: .init(connect: .seconds(10)),
       connectionPool: .init(idleTimeout: .seconds(60)))
     options.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 64
-    // The caller retries failed connections, as it knows the time-out.
+    // Leave connection retries to the caller, which enforces the request timeout.
     options.connectionPool.retryConnectionEstablishment = false
     options.httpVersion = .http1Only
-    // Spans of traces, which nothing collects, cost as much as writing a request.
+    // Nothing collects trace spans, and creating one costs as much as writing a request.
     options.tracing.tracer = nil
     options.http1_1ConnectionDebugInitializer = { channel in
       Self.detectDeadPeer(channel).flatMapThrowing { try RequestHeadHolder.add(to: channel) }
@@ -71,7 +72,7 @@ final class Transport: Sendable {
     if let name = configuration.tls.serverName,
       let address = ServerAddress(parsing: configuration.server)
     {
-      // TLS requests and verifies this name; the connection goes to the server's host.
+      // Use this name for SNI and certificate verification, but connect to the server's host.
       options.dnsOverride = [name: address.host]
       server = address.url(host: name)
       hostHeader = address.authority
@@ -82,7 +83,7 @@ final class Transport: Sendable {
     self.options = options
   }
 
-  /// Turns on TCP keepalive, so that the kernel detects a dead connection within half a minute and its watch ends.
+  /// Enables TCP keepalive so that the kernel detects a dead connection within 30 seconds, which terminates its watch.
   private static func detectDeadPeer(_ channel: any Channel) -> EventLoopFuture<Void> {
     #if canImport(Darwin)
       let idleTime = TCP_KEEPALIVE
@@ -98,13 +99,13 @@ final class Transport: Sendable {
       settings + [channel.setOption(.socketOption(.so_keepalive), value: 1)], on: channel.eventLoop)
   }
 
-  /// Sends one request and collects the answer, whatever its code. Throws `KubernetesError`
-  /// (credentials, connection, malformedResponse) or `CancellationError`.
+  /// Sends a request and collects the response, regardless of its status code. Throws `KubernetesError` (`credentials`,
+  /// `connection` or `malformedResponse`) or `CancellationError`.
   func send(_ request: APIRequest, until alarm: Alarm) async throws -> APIResponse {
     let (headers, pool) = try await prepare(request, until: alarm)
     defer { withExtendedLifetime(pool) {} }
     do {
-      // The interface with futures needs no further task, timer or stream for a request.
+      // The future-based API avoids an extra task, timer and stream per request.
       let message = try HTTPClient.Request(
         url: server + request.target, method: HTTPMethod(rawValue: request.method.rawValue),
         headers: headers, body: request.body.map { .byteBuffer(ByteBuffer(bytes: $0)) })
@@ -129,7 +130,7 @@ final class Transport: Sendable {
     }
   }
 
-  /// Sends a GET request and returns head and body as they arrive. The caller holds the pool while it reads.
+  /// Sends a GET request and returns a streaming response. The caller must retain the pool while it reads the body.
   func start(
     _ request: APIRequest, until alarm: Alarm
   ) async throws -> (HTTPClientResponse, ConnectionPool) {
@@ -179,7 +180,7 @@ final class Transport: Sendable {
     }
   }
 
-  /// Wraps an error below HTTP; that of a cancelled task stays a `CancellationError`.
+  /// Wraps a transport-level error. Throws `CancellationError` instead if the task was canceled.
   static func connectionError(
     _ error: any Error, _ request: APIRequest
   ) throws -> KubernetesError {
@@ -194,7 +195,7 @@ final class Transport: Sendable {
 }
 
 extension KubernetesError {
-  /// Whether the other side closed or reset a connection that was open.
+  /// Whether the peer closed or reset an established connection.
   var isClosedConnection: Bool {
     guard failure == .connection else { return false }
     return switch cause {
@@ -239,7 +240,7 @@ struct ServerAddress: Hashable {
     port = after.hasPrefix(":") ? String(after.dropFirst()) : nil
   }
 
-  /// `host:port` as it stands in the URL.
+  /// The `host:port` part of the URL.
   var authority: String {
     let name = host.contains(":") ? "[\(host)]" : host
     return port.map { "\(name):\($0)" } ?? name

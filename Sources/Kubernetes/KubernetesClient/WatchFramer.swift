@@ -12,7 +12,7 @@ struct WatchFramer {
   enum Framing {
     /// One line for each event, as in JSON. Empty lines are skipped.
     case lines
-    /// Each event follows its length in four bytes, big-endian, as in Protobuf.
+    /// Each event is preceded by its length as a four-byte big-endian integer, as in Protobuf watches.
     case lengthPrefixed
   }
 
@@ -23,11 +23,12 @@ struct WatchFramer {
 
   let framing: Framing
   private let limit: Int
-  /// A copy of the received bytes. With a reference to the connection's buffer, TLS would copy all of that for each read.
+  /// A copy of the received bytes. Retaining the connection's buffer instead would make the TLS handler copy the whole
+  /// buffer on every read.
   private var bytes: [UInt8] = []
   /// The offset of the next event.
   private var start = 0
-  /// The offset up to which that event is known to hold no line feed.
+  /// The offset up to which the next event has been searched for a line feed.
   private var searched = 0
 
   init(_ framing: Framing, limit: Int) {
@@ -36,13 +37,13 @@ struct WatchFramer {
   }
 
   mutating func append(_ received: ByteBuffer) {
-    // The room of a long list is not kept for single events.
+    // Release the capacity left by a long list, because individual events do not need it.
     if start == bytes.count { bytes = [] } else { bytes.removeFirst(start) }
     (start, searched) = (0, searched - start)
     received.withUnsafeReadableBytes { bytes.append(contentsOf: $0) }
   }
 
-  /// The next whole event without its framing; `nil` until one has arrived.
+  /// Returns the next complete event without its framing, or `nil` if more data is needed.
   mutating func next() throws(EventTooLong) -> [UInt8]? {
     switch framing {
     case .lines: try nextLine()

@@ -11,10 +11,10 @@ package enum WatchEvent: Sendable, Hashable {
   case modified(JSONValue)
   /// The last state of the object.
   case deleted(JSONValue)
-  /// No change: the watch has delivered everything up to this version. With `initialEventsEnd` the objects that existed
-  /// when the watch began have all been sent.
+  /// A marker that the watch has delivered everything up to this version. `initialEventsEnd` indicates that all objects
+  /// that existed when the watch began have been sent.
   case bookmark(resourceVersion: String, initialEventsEnd: Bool)
-  /// The server ends the watch, mostly 410.
+  /// The server is terminating the watch with an error, usually 410.
   case error(APIStatus)
 }
 
@@ -22,11 +22,11 @@ package enum WatchEvent: Sendable, Hashable {
 package struct WatchOptions: Sendable, Hashable {
   package var labelSelector: String?
   package var fieldSelector: String?
-  /// Events after this version; `nil` starts with the existing objects.
+  /// The version after which to start, or `nil` to start with the existing objects.
   package var resourceVersion: String?
   /// The server ends the watch after about this many seconds.
   package var timeoutSeconds: Int?
-  /// Starts with all existing objects and a bookmark after them (Kubernetes 1.27 and newer).
+  /// Whether the watch starts with all existing objects, followed by a bookmark (Kubernetes 1.27 and later).
   package var sendsInitialEvents: Bool
   package var representation: Representation
 
@@ -44,8 +44,9 @@ package struct WatchOptions: Sendable, Hashable {
   }
 }
 
-/// The events of one watch request, as they arrive. Ends when the server ends the watch; throws `KubernetesError` when
-/// the connection breaks or an event is malformed. There is no buffer: a slow reader slows down the server.
+/// The events of one watch request. The sequence finishes when the server closes the watch, and throws
+/// `KubernetesError` if the connection breaks or an event is malformed. It is unbuffered, so a slow reader applies
+/// backpressure to the server.
 package struct WatchStream: AsyncSequence {
   package typealias Element = WatchEvent
 
@@ -85,7 +86,8 @@ package enum EncodedWatchEvent: Sendable {
 package struct EncodedWatchEvents: AsyncSequence {
   package typealias Element = EncodedWatchEvent
 
-  /// etcd refuses objects over 1.5 MB by default; JSON of an object is at most a few times that.
+  /// The maximum event size in bytes. etcd rejects objects over 1.5 MB by default, and an object's JSON is at most a
+  /// few times larger.
   static let eventLimit = 16 * 1024 * 1024
 
   let request: APIRequest
@@ -101,7 +103,7 @@ package struct EncodedWatchEvents: AsyncSequence {
 
   package struct Iterator: AsyncIteratorProtocol {
     let request: APIRequest
-    /// Held, as its end would close the connection.
+    /// The pool is retained because releasing it would close the connection.
     let pool: ConnectionPool
     var base: HTTPClientResponse.Body.AsyncIterator
     var framer: WatchFramer
@@ -135,8 +137,8 @@ package struct EncodedWatchEvents: AsyncSequence {
 }
 
 extension APIClient {
-  /// Starts a watch and returns once the server has accepted it. The request ends with the cancellation of the reading
-  /// task, or with the last reference to the stream.
+  /// Starts a watch and returns once the server has accepted it. The watch is closed when the reading task is canceled
+  /// or the stream is released.
   package func watch(
     _ kind: ResourceKind, namespace: String? = nil, options: WatchOptions = WatchOptions()
   ) async throws -> WatchStream {
@@ -145,7 +147,7 @@ extension APIClient {
       let (response, pool) = try await transport.start(request, until: alarm)
       let code = Int(response.status.code)
       if 200..<300 ~= code { return (response, pool) }
-      // A body that does not fit is no `Status`.
+      // A body that exceeds the limit cannot be a `Status`.
       let body: ByteBuffer
       do {
         body = try await alarm.limit { try await response.body.collect(upTo: 1024 * 1024) }
@@ -163,7 +165,7 @@ extension APIClient {
       encoded: EncodedWatchEvents(request: request, response: response, pool: pool))
   }
 
-  /// Makes the next request use fresh credentials, after a watch was refused with 401.
+  /// Makes the next request use fresh credentials. Call this after a watch fails with 401.
   package func renewCredentials() { transport.credentials.invalidate() }
 }
 
