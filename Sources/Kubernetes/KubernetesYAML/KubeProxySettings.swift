@@ -1,12 +1,12 @@
 package import KubernetesAPI
 
-/// The settings in the ConfigMap `kube-system/kube-proxy` that matter to addresses on a link.
+/// The settings in the ConfigMap `kube-system/kube-proxy` that affect layer 2 announcements.
 package struct KubeProxySettings: Sendable, Hashable {
-  /// Whether `strictARP` is missing in IPVS mode. Then every node has the addresses of all Services, and its kernel
-  /// answers ARP requests for them.
+  /// Whether kube-proxy runs in IPVS mode without `strictARP`. In that case every node has all Service addresses, and
+  /// its kernel replies to ARP requests for them.
   package var isStrictARPMissing: Bool
 
-  /// Nil for a ConfigMap of another shape.
+  /// Parses the ConfigMap. Returns `nil` if it does not contain valid YAML in `config.conf`.
   package init?(_ configMap: ConfigMap) {
     guard let text = configMap.data?["config.conf"], let document = try? JSONValue(yaml: text)
     else { return nil }

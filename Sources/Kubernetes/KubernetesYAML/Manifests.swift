@@ -1,10 +1,10 @@
 package import KubernetesAPI
 
 extension JSONValue {
-  /// The objects of a manifest: one or several documents, with lists of any kind (as of `kubectl get -o yaml`) split into
-  /// their items.
+  /// Returns the objects in a manifest of one or more documents. Lists, such as the output of `kubectl get -o yaml`,
+  /// are expanded into their items.
   ///
-  /// The `status` of objects is left out: tools write `status: {}`, and it is no part of the desired state.
+  /// `status` is removed from each object, because tools emit `status: {}` and it is not part of the desired state.
   ///
   /// - Throws: ``YAMLReadingError``.
   package static func objects(manifest text: String) throws -> [JSONValue] {
@@ -15,7 +15,8 @@ extension JSONValue {
     }
   }
 
-  /// The items of a list; else the object itself. Items without a version and kind get those of the list.
+  /// The items of a list, or the object itself if it is not a list. Items without a kind derive their kind and API
+  /// version from the list.
   private var listItems: [JSONValue] {
     guard let kind = self["kind"]?.stringValue, kind.hasSuffix("List"),
       let items = self["items"]?.arrayValue

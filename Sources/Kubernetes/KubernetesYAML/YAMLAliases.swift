@@ -1,9 +1,9 @@
-/// Limits the growth of a YAML text by aliases.
+/// Bounds how far aliases can expand a YAML text.
 ///
-/// When each anchor refers several times to the previous one, a small text expands to more values than fit into memory
-/// ("billion laughs"), before the reader can count them. So anchors and aliases are counted in the text: `a` aliases of
-/// `l` anchors expand to at most `(a / l)` to the power of `l` values. Matches in comments and strings count too, which
-/// matters only when there are many.
+/// If each anchor refers to the previous anchor several times, a small text expands to more values than fit in memory
+/// ("billion laughs") before the reader can count them. Anchors and aliases are therefore counted in the raw text: `a`
+/// aliases of `l` anchors expand to at most `(a / l)^l` values. Matches in comments and strings are also counted, which
+/// matters only if there are many of them.
 package struct YAMLAliases {
   private var anchors = 0
   private var aliases = 0

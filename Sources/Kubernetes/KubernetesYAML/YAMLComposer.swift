@@ -2,11 +2,11 @@ internal import CLibYAML
 internal import KubernetesAPI
 
 extension YAMLNode {
-  /// Reads the documents of a YAML text, empty ones as null.
+  /// Parses the documents of a YAML text. An empty document is returned as null.
   ///
-  /// - Parameter limit: stops after so many documents.
-  /// - Throws: ``YAMLReadingError`` for bad syntax, for duplicate keys in a mapping, and for aliases or nesting that
-  ///   would take all memory or stack.
+  /// - Parameter limit: The maximum number of documents to parse.
+  /// - Throws: ``YAMLReadingError`` for invalid syntax, duplicate keys in a mapping, or aliases or nesting that would
+  ///   exhaust memory or the stack.
   package static func documents(
     in text: String, limit: Int = .max
   ) throws(YAMLReadingError) -> [YAMLNode] {
@@ -44,7 +44,8 @@ private final class YAMLComposer {
 
   private let parser: UnsafeMutablePointer<yaml_parser_t>
   private var anchors: [String: Composed] = [:]
-  /// The number of bytes, as each value takes at least one without aliases.
+  /// The maximum number of values. It is based on the input size, because without aliases each value takes at least one
+  /// byte.
   private let sizeLimit: Int
 
   /// - Parameter text: must outlive the composer.
@@ -64,7 +65,7 @@ private final class YAMLComposer {
     parser.deallocate()
   }
 
-  /// Nil after the last one.
+  /// Returns the next document, or `nil` at the end of the stream.
   func nextDocument() throws(YAMLReadingError) -> YAMLNode? {
     guard try next().kind != .streamEnd else { return nil }
     let document = try compose(next(), depth: 0)
@@ -149,14 +150,14 @@ private struct Event {
     case alias
     case sequenceStart
     case mappingStart
-    /// Of a sequence or a mapping.
+    /// The end of a sequence or mapping.
     case end
     case streamEnd
     case other
   }
 
   var kind: Kind
-  /// The name that the node gets, or that an alias refers to.
+  /// The anchor that the node defines or that the alias refers to.
   var anchor: String?
   var line: Int
 

@@ -1,26 +1,27 @@
-/// A value of a YAML text as it is written, with its first line. ``KubernetesAPI/JSONValue`` has its meaning.
+/// A syntax node of a YAML text, with the line on which it starts. ``KubernetesAPI/JSONValue`` represents the resolved
+/// value.
 package struct YAMLNode: Sendable {
   package enum Content: Sendable {
     case scalar(YAMLScalar)
     case sequence([YAMLNode])
-    /// In the order written; keys are unique.
+    /// The members in source order. Keys are unique.
     case mapping([(key: YAMLNode, value: YAMLNode)])
   }
 
   package var content: Content
-  /// Counts from 1.
+  /// The 1-based line number.
   package var line: Int
 
-  /// The text of a scalar, whatever its style; nil for lists and mappings.
+  /// The text of a scalar of any style, or `nil` for a sequence or mapping.
   package var text: String? {
     guard case .scalar(let scalar) = content else { return nil }
     return scalar.text
   }
 }
 
-/// Why a text is not YAML that Kubernetes would accept.
+/// An error in a text that Kubernetes would not accept as YAML.
 package struct YAMLReadingError: Error, Hashable, Sendable, CustomStringConvertible {
-  /// The part of the reader that refused the text.
+  /// The stage or check that rejected the text.
   package enum Fault: Hashable, Sendable {
     case scanner
     case parser
@@ -32,7 +33,7 @@ package struct YAMLReadingError: Error, Hashable, Sendable, CustomStringConverti
   }
 
   package var message: String
-  /// Counts from 1.
+  /// The 1-based line number, if known.
   package var line: Int?
   package var fault: Fault
 

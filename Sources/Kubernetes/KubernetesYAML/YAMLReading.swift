@@ -1,9 +1,9 @@
 package import KubernetesAPI
 
 extension JSONValue {
-  /// Reads a YAML text of one document; an empty text is `null`.
+  /// Parses a single YAML document. An empty text yields `null`.
   ///
-  /// - Throws: `YAMLReadingError`; of several documents, too.
+  /// - Throws: `YAMLReadingError` if the text is invalid or contains more than one document.
   package init(yaml text: String) throws {
     let documents = try JSONValue.documents(yaml: text)
     guard documents.count <= 1 else {
@@ -12,7 +12,7 @@ extension JSONValue {
     self = documents.first ?? .null
   }
 
-  /// Reads all documents of a YAML text, leaving out empty ones. ``YAMLScalar/value`` says how plain scalars are read.
+  /// Parses all non-empty documents of a YAML text. See ``YAMLScalar/value`` for how plain scalars are resolved.
   ///
   /// - Throws: `YAMLReadingError`, as ``YAMLNode/documents(in:limit:)`` does.
   package static func documents(yaml text: String) throws -> [JSONValue] {

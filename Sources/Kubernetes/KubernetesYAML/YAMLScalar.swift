@@ -1,4 +1,4 @@
-/// A single value of a YAML text, and what it means.
+/// A YAML scalar and the rules for resolving its type.
 package struct YAMLScalar: Sendable, Hashable {
   /// The value of a scalar.
   package enum Value: Sendable, Hashable {
@@ -10,9 +10,9 @@ package struct YAMLScalar: Sendable, Hashable {
   }
 
   package var text: String
-  /// Whether it is written without quotes, and not as a block.
+  /// Whether the scalar is in plain style, that is, neither quoted nor a block.
   package var isPlain: Bool
-  /// The tag before it: `!!str` is `tag:yaml.org,2002:str`.
+  /// The explicit tag, if any, in expanded form: `!!str` is `tag:yaml.org,2002:str`.
   package var tag: String?
 
   package init(_ text: String, isPlain: Bool = true, tag: String? = nil) {
@@ -21,9 +21,9 @@ package struct YAMLScalar: Sendable, Hashable {
     self.tag = tag
   }
 
-  /// Plain scalars follow the core schema of YAML 1.2 and the 1.1 booleans that Kubernetes manifests use, as
-  /// sigs.k8s.io/yaml reads them. Numbers to the base of 60 are of YAML 1.1 alone and count as text: `1234:1` is a
-  /// community.
+  /// The resolved value. As in sigs.k8s.io/yaml, plain scalars follow the YAML 1.2 core schema plus the YAML 1.1
+  /// booleans that Kubernetes manifests use. Base-60 numbers exist only in YAML 1.1 and are treated as strings, because
+  /// `1234:1` is a BGP community.
   package var value: Value {
     guard isPlain else { return .text }
     let plain = PlainScalar(text)
@@ -38,14 +38,15 @@ package struct YAMLScalar: Sendable, Hashable {
     }
   }
 
-  /// Whether every reader takes the unquoted text as text, including those of YAML 1.1.
+  /// Returns whether every parser, including YAML 1.1 parsers, reads the unquoted text as a string.
   static func isText(_ text: String) -> Bool { PlainScalar(text).isText }
 }
 
 /// The possible types of an unquoted scalar (yaml.org/type of YAML 1.1).
 private struct PlainScalar {
   var value: YAMLScalar.Value = .text
-  /// False also for dates, numbers to the base of 60, `=` and `<<`, which have no value of their own here.
+  /// Whether the scalar is unambiguously a string. This is `false` for dates, base-60 numbers, `=` and `<<`, even
+  /// though they resolve to strings here.
   var isText = false
 
   init(_ text: String) {
@@ -57,7 +58,7 @@ private struct PlainScalar {
     case ".nan", ".NaN", ".NAN": value = .double(.nan)
     default:
       let bytes = Array(text.utf8)
-      // The first character decides for most texts.
+      // The first character is enough to classify most strings.
       guard let first = bytes.first, first.isDigit || "+-.".utf8.contains(first) else {
         isText = true
         return
@@ -70,7 +71,7 @@ private struct PlainScalar {
     }
   }
 
-  /// A number, or `.text` for an integer that fits nowhere; nil for other text.
+  /// Parses a number. Returns `.text` for an integer that overflows, and `nil` if the text is not a number.
   private static func number(_ bytes: [UInt8]) -> YAMLScalar.Value? {
     let isNegative = bytes.first == UInt8(ascii: "-")
     let unsigned = bytes.dropFirst(isNegative || bytes.first == UInt8(ascii: "+") ? 1 : 0)
@@ -94,7 +95,7 @@ private struct PlainScalar {
       ? Double((isNegative ? "-" : "") + digits).map { .double($0) } : nil
   }
 
-  /// `1.5`, `1e3`, `.5`, `08`: digits, a fraction, an exponent.
+  /// Returns whether the text is a decimal number with an optional fraction and exponent: `1.5`, `1e3`, `.5`, `08`.
   private static func isDecimal(_ bytes: ArraySlice<UInt8>, isSigned: Bool) -> Bool {
     var rest = bytes
     if rest.first == UInt8(ascii: ".") {
@@ -113,7 +114,7 @@ private struct PlainScalar {
     return rest.isEmpty
   }
 
-  /// `1:30`, `12:30:45.5`.
+  /// Returns whether the text is a base-60 number, such as `1:30` or `12:30:45.5`.
   private static func isSexagesimal(_ bytes: [UInt8]) -> Bool {
     let unsigned = bytes.dropFirst("+-".utf8.contains(bytes[0]) ? 1 : 0)
     var parts = unsigned.split(separator: UInt8(ascii: ":"), omittingEmptySubsequences: false)
@@ -131,7 +132,7 @@ private struct PlainScalar {
       }
   }
 
-  /// `2026-11-20`, alone or with a time behind it.
+  /// Returns whether the text is a date such as `2026-11-20`, optionally followed by a time.
   private static func isTimestamp(_ bytes: [UInt8]) -> Bool {
     let date = bytes.prefix { $0.isDigit || $0 == UInt8(ascii: "-") }
     let parts = date.split(separator: UInt8(ascii: "-"), omittingEmptySubsequences: false)

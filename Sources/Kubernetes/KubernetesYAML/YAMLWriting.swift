@@ -2,8 +2,8 @@ internal import CLibYAML
 package import KubernetesAPI
 
 extension JSONValue {
-  /// This value as a YAML document in block style, members in the order they are kept. Strings that
-  /// would read as something else are quoted.
+  /// Returns this value as a block-style YAML document, with members in their stored order. Strings that would be
+  /// parsed as another type are quoted.
   package func yamlText() throws -> String {
     let emitter = try YAMLEmitter()
     try emitter.write(self)
