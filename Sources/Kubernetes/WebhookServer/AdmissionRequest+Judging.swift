@@ -2,11 +2,12 @@ import ErrorText
 package import KubernetesAPI
 
 extension AdmissionRequest {
-  /// Decodes and validates the object. It skips deletions, objects that are being deleted, and updates that change
-  /// neither the specification nor relevant labels. So finalizers can still be removed from an object that is older than
-  /// the rules.
+  /// Decodes the object and validates it with `judge`.
   ///
-  /// - Parameter labelsCount: whether other objects select this kind by labels.
+  /// Deletions, terminating objects, and updates that change neither the spec nor relevant labels are allowed without
+  /// validation. This lets finalizers be removed from an object that predates the rules.
+  ///
+  /// - Parameter labelsCount: Whether labels are relevant because other objects select this kind by label.
   package func judged<R: KubernetesResource>(
     _ type: R.Type, labelsCount: Bool = true, by judge: (R) async -> AdmissionResponse
   ) async -> AdmissionResponse {

@@ -1,13 +1,13 @@
 import Synchronization
 
-/// The number of body bytes that may be in memory at the same time, over all connections. Any host that reaches the port
-/// can send a body before the server knows its identity.
+/// Limits the total size of the request bodies in memory across all connections. Any host that can reach the port can
+/// send a body before it is identified.
 final class BodyBudget: Sendable {
   private let remaining: Mutex<Int>
 
   init(bytes: Int) { remaining = Mutex(bytes) }
 
-  /// The part of the budget that one body takes until its last reference is gone.
+  /// The part of the budget that one body uses. It is returned when the share is released.
   final class Share: Sendable {
     private let budget: BodyBudget
     private let bytes = Mutex(0)
@@ -19,7 +19,7 @@ final class BodyBudget: Sendable {
       budget.remaining.withLock { $0 += bytes }
     }
 
-    /// Whether `more` bytes may be read.
+    /// Reserves `more` bytes. Returns `false` if the budget is exhausted.
     func take(_ more: Int) -> Bool {
       let isThere = budget.remaining.withLock { remaining in
         guard more <= remaining else { return false }

@@ -1,30 +1,30 @@
 import Cryptography
 import KubernetesClient
 
-/// The lifetime of certificates and the time of their replacement.
+/// The lifetimes of certificates and when they are renewed.
 struct CertificatePolicy: Sendable, Hashable {
   private static let day: Int64 = 86_400
 
-  // Seconds.
+  // All durations are in seconds.
   var authorityLifetime = 3650 * day
   var serverLifetime = 365 * day
-  /// The time before its end at which a certificate is replaced. At most a third of its lifetime.
+  /// How long before expiry a certificate is renewed. The effective value is capped at a third of its lifetime.
   var renewBefore = 90 * day
-  /// The time for which an earlier authority stays trusted beside its successor.
+  /// How long a previous CA stays trusted alongside its successor.
   var overlap = day
-  /// Certificates are valid from this time in the past on, for clients whose clock is behind.
+  /// How far the start of validity is backdated, to tolerate clients whose clocks are behind.
   static let backdating: Int64 = 3600
 }
 
-/// An authority that can sign.
+/// A CA certificate with its signing key.
 struct SigningAuthority: Sendable {
   let certificate: Certificate
-  /// PEM. PKCS #1, the only form that upstream reads back.
+  /// The key in PEM-encoded PKCS #1, the only format that upstream can read.
   let key: SecretBytes
 
-  /// Makes a new authority, with the names that upstream's have.
+  /// Generates a new CA with the same names as upstream's CA.
   ///
-  /// - Parameter now: seconds since 1970.
+  /// - Parameter now: The current Unix time.
   init(now: Int64, policy: CertificatePolicy) throws {
     let key = try PrivateKey.rsa()
     certificate = try CertificateTemplate(
@@ -35,15 +35,15 @@ struct SigningAuthority: Sendable {
     self.key = SecretBytes(key.traditionalPEM)
   }
 
-  /// - Parameter key: belongs to the certificate.
+  /// - Parameter key: The private key that matches `certificate`.
   init(certificate: Certificate, key: SecretBytes) {
     self.certificate = certificate
     self.key = key
   }
 
-  /// Signs a new server certificate for all names. It expires before its authority.
+  /// Issues a server certificate that is valid for all `names` and expires no later than the CA.
   ///
-  /// - Parameter now: seconds since 1970.
+  /// - Parameter now: The current Unix time.
   func issue(
     names: [String], now: Int64, policy: CertificatePolicy
   ) throws -> (certificate: Certificate, key: SecretBytes) {

@@ -6,20 +6,20 @@ import ServiceLifecycle
 import Synchronization
 package import Timekeeping
 
-/// Maintains the certificates of a webhook server in three places: in its Secret, in the server, and as authorities in
-/// the objects that register the webhooks.
+/// Maintains a webhook server's certificates in three places: its Secret, the running server, and the CA bundles of the
+/// objects that register the webhooks (the targets).
 ///
-/// It is level-triggered: any change of the Secret or of a target, and timers, lead to the same three steps.
+/// It is level-triggered. Every timer and every change to the Secret or a target runs the same three steps:
 ///
-/// 1. `CertificatePlanner` checks the Secret, and its changes are stored. Replicas share the Secret: after a conflict, the
-/// plan is computed again.
-/// 2. Every target gets exactly the Secret's authorities. Its other fields stay unchanged.
-/// 3. The server uses the Secret's certificate once every target has trusted it for a moment. Until then it uses the
-///    earlier one, which is still trusted, so no call fails.
+/// 1. `CertificatePlanner` checks the Secret, and any changes are stored. Replicas share the Secret, so a conflict
+///    causes the plan to be recomputed.
+/// 2. Each target's CA bundle is set to exactly the CAs in the Secret. Other fields are left unchanged.
+/// 3. The server switches to the Secret's certificate once every target has trusted it for `propagationTime`. Until
+///    then it serves the previous certificate, which is still trusted, so no call fails.
 package final class CertificateKeeper: ServiceLifecycle.Service {
-  /// The owner of the fields, as with upstream.
+  /// The field manager name, which matches upstream's.
   static let fieldManager = "MetalLB"
-  /// The time in which API servers should notice a change of their registrations.
+  /// The time allowed for API servers to pick up a changed webhook registration.
   static let propagationTime = Duration.seconds(2)
 
   package let served = ServedCertificate()
@@ -40,24 +40,26 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
   }
 
   private struct State {
-    /// Since when all targets trust the authority that signed the Secret's certificate.
+    /// The CA that signed the Secret's certificate, and the time since which all targets have trusted it.
     var trusted: (authority: String, since: ContinuousClock.Instant)?
     var paces: [InjectionTarget: InjectionPace] = [:]
     var isReady = false
-    /// Whether the webhooks are off, because the Secret may not be read.
+    /// Whether webhooks are disabled because reading the Secret is forbidden.
     var isOff = false
-    /// The targets that this account may not change.
+    /// The targets that this service account is not permitted to update.
     var refused: Set<InjectionTarget> = []
-    /// The last message about targets that this account may not change.
+    /// The last message logged about targets that cannot be updated.
     var complaint = ""
   }
 
+  /// Creates a certificate keeper.
+  ///
   /// - Parameters:
-  ///   - secret: where the certificates are kept.
-  ///   - names: DNS names under which API servers call: `SERVICE.NAMESPACE.svc`.
-  ///   - targets: the objects that need the authorities. Missing ones do no harm.
-  ///   - readiness: called with the reason why the server cannot be called yet, or nil once it can.
-  ///   - onSwitchedOff: called when the Secret may not be read, so that there will be no webhooks.
+  ///   - secret: The Secret that stores the certificates.
+  ///   - names: The DNS names that API servers use to call the webhook, such as `SERVICE.NAMESPACE.svc`.
+  ///   - targets: The objects that need the CA bundle. Targets that do not exist are ignored.
+  ///   - readiness: Called with the reason why the server is not ready for calls, or with `nil` once it is.
+  ///   - onSwitchedOff: Called if reading the Secret is forbidden, in which case no webhooks are served.
   package convenience init(
     secret: NamespacedName, names: [String], targets: [InjectionTarget], client: APIClient,
     time: TimeSource = .system, logger: Logger,
@@ -114,7 +116,7 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
     try await ServiceGroup(parts: informers + [controller], logger: logger).run()
   }
 
-  /// The interval of checks for missing rights or webhooks.
+  /// The interval for rechecking missing RBAC permissions or webhooks.
   private static let checkInterval = Duration.seconds(30)
 
   private func reconcile() async throws -> ReconcileResult {
@@ -128,10 +130,10 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
     switch plan {
     case .write(let certificates, let reason):
       guard try await store(certificates, in: secret, because: reason) else {
-        // Another replica has written the Secret. The store will have it in a moment.
+        // Another replica wrote the Secret first. The informer will deliver it shortly.
         return .requeue(after: .milliseconds(200))
       }
-      // The store will have the written Secret in a moment.
+      // The informer will deliver the written Secret shortly, which triggers another reconcile.
       return .done
     case .keep(let certificates, let nextLook):
       let microseconds = nextLook.microseconds - time.wall.microseconds
@@ -143,7 +145,7 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
     }
   }
 
-  /// Runs without webhooks when this account may not read the Secret, as in installations that are older than webhooks.
+  /// Disables webhooks because this service account cannot read the Secret, as in installations that predate webhooks.
   private func switchOff(because error: KubernetesError) {
     let isNews = state.withLock { state in
       defer { state.isOff = true }
@@ -156,7 +158,7 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
 
   // MARK: The Secret
 
-  /// Whether the certificates were stored: false when another replica changed the Secret meanwhile.
+  /// Writes the certificates to the Secret. Returns `false` if another replica changed the Secret first.
   private func store(
     _ certificates: WebhookCertificates, in existing: Secret?, because reason: String
   ) async throws -> Bool {
@@ -228,7 +230,8 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
     return wait
   }
 
-  /// The missing rights that keep API servers from ever knowing the authority, so that their calls fail.
+  /// Returns a message about missing RBAC permissions that prevent injecting the CA bundle, which makes webhook calls
+  /// fail, or `nil` if none are missing. A changed message is also logged.
   private func complaint() -> String? {
     let refused = state.withLock { $0.refused }
     let names = targets.filter { target, informer in
@@ -280,8 +283,8 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
     return wait
   }
 
-  /// Reports readiness once every target trusts the served certificate. It never revokes it: later faults are repaired,
-  /// and a server that leaves the Service meanwhile would not help.
+  /// Reports readiness once every target trusts the served certificate. Readiness is not revoked for later problems,
+  /// because they get repaired and removing the server from the Service in the meantime would not help.
   private func report(_ waiting: [InjectionTarget], isServed: Bool) {
     if let complaint = complaint() { return readiness(complaint) }
     let isNews = state.withLock { state in

@@ -3,14 +3,14 @@ import KubernetesAPI
 
 /// The next step for the certificates of a Secret.
 enum CertificatePlan: Sendable, Equatable {
-  /// The certificates are good until the next check at `nextLook`.
+  /// Keep the certificates, and check them again at `nextLook`.
   case keep(WebhookCertificates, nextLook: Timestamp)
-  /// Store these; the text says why.
+  /// Store these certificates for the given reason.
   case write(WebhookCertificates, reason: String)
 }
 
-/// Decides about the certificates of a webhook server. Several replicas come to the same decision: they keep what one of
-/// them has stored.
+/// Decides when to issue or renew a webhook server's certificates. Replicas converge because each keeps valid
+/// certificates that another has stored.
 struct CertificatePlanner: Sendable {
   /// The names by which clients call the server.
   let names: [String]
@@ -19,12 +19,14 @@ struct CertificatePlanner: Sendable {
   /// The longest interval between checks, in seconds.
   static let longestWait: Int64 = 12 * 3600
 
-  /// The largest number of earlier authorities that stay trusted.
+  /// The maximum number of previous CAs that stay trusted.
   private static let earlierLimit = 3
 
+  /// Returns the next step for the Secret.
+  ///
   /// - Parameters:
-  ///   - data: the data of the Secret, in base64; `nil` without a Secret.
-  ///   - served: the certificates in use. After a new start, their authorities stay trusted for a while.
+  ///   - data: The Secret's Base64-encoded data, or `nil` if the Secret does not exist.
+  ///   - served: The certificates in use. If a new CA is generated, their CAs stay trusted for a while.
   func plan(
     for data: [String: String]?, served: WebhookCertificates?, now: Timestamp
   ) throws -> CertificatePlan {
@@ -46,7 +48,7 @@ struct CertificatePlanner: Sendable {
     var nextLook = min(now + Self.longestWait, renewal(of: leaf), renewal(of: authority))
     if present.authorities.count > 1, stored.canSign {
       let end = authority.validity.lowerBound + CertificatePolicy.backdating + policy.overlap
-      // The earlier authorities are removed only when the server certificate is not theirs any more.
+      // Remove the previous CAs only once the server certificate is signed by the current CA.
       if now >= end, present.chain.last.map({ $0.isSigned(by: authority) }) ?? false {
         var trimmed = present
         trimmed.authorities = [authority]
@@ -57,26 +59,27 @@ struct CertificatePlanner: Sendable {
     return .keep(present, nextLook: Timestamp(seconds: nextLook))
   }
 
-  /// Seconds since 1970.
+  /// Returns the Unix time at which the certificate is due for renewal.
   private func renewal(of certificate: Certificate) -> Int64 {
     let validity = certificate.validity
     return validity.upperBound - min(policy.renewBefore, Int64(validity.count) / 3)
   }
 
-  /// A new server certificate: signed by the present authority if it has a key and lasts long enough, else by a new one.
+  /// Issues a new server certificate. The current CA signs it if its key is available and it is not due for renewal;
+  /// otherwise a new CA is generated.
   private func renewed(
     _ stored: StoredCertificates, served: WebhookCertificates?, now: Int64
   ) throws -> WebhookCertificates {
     if stored.canSign, let certificate = stored.authorities.first, let key = stored.authorityKey,
       certificate.validity.contains(now), now < renewal(of: certificate),
-      // The key of a foreign authority may be of an unsupported kind: then a new authority follows it.
+      // An externally issued CA may have an unsupported key type, in which case a new CA replaces it.
       let renewed = try? issued(
         by: SigningAuthority(certificate: certificate, key: key),
         earlier: Array(stored.authorities.dropFirst()), now: now)
     {
       return renewed
     }
-    // Earlier authorities stay trusted as long as their certificates may be in use.
+    // Previous CAs stay trusted while certificates that they signed may be in use.
     var earlier: [Certificate] = []
     for certificate in (served?.authorities ?? []) + stored.authorities
     where certificate.validity.contains(now) && !earlier.contains(certificate) {

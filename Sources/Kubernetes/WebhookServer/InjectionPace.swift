@@ -1,18 +1,18 @@
-/// Limits the rate at which two writers overwrite each other's changes of an object: the first repairs come at once,
-/// further ones after growing delays.
+/// Limits how fast two writers can overwrite each other's changes to an object. The first few repairs are immediate,
+/// and later ones back off exponentially.
 struct InjectionPace: Sendable {
   typealias Instant = ContinuousClock.Instant
 
-  /// The number of repairs in a row without a delay.
+  /// The number of consecutive repairs that are not delayed.
   private static let free = 5
   private static let longest = Duration.seconds(60)
-  /// The time without a repair after which the delays start again from zero.
+  /// The time without a repair after which the backoff resets.
   private static let peace = Duration.seconds(300)
 
   private var count = 0
   private var last: Instant?
 
-  /// The delay before the next repair. Zero lets it happen now.
+  /// Returns the delay before the next repair, or zero if it may happen now.
   func delay(at now: Instant) -> Duration {
     guard let last, count >= Self.free, last.duration(to: now) < Self.peace else { return .zero }
     let pause = min(Self.longest, .seconds(1 << min(6, count - Self.free)))

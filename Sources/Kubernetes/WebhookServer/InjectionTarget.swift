@@ -1,11 +1,12 @@
 package import KubernetesAPI
 import KubernetesClient
 
-/// An object from which API servers learn the authority of a webhook server.
+/// An object whose `caBundle` fields give API servers the CA of a webhook server.
 package struct InjectionTarget: Sendable, Hashable, CustomStringConvertible {
   package var resource: ResourceKind
   package var name: String
-  /// The Service of a conversion webhook. It is set in the object, as manifests may be used in other namespaces.
+  /// The Service of a conversion webhook. It is written to the object because the manifests may be installed in a
+  /// different namespace.
   package var service: NamespacedName?
 
   package static func validatingWebhooks(_ name: String) -> InjectionTarget {
@@ -17,7 +18,7 @@ package struct InjectionTarget: Sendable, Hashable, CustomStringConvertible {
       name: name)
   }
 
-  /// The conversion webhook of a CRD; a CRD without one needs no authority.
+  /// Returns the target for a CRD's conversion webhook. A CRD without one needs no CA bundle.
   package static func conversion(
     ofDefinition name: String, service: NamespacedName? = nil
   ) -> InjectionTarget {
@@ -31,9 +32,9 @@ package struct InjectionTarget: Sendable, Hashable, CustomStringConvertible {
   package var description: String { "\(resource.kind) \(name)" }
 }
 
-/// An injection target as the API has it.
+/// The API object of an injection target.
 struct InjectedObject: KubernetesResource {
-  /// The informer of each target says which resource it reads.
+  /// A placeholder. Each target's informer specifies the actual resource.
   static let resource = ResourceKind(version: "v1", kind: "Object", plural: "objects")
 
   var metadata: ObjectMeta
@@ -46,15 +47,16 @@ struct InjectedObject: KubernetesResource {
 
   func encode(to encoder: any Encoder) throws { try value.encode(to: encoder) }
 
-  /// Whether every place of the object names exactly this bundle.
+  /// Returns whether every `caBundle` field contains exactly this bundle.
   func trusts(_ bundle: String) -> Bool { injecting(bundle) == nil }
 
-  /// Whether every place of the object names this authority, perhaps among others.
+  /// Returns whether every `caBundle` field includes this CA, possibly among others.
   func trusts(authority: String) -> Bool {
     bundles(of: value).allSatisfy { bundle in bundle?.contains(authority) ?? false }
   }
 
-  /// The object with the bundle in every place, and with the Service of its conversion; `nil` when it has them already.
+  /// Returns the object with `bundle` in every `caBundle` field and `service` as its conversion webhook's Service, or
+  /// `nil` if it is already up to date.
   func injecting(_ bundle: String, service: NamespacedName? = nil) -> JSONValue? {
     let encoded = JSONValue.string(encodeBase64(Array(bundle.utf8)))
     let isElsewhere = service.map(converts(elsewhereThan:)) ?? false
@@ -78,7 +80,8 @@ struct InjectedObject: KubernetesResource {
     return changed
   }
 
-  /// A conversion webhook with a URL belongs to the user, and stays unchanged.
+  /// Returns whether the conversion webhook refers to a different Service. A webhook with a URL is user-managed and is
+  /// left unchanged.
   private func converts(elsewhereThan service: NamespacedName) -> Bool {
     guard let registered = value[path: Self.conversion + ["service"]] else { return false }
     return registered["name"] != .string(service.name)
@@ -87,7 +90,7 @@ struct InjectedObject: KubernetesResource {
 
   private static let conversion = ["spec", "conversion", "webhook", "clientConfig"]
 
-  /// The text in each place; `nil` where there is none or no text.
+  /// Returns the decoded content of each `caBundle` field, with `nil` for a missing or invalid field.
   private func bundles(of value: JSONValue) -> [String?] {
     var places = (value["webhooks"]?.arrayValue ?? []).map { $0["clientConfig"] ?? .null }
     if let conversion = value[path: Self.conversion] { places.append(conversion) }

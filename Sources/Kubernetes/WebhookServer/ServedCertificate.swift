@@ -2,8 +2,8 @@ package import HTTPServing
 import Synchronization
 import Timekeeping
 
-/// The certificate that a webhook server presents at the moment. Existing connections keep the one with which they
-/// started.
+/// The certificate that a webhook server currently presents. Existing connections keep the certificate that they
+/// started with.
 package final class ServedCertificate: Sendable {
   private struct Current: Sendable {
     var certificates: WebhookCertificates
@@ -18,7 +18,7 @@ package final class ServedCertificate: Sendable {
   /// Returns once there is a certificate to serve; throws `CancellationError`.
   package func waitForFirst() async throws { try await first.wait() }
 
-  /// For the server; fails while there is none.
+  /// The certificate source for the server. Loading from it fails until there is a certificate.
   package var source: CertificateSource {
     .changing { [self] in
       guard let serving = current.withLock({ $0?.serving }) else {

@@ -4,20 +4,20 @@ import KubernetesAPI
 import KubernetesClient
 import NIOSSL
 
-/// A server certificate, the authorities for clients, and the keys: the content of a webhook server's Secret, under
-/// upstream's names.
+/// The contents of a webhook server's Secret: the server certificate, the CAs that clients trust, and the private keys.
+/// The data keys match upstream's.
 ///
-/// | Key | Contents, all PEM |
+/// | Key | Contents (PEM) |
 /// |---|---|
-/// | `ca.crt` | the authority that signs, then earlier ones that are still trusted; API servers get exactly this text |
-/// | `ca.key` | the signing authority's key; absent when another program issued the certificates |
-/// | `tls.crt` | the server's certificate, with intermediate ones after it |
-/// | `tls.key` | the server's key |
+/// | `ca.crt` | The signing CA, then previous CAs that are still trusted. API servers receive exactly this text. |
+/// | `ca.key` | The signing CA's key. Absent if the certificates were issued externally. |
+/// | `tls.crt` | The server certificate, followed by any intermediate certificates. |
+/// | `tls.key` | The server's key. |
 struct WebhookCertificates: Sendable, Hashable {
-  /// The signing authority comes first. Never empty.
+  /// The trusted CAs, signing CA first. Never empty.
   var authorities: [Certificate]
   var authorityKey: SecretBytes?
-  /// The server's own first. Never empty.
+  /// The certificate chain, leaf first. Never empty.
   var chain: [Certificate]
   var key: SecretBytes
 
@@ -28,10 +28,10 @@ struct WebhookCertificates: Sendable, Hashable {
     static let key = "tls.key"
   }
 
-  /// The authorities that API servers have to trust, in PEM.
+  /// The PEM bundle of CAs that API servers must trust.
   var trustBundle: String { Self.pem(authorities) }
 
-  /// The values in base64, as a Secret has them.
+  /// The Base64-encoded values for the Secret's `data`.
   var secretData: [String: String] {
     var data = [
       DataKey.authorities: encodeBase64(Array(trustBundle.utf8)),
@@ -65,16 +65,16 @@ struct CertificateFault: Error, Hashable, CustomStringConvertible {
 
 /// The valid parts of a Secret's data.
 struct StoredCertificates: Sendable {
-  /// Empty when there are none or they are no certificates.
+  /// The CA certificates, or empty if they are missing or cannot be parsed.
   var authorities: [Certificate] = []
   var authorityKey: SecretBytes?
   var chain: [Certificate] = []
   var key: SecretBytes?
 
-  /// The largest number of authorities that are read. More are a mistake, and slow down API servers.
+  /// The maximum number of CAs that are accepted. A longer bundle is a mistake and slows down API servers.
   private static let authorityLimit = 8
 
-  /// - Parameter data: values in base64.
+  /// - Parameter data: The Secret's Base64-encoded data.
   init(_ data: [String: String]) {
     authorities = Self.certificates(data[WebhookCertificates.DataKey.authorities])
     if authorities.count > Self.authorityLimit { authorities = [] }
@@ -93,7 +93,7 @@ struct StoredCertificates: Sendable {
     return (try? Certificate.all(inPEM: bytes)) ?? []
   }
 
-  /// Whether the first authority can sign: its key is there and belongs to it.
+  /// Whether the first CA can sign, which requires its matching private key.
   var canSign: Bool {
     guard let authority = authorities.first, let key = authorityKey,
       let parsed = try? PrivateKey(pem: key.bytes)
@@ -101,8 +101,8 @@ struct StoredCertificates: Sendable {
     return parsed.publicKey == authority.publicKey && authority.isAuthority
   }
 
-  /// The certificates, if a client that trusts the authorities accepts the server under every name at `now`, in seconds
-  /// since 1970.
+  /// Returns the certificates if a client that trusts the CAs would accept the server under every name at Unix time
+  /// `now`. Otherwise throws the reason.
   func usable(names: [String], at now: Int64) throws(CertificateFault) -> WebhookCertificates {
     guard let leaf = chain.first, let key else {
       throw CertificateFault("the Secret does not contain a server certificate and key")
@@ -132,7 +132,7 @@ struct StoredCertificates: Sendable {
 }
 
 extension WebhookCertificates {
-  /// The authority of the server's certificate, in PEM.
+  /// The PEM of the CA that signed the server certificate.
   var authority: String {
     let signer = authorities.first { authority in
       chain.last.map { $0.isSigned(by: authority) } ?? false

@@ -18,9 +18,9 @@ package import Timekeeping
 ///        └── caBundle ── CertificateKeeper ─┘
 /// ```
 ///
-/// A body that is no review leads to an HTTP error, which the API server treats as a failed call. An object without the
-/// schema of its kind is refused in the review. The size of bodies is limited, for each and in total. HTTP/2 is an
-/// option, as one of its connections can hold many requests.
+/// A body that is not a review gets an HTTP error, which the API server treats as a failed call. An object that does
+/// not match its schema is denied in the review response. Body sizes are limited both per request and in total. HTTP/2
+/// is opt-in, because a single connection can carry many requests.
 package struct WebhookEndpoint: ServiceLifecycle.Service {
   private let address: ListenAddress
   private let certificate: CertificateSource
@@ -34,20 +34,23 @@ package struct WebhookEndpoint: ServiceLifecycle.Service {
   private let onListening: @Sendable (Int) async -> Void
   private let budget = BodyBudget(bytes: 192 << 20)
 
-  /// An API server opens a connection for each request that it makes at the same time, and keeps them for a while.
+  /// The limits are high because an API server opens one connection per concurrent request and keeps them open for a
+  /// while.
   private static let limits = ConnectionLimits(
     total: 1000, perClient: 500, idleTime: .seconds(120))
-  /// The time that a client may take for its body.
+  /// The timeout for reading a request body.
   private static let readingTime = Duration.seconds(10)
 
+  /// Creates an endpoint.
+  ///
   /// - Parameters:
-  ///   - certificate: read for each connection, so that a renewed one needs no restart and ends no connection.
-  ///   - usesHTTP2: whether clients may choose HTTP/2.
-  ///   - handlers: by path.
-  ///   - linger: the time for which a graceful shutdown still serves, because API servers notice a little later that
-  /// this Pod has left its Service.
-  ///   - ready: returns when the server may listen: with the first certificate.
-  ///   - onListening: called with the port once the socket is open.
+  ///   - certificate: Loaded for each connection, so renewal needs no restart and closes no connections.
+  ///   - usesHTTP2: Whether clients may negotiate HTTP/2.
+  ///   - handlers: The handlers, keyed by URL path.
+  ///   - linger: How long to keep serving after a graceful shutdown begins, because API servers take a moment to notice
+  ///     that this Pod has left its Service.
+  ///   - ready: Returns when the server may start listening, that is, once the first certificate is available.
+  ///   - onListening: Called with the bound port once the socket is open.
   package init(
     address: ListenAddress, certificate: CertificateSource, limits: TLSLimits,
     usesHTTP2: Bool = false, handlers: [String: WebhookHandler], linger: Duration = .zero,
@@ -67,8 +70,8 @@ package struct WebhookEndpoint: ServiceLifecycle.Service {
     self.onListening = onListening
   }
 
-  /// Serves until graceful shutdown, which still answers pending requests, or cancellation. Throws when it cannot
-  /// listen at the start.
+  /// Serves until cancellation or graceful shutdown, which completes pending requests. Throws if it cannot listen at
+  /// startup.
   package func run() async throws {
     do {
       try await cancelWhenGracefulShutdown { try await ready() }
@@ -106,9 +109,9 @@ package struct WebhookEndpoint: ServiceLifecycle.Service {
     }
   }
 
-  /// Runs the server isolated from the process's graceful shutdown, and forwards that after a delay.
+  /// Runs the server shielded from the process's graceful shutdown, and forwards the shutdown after `linger`.
   private func serve(_ server: ServiceGroup) async throws {
-    // The task is cancelled below. A child task would see the shutdown at once.
+    // Use a detached task, canceled below, because a child task would see the shutdown immediately.
     let serving = Task.detached { try await server.run() }
     try await withTaskCancellationHandler {
       try await withThrowingTaskGroup(of: Void.self) { group in

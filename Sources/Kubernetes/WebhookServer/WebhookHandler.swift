@@ -1,15 +1,15 @@
 import ErrorText
 package import KubernetesAPI
 
-/// The handler of the calls to one path.
+/// The handler for one webhook path.
 package enum WebhookHandler: Sendable {
   /// Validates an operation on an object.
   case admission(@Sendable (AdmissionRequest) async -> AdmissionResponse)
-  /// Converts one object to another version of its kind. An error fails the whole request, with the error's text.
+  /// Converts an object to another version of its kind. An error fails the whole request with the error's message.
   case conversion(@Sendable (_ object: JSONValue, _ apiVersion: String) throws -> JSONValue)
 
-  /// The largest length of a body, in bytes. An admission review holds an object twice, which the API server limits to 3
-  /// MiB each. A conversion review holds a whole list.
+  /// The maximum body size in bytes. An admission review contains two copies of an object, each limited to 3 MiB by the
+  /// API server. A conversion review contains a whole list.
   var bodyLimit: Int {
     switch self {
     case .admission: 8 << 20
@@ -17,7 +17,7 @@ package enum WebhookHandler: Sendable {
     }
   }
 
-  /// The body of the answer to a body.
+  /// Handles a request body and returns the response body.
   func answer(_ body: some Collection<UInt8>) async throws(ReviewError) -> JSONValue {
     switch self {
     case .admission(let judge):

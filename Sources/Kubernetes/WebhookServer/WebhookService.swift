@@ -11,7 +11,7 @@ package struct WebhookOptions: Sendable {
   package enum Certificates: Sendable, Hashable {
     /// Issued by this process, stored in this Secret, and injected into the targets.
     case issued(secret: NamespacedName, targets: [InjectionTarget])
-    /// Issued by another program: a directory with `tls.crt` and `tls.key`.
+    /// Issued externally and mounted in a directory that contains `tls.crt` and `tls.key`.
     case directory(String)
   }
 
@@ -22,7 +22,7 @@ package struct WebhookOptions: Sendable {
   package var limits: TLSLimits
   /// Whether API servers may choose HTTP/2.
   package var usesHTTP2: Bool
-  /// The time for which a graceful shutdown still serves.
+  /// How long to keep serving after a graceful shutdown begins.
   package var linger: Duration
 
   package init(
@@ -48,15 +48,15 @@ package struct WebhookService: ServiceLifecycle.Service {
   private let readiness: Readiness
   private let onListening: @Sendable (Int) async -> Void
 
-  /// The checks that the service reports about: ready when the server listens, and when every registration has its
-  /// authority.
+  /// The names of the service's readiness checks: one passes when the server is listening, the other when every
+  /// registration has the CA bundle.
   package enum Check {
     package static let listening = "webhooks"
     package static let certificates = "webhook certificates"
     package static let all = [listening, certificates]
   }
 
-  /// - Parameter readiness: must have the checks ``Check/all``.
+  /// - Parameter readiness: Must include the checks in ``Check/all``.
   package init(
     options: WebhookOptions, handlers: [String: WebhookHandler], client: APIClient,
     readiness: Readiness, time: TimeSource = .system, logger: Logger,
@@ -106,12 +106,12 @@ package struct WebhookService: ServiceLifecycle.Service {
     }
   }
 
-  /// Without webhooks, readiness does not depend on them.
+  /// Marks the checks as ready, so that disabled webhooks do not block readiness.
   private func markOff() {
     for check in Check.all { readiness.markReady(check) }
   }
 
-  /// Waits for the certificate, as the files of a volume may appear after the start.
+  /// Waits for the certificate, because a volume's files may appear after startup.
   private func waitForFiles(_ source: CertificateSource) async throws {
     while true {
       do throws(CertificateError) {
