@@ -21,7 +21,7 @@ struct AddressHolders: Sendable {
     var family: AddressFamily
   }
 
-  /// The addresses that one identity holds in one pool and family, in order of preference.
+  /// The addresses that one sharing identity holds in one pool and family, in order of preference.
   fileprivate struct Group {
     var places: [Place] = []
     /// The number of these addresses on which each port is in use.
@@ -33,7 +33,7 @@ struct AddressHolders: Sendable {
   private var groups: [SharingIdentity: [Site: Group]] = [:]
 }
 
-// MARK: - Questions
+// MARK: - Queries
 
 extension AddressHolders {
   func services(on address: IPAddress) -> [ServiceKey] {
@@ -41,7 +41,7 @@ extension AddressHolders {
     return shared[address]?.services.sorted() ?? []
   }
 
-  /// Checks that the Service may hold the address: it is free, or all its holders share it.
+  /// Checks that the Service may hold the address: either it is free, or the Service can share it with all its holders.
   func check(_ address: IPAddress, for request: ServiceRequest) throws(AllocationError) {
     if let holder = exclusive[address] {
       guard holder != request.service else { return }
@@ -94,7 +94,7 @@ extension AddressHolders {
   }
 }
 
-// MARK: - Changes
+// MARK: - Mutations
 
 extension AddressHolders {
   /// Records a claim that ``check(_:for:)`` allows.
@@ -117,7 +117,7 @@ extension AddressHolders {
     }
   }
 
-  /// Forgets a recorded claim. Returns whether the address is free now.
+  /// Removes a recorded claim. Returns whether the address is now free.
   mutating func remove(
     _ service: ServiceKey, _ claim: Claim, from address: IPAddress, at place: Place, pool: Int
   ) -> Bool {

@@ -1,6 +1,6 @@
 import NetworkAddresses
 
-/// A dictionary by address whose keys take four bytes per IPv4 address, so that many fit in the processor's caches.
+/// A dictionary keyed by IP address. IPv4 keys take only four bytes, so many of them fit in the CPU cache.
 struct AddressMap<Value> {
   private var ipv4: [UInt32: Value] = [:]
   private var ipv6: [UInt128: Value] = [:]

@@ -1,6 +1,6 @@
 package import NetworkAddresses
 
-/// Why a Service cannot have an address, with the facts that a user needs.
+/// The reason why an address cannot be allocated to a Service, with the details that a user needs.
 package enum AllocationError: Error, Hashable {
   case unknownPool(String)
   case notInAnyPool(IPAddress)
@@ -27,19 +27,19 @@ package enum AllocationError: Error, Hashable {
 package enum SharingConflict: Hashable, Sendable {
   /// The holder has no sharing key.
   case holderDoesNotShare
-  /// The holder has a sharing key, the requesting Service has none.
+  /// The holder has a sharing key, but the requesting Service does not.
   case requesterDoesNotShare
   /// The sharing keys differ.
   case keyDiffers
-  /// The keys are equal, but the traffic policies, or with policy `Local` the selectors, differ.
+  /// The keys match, but the traffic policies differ, or both are `Local` and the selectors differ.
   case backendDiffers
   /// The holder listens on the same port.
   case portTaken(ServicePort)
 }
 
 extension AllocationError: CustomStringConvertible {
-  /// The word for machines and the sentence for people, in events, logs and `explain`. The compiler asks for the row of a new
-  /// case.
+  /// The machine-readable reason and the human-readable message for events, logs and `explain`. The switch is
+  /// exhaustive so that a new case must define both.
   package var row: (word: RefusalWord, sentence: String) {
     switch self {
     case .unknownPool(let pool): (.unknownPool, "pool \"\(pool)\" does not exist")
@@ -110,14 +110,15 @@ extension AllocationError: CustomStringConvertible {
   package var description: String { row.sentence }
 }
 
-/// The words for machines for reasons why a Service has no address. Related reasons share one.
+/// A machine-readable reason why a Service has no address. Related errors share a reason.
 package enum RefusalWord: Sendable, Hashable {
   case noPool, noPoolFits, poolsFull, addressHeld, addressNotInPool, unknownPool, familyMismatch
   case invalidRequest, controllerSilent
 }
 
 extension Collection where Element: CustomStringConvertible {
-  /// `a`, `a and b`, `a, b and c`; of many, the first five and how many more there are.
+  /// The elements as an English list: `a`, `a and b`, `a, b and c`. A long list shows the first five and the number
+  /// remaining.
   var listed: String {
     var words = map(\.description)
     if words.count > 6 { words = words.prefix(5) + ["\(words.count - 5) more"] }
@@ -127,7 +128,7 @@ extension Collection where Element: CustomStringConvertible {
 }
 
 extension SharingConflict: CustomStringConvertible {
-  /// Completes "10.0.0.5 is held by ns/a, …".
+  /// A clause that completes "10.0.0.5 is already assigned to ns/a, …".
   package var description: String {
     switch self {
     case .holderDoesNotShare: "which does not allow sharing"

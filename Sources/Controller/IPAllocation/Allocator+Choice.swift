@@ -9,7 +9,8 @@ extension Allocator {
     return try firstPlacement(for: request, in: pool)
   }
 
-  /// The first choice of one pool for a Service without requested addresses, or the reason why there is none.
+  /// Returns a pool's preferred addresses for a Service that requests no specific addresses, or throws the reason why
+  /// there are none.
   func firstPlacement(
     for request: ServiceRequest, in pool: Int
   ) throws(AllocationError) -> Placement {
@@ -18,7 +19,7 @@ extension Allocator {
       placement(for: request, in: pool, choice)
     }
     if let found { return found }
-    // Report what is missing for the full demand.
+    // Throw the error that explains why the full demand cannot be met.
     return try firstPlacement(for: request, in: pool, request.families.fullChoice)
   }
 
@@ -61,7 +62,8 @@ extension Allocator {
     throw shortage
   }
 
-  /// Tries the general pools in which the Service might share an address, up to the first with free addresses.
+  /// Searches the general pools: first those where the Service might share an address, up to the first pool with free
+  /// addresses, and then that pool.
   private func generalPlacement(
     _ request: ServiceRequest, _ choice: FamilyChoice
   ) -> Placement? {
@@ -77,7 +79,7 @@ extension Allocator {
     return open.flatMap { placement(for: request, in: $0, choice) }
   }
 
-  /// The most preferred addresses of a choice of families in one pool, free or shareable.
+  /// Returns a pool's most preferred free or shareable addresses for the chosen families.
   private func placement(
     for request: ServiceRequest, in pool: Int, _ choice: FamilyChoice
   ) -> Placement? {
@@ -102,7 +104,7 @@ extension Allocator {
     return min(free, shareable)
   }
 
-  /// The most preferred addresses in one pool, or the reason why there are none.
+  /// Returns a pool's most preferred addresses, or throws the reason why there are none.
   func firstPlacement(
     for request: ServiceRequest, in pool: Int, _ choice: FamilyChoice
   ) throws(AllocationError) -> Placement {
@@ -114,8 +116,8 @@ extension Allocator {
     throw conflict(of: request, in: pool, exhausted) ?? .poolExhausted(pool: name, exhausted)
   }
 
-  /// Why the Service may not share, if a single address decides: the only one of the pool, or the first one with its
-  /// sharing key there.
+  /// Returns the conflict that blocks the Service, if it comes down to one address: the pool's only address, or its
+  /// first address with the Service's sharing key.
   private func conflict(
     of request: ServiceRequest, in pool: Int, _ families: [AddressFamily]
   ) -> AllocationError? {

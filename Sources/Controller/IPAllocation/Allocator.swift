@@ -1,23 +1,23 @@
 package import NetworkAddresses
 
-/// Assigns addresses of pools to Services.
+/// Allocates addresses from pools to Services.
 ///
-/// The table of claims is the source of truth. Free addresses, holders of addresses and addresses of sharing keys are
-/// indexes of it. This module does not know Kubernetes: the controller turns a Service into a ``ServiceRequest``,
-/// adopts what Services already have with ``assign(_:to:)``, and asks for more with ``allocate(_:)``. The type is a
-/// value, so a copy can simulate a change.
+/// The table of claims is the source of truth. The free addresses, the holders of each address and the addresses of
+/// each sharing key are indexes derived from it. This module is independent of Kubernetes: the controller converts a
+/// Service to a ``ServiceRequest``, adopts existing addresses with ``assign(_:to:)``, and requests new ones with
+/// ``allocate(_:)``. It is a value type, so a copy can simulate a change.
 ///
-/// Choice follows fixed rules. Pools pinned to the Service come first, by priority (0 last) and name, then general
-/// pools by name. All addresses of a Service come from one pool. Within a pool, blocks are tried as written, each
-/// from its lowest address; an address that the Service may share counts like a free one.
+/// Selection is deterministic. Pools pinned to the Service are tried first, by priority (0 last) and then name,
+/// followed by general pools by name. All addresses of a Service come from one pool. Within a pool, blocks are tried in
+/// configuration order, each from its lowest address. An address that the Service may share is treated like a free one.
 ///
-/// Finding an address takes a bounded number of steps, however full the pools are; only the addresses of one sharing
-/// key are checked one by one.
+/// Finding an address takes a bounded number of steps regardless of how full the pools are. Only the addresses of a
+/// single sharing key are scanned linearly.
 package struct Allocator: Sendable {
   /// The addresses of a Service.
   package struct Assignment: Sendable, Hashable {
     package var pool: String
-    /// One or two addresses, or several of each family, in the order in which they are to be written.
+    /// The addresses in status order: one or two, or several per family.
     package var addresses: [IPAddress]
 
     package init(pool: String, addresses: [IPAddress]) {
@@ -26,7 +26,7 @@ package struct Allocator: Sendable {
     }
   }
 
-  /// A claim that a change of pools ended.
+  /// A claim that was dropped because the pools changed.
   package struct Loss: Sendable, Hashable {
     package var service: ServiceKey
     package var addresses: [IPAddress]
@@ -42,13 +42,13 @@ package struct Allocator: Sendable {
   private var claims: [ServiceKey: Claim] = [:]
   var table = PoolTable([])
   var holders = AddressHolders()
-  /// Addresses that no Service gets, as another host on the link uses them.
+  /// Addresses that are never allocated because another host on the link uses them.
   package private(set) var quarantined: Set<IPAddress> = []
-  /// Addresses of nodes, which a Service gets only on request.
+  /// Node addresses, which are allocated only if a Service requests them explicitly.
   private(set) var reserved: Set<IPAddress> = []
 
-  /// Grows whenever something becomes available: an address or a port on a shared address was released, or the pools
-  /// changed. A refused Service need not be tried again before that.
+  /// A counter that increments whenever capacity may have become available: an address or a port on a shared address
+  /// was released, or the pools changed. A failed allocation need not be retried until it changes.
   package private(set) var availability: UInt64 = 0
 
   package init() {}
@@ -59,7 +59,7 @@ package struct Allocator: Sendable {
     claims[service].flatMap(assignment)
   }
 
-  /// The Services that hold the address, by name.
+  /// Returns the Services that hold the address, sorted by name.
   package func services(on address: IPAddress) -> [ServiceKey] {
     holders.services(on: address)
   }
@@ -73,8 +73,10 @@ package struct Allocator: Sendable {
     table.index(ofPool: name).map { table.counters(of: $0) }
   }
 
-  /// Replaces the pools. Claims stay. Only those that no pool covers any more (the address is gone or avoided, or two
-  /// addresses now belong to two pools) end, and are returned by name.
+  /// Replaces the pools and keeps all claims that a pool still covers.
+  ///
+  /// - Returns: The dropped claims, sorted by Service name. A claim is dropped if its address is no longer in a pool or
+  ///   is now excluded, or if its addresses now belong to different pools.
   package mutating func setPools(_ pools: [Pool]) -> [Loss] {
     table = PoolTable(pools)
     holders = AddressHolders()
@@ -92,11 +94,11 @@ package struct Allocator: Sendable {
     return losses.sorted { $0.service < $1.service }
   }
 
-  /// Claims exactly these addresses, in this order: adopts the addresses of a Service, or checks that the Service may
-  /// keep them after a change of its ports, its sharing key or its labels. The requested addresses and pool in the
-  /// value are ignored.
+  /// Claims exactly these addresses, in this order. Use this to adopt a Service's existing addresses, or to check that
+  /// it may keep them after its ports, sharing key or labels change. The requested addresses and pool in `request` are
+  /// ignored.
   ///
-  /// On success the claim replaces an earlier one of the Service; on failure the earlier one stays.
+  /// On success, the claim replaces the Service's previous claim. On failure, the previous claim is kept.
   @discardableResult
   package mutating func assign(
     _ request: ServiceRequest, to addresses: [IPAddress]
@@ -117,10 +119,11 @@ package struct Allocator: Sendable {
     return commit(request.service, claim, at: placement)
   }
 
-  /// Assigns addresses to the Service: the requested ones, or some of the requested pool, or of a pool of our choice.
+  /// Allocates addresses to the Service: the requested addresses, or addresses from the requested or an automatically
+  /// selected pool.
   ///
-  /// On success the claim replaces an earlier one of the Service, whose addresses count as free for it; on failure
-  /// the earlier one stays.
+  /// The Service's previous addresses are treated as free. On success, the new claim replaces the previous one. On
+  /// failure, the previous claim is kept.
   @discardableResult
   package mutating func allocate(
     _ request: ServiceRequest
@@ -140,7 +143,7 @@ package struct Allocator: Sendable {
     }
   }
 
-  /// Adds an address of the missing family, from the pool that already serves the Service, after the one that it has.
+  /// Appends an address of the missing family from the Service's current pool.
   @discardableResult
   package mutating func extend(
     _ request: ServiceRequest
@@ -153,16 +156,16 @@ package struct Allocator: Sendable {
     return try assign(request, to: [address, table.address(at: added.first)])
   }
 
-  /// Adds one address for a Service that wants several, from the pool that already serves it, after those that it has.
+  /// Appends one address from the current pool for a Service that requests multiple addresses.
   ///
-  /// - Throws: the reason, when there is no address of any family of which it wants more.
+  /// - Throws: `AllocationError` if no address is available in any family that the Service needs more of.
   @discardableResult
   package mutating func grow(_ request: ServiceRequest) throws(AllocationError) -> Assignment {
     guard let claim = claims[request.service],
       let place = claims[request.service]?.addresses.first.flatMap({ table.place(of: $0) })
     else { throw .nothingToExtend }
     var refusal = AllocationError.nothingToExtend
-    // The family of which it has the fewest comes first.
+    // Start with the family in which the Service has the fewest addresses.
     let counts = request.families.families.enumerated().map { index, family in
       (count: claim.addresses.count { $0.family == family }, index: index, family: family)
     }.sorted { ($0.count, $0.index) < ($1.count, $1.index) }
@@ -177,8 +180,8 @@ package struct Allocator: Sendable {
     throw refusal
   }
 
-  /// Takes an address out of use, and from the Services that hold it.
-  /// - Returns: the Services that held it, which now have no claim.
+  /// Quarantines an address and releases the claims of the Services that hold it.
+  /// - Returns: The Services that held the address, which now have no claim.
   package mutating func quarantine(_ address: IPAddress) -> [ServiceKey] {
     guard quarantined.insert(address).inserted else { return [] }
     let holders = services(on: address)
@@ -193,7 +196,7 @@ package struct Allocator: Sendable {
     unblock(address)
   }
 
-  /// Replaces the addresses that a Service gets only on request. Present holders keep them.
+  /// Replaces the set of addresses that are allocated only on explicit request. Current holders keep them.
   package mutating func reserve(_ addresses: Set<IPAddress>) {
     let old = reserved
     reserved = addresses
@@ -217,7 +220,7 @@ package struct Allocator: Sendable {
     table.take(place)
   }
 
-  /// Whether ``allocate(_:)`` would succeed, for a Service that holds nothing.
+  /// Throws if ``allocate(_:)`` would fail for a Service that holds no addresses.
   package func check(_ request: ServiceRequest) throws(AllocationError) {
     _ = try choose(for: request)
   }
@@ -234,7 +237,7 @@ package struct Allocator: Sendable {
 // MARK: - Rules
 
 extension Allocator {
-  /// Finds the places of addresses, all of one pool that may assign them.
+  /// Returns the places of the addresses. Throws unless they all belong to one pool that may assign them.
   func placement(
     of addresses: [IPAddress], requestedPool: String? = nil
   ) throws(AllocationError) -> Placement {
@@ -274,7 +277,7 @@ extension Allocator {
     }
   }
 
-  /// Whether the pool serves the Service's namespace and labels.
+  /// Throws unless the pool is available to the Service's namespace and labels.
   func checkCompatibility(_ request: ServiceRequest, pool: Int) throws(AllocationError) {
     let pool = table.pool(pool)
     guard let allocation = pool.serviceAllocation else { return }

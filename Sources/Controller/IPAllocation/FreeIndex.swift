@@ -1,8 +1,8 @@
-/// The free positions of `0...last`. It finds the lowest free one without a scan.
+/// Tracks the free positions in `0...last` and finds the lowest one without scanning.
 ///
-/// A tree of 64-way bit maps. A set bit says "taken" in a leaf and "no free position below" above it, so each query and
-/// change touches one node per six bits of `last`: 4 for a /8, 11 for an IPv6 /64. Untouched subtrees do not exist; a
-/// subtree is removed when its last taken position is free again.
+/// It is a 64-ary tree of bitmaps. A set bit means "taken" in a leaf and "subtree is full" in an inner node, so each
+/// operation touches one node per six bits of `last`: 4 nodes for a /8, 11 for an IPv6 /64. Subtrees are created on
+/// demand and removed when their last taken position is freed.
 ///
 ///     level 1   inner   [ ..1 ]            bit 0: positions 0…63 are all taken
 ///                        │  └── leaf 1     absent: 64…127 are all free
@@ -17,12 +17,13 @@ struct FreeIndex: Sendable {
 
   private let last: UInt128
   private let levels: Int
-  /// The low octet of the address at position 0, where addresses ending in `.0` or `.255` count as taken.
+  /// The last octet of the address at position 0. If non-`nil`, addresses ending in `.0` or `.255` are treated as
+  /// taken.
   private let avoidingFromOctet: UInt8?
 
   private var leaves: [UInt64] = []
   private var inners: [Inner] = []
-  /// 64 slots per inner node: the child's place in `inners` or `leaves`, or -1.
+  /// 64 slots per inner node, each holding the child's index in `inners` or `leaves`, or -1.
   private var children: [Int32] = []
   private var unusedLeaves: [Int32] = []
   private var unusedInners: [Int32] = []
@@ -70,13 +71,13 @@ struct FreeIndex: Sendable {
     return taken >> UInt64(digit(position, 0)) & 1 == 0
   }
 
-  /// Marks a free position as taken. Without effect on a taken one.
+  /// Marks a position as taken. Does nothing if it is already taken.
   mutating func take(_ position: UInt128) {
     guard position <= last else { return }
     _ = take(position, level: levels - 1, node: 0)
   }
 
-  /// Marks a taken position as free. Only for positions that ``take(_:)`` has taken.
+  /// Marks a position as free. It must have been taken with ``take(_:)``.
   mutating func giveBack(_ position: UInt128) {
     guard position <= last else { return }
     _ = giveBack(position, level: levels - 1, node: 0)
@@ -123,8 +124,8 @@ struct FreeIndex: Sendable {
     Int(truncatingIfNeeded: position >> UInt128(6 * level)) & 63
   }
 
-  /// The initial bits of a node: set beyond `last`, and for addresses to avoid. `prefix` is the common prefix of all
-  /// positions below the node, shifted down.
+  /// Returns a node's initial bitmap, with bits set for positions beyond `last` and for excluded addresses. `prefix` is
+  /// the common prefix of all positions under the node, shifted right.
   private func untouched(level: Int, prefix: UInt128) -> UInt64 {
     var taken: UInt64 = 0
     if prefix == last >> UInt128(6 * (level + 1)) {

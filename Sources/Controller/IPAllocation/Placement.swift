@@ -1,7 +1,7 @@
 import NetworkAddresses
 
-/// The place of an address. Places compare in the order in which addresses are chosen: by pool, then by block as written,
-/// then by number.
+/// The position of an address in the pool table. Places sort in allocation order: by pool, then by block in
+/// configuration order, then by offset.
 struct Place: Hashable, Comparable {
   var block: Int
   var offset: UInt128
@@ -11,8 +11,8 @@ struct Place: Hashable, Comparable {
   }
 }
 
-/// The places of a Service, in the order in which its addresses are written: one or two, or more for a Service with
-/// several addresses of a family.
+/// The places of a Service's addresses, in status order. There are one or two, or more if the Service has several
+/// addresses per family.
 struct Placement {
   var first: Place
   var second: Place?
@@ -21,12 +21,12 @@ struct Placement {
   var all: [Place] { [first] + (second.map { [$0] } ?? []) + further }
 }
 
-/// One family, or both with the one that comes first.
+/// A single address family, or both families in a given order.
 enum FamilyChoice {
   case one(AddressFamily)
   case both(first: AddressFamily)
 
-  /// The families in the order in which addresses are written.
+  /// The families in status order.
   var families: [AddressFamily] {
     switch self {
     case .one(let family): [family]

@@ -1,15 +1,16 @@
 package import NetworkAddresses
 
-/// A pool of addresses, validated: its blocks overlap neither each other nor those of another pool.
+/// A validated address pool. Its blocks do not overlap each other or those of another pool.
 package struct Pool: Sendable, Hashable {
   package var name: String
-  /// In the order written, ranges split into blocks. Addresses are assigned in this order, lowest first.
+  /// The blocks in configuration order, with ranges split into CIDR blocks. Addresses are allocated in this order,
+  /// lowest first.
   package var blocks: [CIDRBlock]
-  /// Whether Services without a request get addresses of this pool.
+  /// Whether the pool is used for Services that request no specific pool or address.
   package var autoAssign: Bool
   /// Whether IPv4 addresses that end in `.0` or `.255` are excluded.
   package var avoidBuggyIPs: Bool
-  /// Which Services the pool is for; nil for a general pool.
+  /// The Services that the pool is restricted to, or `nil` for a general pool.
   package var serviceAllocation: ServiceAllocation?
 
   package init(
@@ -26,11 +27,11 @@ package struct Pool: Sendable, Hashable {
 
 /// Which Services a pool is pinned to. Pinned pools are tried before general ones.
 package struct ServiceAllocation: Sendable, Hashable {
-  /// Lower comes first; 0 comes last.
+  /// The pool's priority. Lower values are tried first, except that 0 is tried last.
   package var priority: Int
-  /// The namespaces that the pool serves; nil for all, empty for none.
+  /// The namespaces that the pool serves. `nil` means all namespaces, and an empty set means none.
   package var namespaces: Set<String>?
-  /// Selectors of which one must match the Service's labels; empty for no restriction.
+  /// Label selectors, at least one of which must match the Service. Empty means no restriction.
   package var serviceSelectors: [ServiceSelector]
 
   package init(
@@ -78,15 +79,14 @@ package struct ServiceSelector: Sendable, Hashable {
   }
 }
 
-/// The used and free addresses of a pool. An address that several Services share counts once; numbers stop at
-/// `Int64.max`.
+/// The address counts of a pool. A shared address is counted once, and counts saturate at `Int64.max`.
 package struct PoolCounters: Sendable, Hashable {
   package struct Family: Sendable, Hashable {
     /// Addresses that the pool may assign.
     package var capacity: Int64 = 0
     /// Addresses in use.
     package var assigned: Int64 = 0
-    /// Free addresses. It stays at `Int64.max` as long as there are more.
+    /// The number of free addresses, saturating at `Int64.max`.
     package var available: Int64 = 0
 
     package init(capacity: Int64 = 0, assigned: Int64 = 0, available: Int64 = 0) {

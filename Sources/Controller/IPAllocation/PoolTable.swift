@@ -1,10 +1,10 @@
 import Algorithms
 import NetworkAddresses
 
-/// The pools with their free addresses.
+/// The pools and their free addresses.
 ///
-/// Pools stand in the order in which they are tried: pinned ones by priority and name, then general ones by name, then
-/// those that are only used on request. Blocks stand in the same order, so that comparing two ``Place``s compares
+/// Pools are stored in the order in which they are tried: pinned pools by priority and name, then general pools by
+/// name, then pools that are used only on request. Blocks are stored in the same order, so ``Place`` values sort by
 /// preference.
 struct PoolTable: Sendable {
   private struct Block {
@@ -17,7 +17,7 @@ struct PoolTable: Sendable {
   private struct FamilyState {
     /// The pool's blocks of this family.
     var blocks: Range<Int> = 0..<0
-    /// Which of them have a free address, by distance from the first.
+    /// The blocks that have a free address, indexed relative to the first block.
     var open = FreeIndex(last: 0)
     var capacity: UInt128 = 0
     var assigned: UInt128 = 0
@@ -37,13 +37,13 @@ struct PoolTable: Sendable {
   private var startBlocks = PerFamily<[Int]>(ipv4: [], ipv6: [])
   private var poolsByName: [String: Int] = [:]
 
-  /// Automatic pools with a `serviceAllocation` that names no namespaces, in order.
+  /// The auto-assign pools whose `serviceAllocation` does not restrict namespaces, in order.
   private var pinnedAnywhere: [Int] = []
-  /// Automatic pools with a `serviceAllocation` that names this namespace, in order.
+  /// For each namespace, the auto-assign pools whose `serviceAllocation` includes it, in order.
   private var pinnedByNamespace: [String: [Int]] = [:]
-  /// Automatic pools without `serviceAllocation`.
+  /// The auto-assign pools without a `serviceAllocation`.
   private(set) var general: Range<Int> = 0..<0
-  /// Which of the general pools have a free address, by distance from the first general pool.
+  /// The general pools that have a free address, indexed relative to the first general pool.
   private var generalOpen = PerFamily(ipv4: FreeIndex(last: 0), ipv6: FreeIndex(last: 0))
   private var generalOpenDual = FreeIndex(last: 0)
 
@@ -64,7 +64,7 @@ struct PoolTable: Sendable {
     indexStarts()
   }
 
-  /// Pinned, general, manual; pinned ones by priority (0 last) and name, the others by name.
+  /// Sorts pinned pools first, by priority (0 last) and name, then general pools and manual pools, each by name.
   private static func ordered(_ pools: [Pool]) -> [Pool] {
     let rank = { (pool: Pool) in
       guard pool.autoAssign else { return (2, 0) }
@@ -76,8 +76,8 @@ struct PoolTable: Sendable {
       .map(\.1)
   }
 
-  /// Leaves out blocks inside another block. Validated pools have none. If there is one all the same, an address must
-  /// still belong to one pool.
+  /// Drops blocks that overlap another block. Validated pools have no overlaps, but this guarantees that each address
+  /// belongs to only one pool.
   private static func disjoint(_ pools: [Pool]) -> [Pool] {
     var result = pools
     for index in result.indices { result[index].blocks = [] }
@@ -137,7 +137,7 @@ struct PoolTable: Sendable {
 
   /// The number of addresses of an IPv4 block that end in `.0` or `.255`.
   private static func avoidedCount(in range: CIDRBlock) -> UInt128 {
-    // Below `end`: two in every whole 256, and the .0 of a part.
+    // Count those below `end`: two for each full run of 256, plus the .0 of a partial run.
     let upTo = { (end: UInt128) in end / 256 * 2 + (end % 256 == 0 ? 0 : 1) }
     return upTo(range.last.number + 1) - upTo(range.first.number)
   }
@@ -153,7 +153,7 @@ struct PoolTable: Sendable {
   }
 }
 
-// MARK: - Questions
+// MARK: - Queries
 
 extension PoolTable {
   var poolCount: Int { states.count }
@@ -164,7 +164,7 @@ extension PoolTable {
 
   func pool(of place: Place) -> Int { blocks[place.block].pool }
 
-  /// The block that holds an address, by binary search. Nil when no pool holds it.
+  /// Finds the place of an address by binary search. Returns `nil` if no pool contains it.
   func place(of address: IPAddress) -> Place? {
     let starts = starts[address.family]
     let number = address.number
@@ -192,7 +192,7 @@ extension PoolTable {
     return octet == 0 || octet == 255
   }
 
-  /// The first free address of the pool, in the order in which its blocks are written.
+  /// Returns the pool's first free address, trying its blocks in configuration order.
   func firstFree(in pool: Int, _ family: AddressFamily) -> Place? {
     let blocks = states[pool].families[family].blocks
     guard let distance = states[pool].families[family].open.first else { return nil }
@@ -201,7 +201,7 @@ extension PoolTable {
     return Place(block: block, offset: offset)
   }
 
-  /// The only address of a family in the pool; nil if there are none or several.
+  /// Returns the pool's only address of a family, or `nil` if it does not have exactly one.
   func soleAddress(of pool: Int, _ family: AddressFamily) -> IPAddress? {
     let blocks = states[pool].families[family].blocks
     guard blocks.count == 1, let block = blocks.first, self.blocks[block].range.count == 1 else {
@@ -246,7 +246,7 @@ extension PoolTable {
     blocks[place.block].free.isFree(place.offset)
   }
 
-  /// The automatic pools that are pinned to this namespace or to no namespace in particular, in order.
+  /// Returns the pinned auto-assign pools that include this namespace or do not restrict namespaces, in order.
   func pinned(to namespace: String) -> [Int] {
     guard !pinnedByNamespace.isEmpty, let here = pinnedByNamespace[namespace] else {
       return pinnedAnywhere
@@ -265,7 +265,7 @@ extension PoolTable {
   }
 }
 
-// MARK: - Changes
+// MARK: - Mutations
 
 extension PoolTable {
   mutating func take(_ place: Place) {

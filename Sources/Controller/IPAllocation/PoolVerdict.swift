@@ -1,9 +1,10 @@
 package import NetworkAddresses
 
-/// The answer of one pool to a Service that looks for an address.
+/// The result of trying to allocate an address for a Service from one pool.
 package struct PoolVerdict: Sendable, Hashable {
   package enum Answer: Sendable, Hashable {
-    /// The addresses that the Service would get there. A Service that prefers two families gets one if the pool has no more.
+    /// The addresses that the Service would get. A Service that prefers dual-stack gets one if only one family is
+    /// available.
     case offers([IPAddress])
     case refuses(PoolRefusal)
   }
@@ -16,7 +17,7 @@ package struct PoolVerdict: Sendable, Hashable {
     self.answer = answer
   }
 
-  /// Nil for a pool that has an address for the Service.
+  /// The reason for the rejection, or `nil` if the pool has an address for the Service.
   package var refusal: PoolRefusal? {
     if case .refuses(let refusal) = answer { refusal } else { nil }
   }
@@ -25,20 +26,20 @@ package struct PoolVerdict: Sendable, Hashable {
 /// Why a pool has no address for a Service.
 package enum PoolRefusal: Sendable, Hashable {
   case onRequestOnly
-  /// The pool serves these namespaces, sorted.
+  /// The pool is restricted to these namespaces, which are sorted.
   case otherNamespaces([String])
   case otherLabels
   case lacksFamilies([AddressFamily])
   case full([AddressFamily], count: Int64)
   case onlyAvoidedLeft
   case onlyQuarantinedLeft
-  /// Another Service holds the deciding address, and does not share it.
+  /// Another Service holds the only candidate address and cannot share it.
   case held(IPAddress, by: ServiceKey, SharingConflict)
 
-  /// The change that lets the Service have an address of the pool.
+  /// The change that would let the Service get an address from the pool.
   package enum Remedy: Sendable { case addAddresses, askForPool, editPool }
 
-  /// The word for machines, the sentence for people about the pool, and what mends it.
+  /// The machine-readable reason, a human-readable description of the pool, and the fix.
   package var row: (word: String, sentence: String, remedy: Remedy) {
     switch self {
     case .onRequestOnly:
@@ -74,9 +75,11 @@ package enum PoolRefusal: Sendable, Hashable {
 }
 
 extension Allocator {
-  /// The answer of each pool to a Service that holds nothing and asks for no address, by the rules of ``allocate(_:)``.
-  /// The pools that the allocator tries come first, in its order, then those that are not open to the Service. For a
-  /// Service that requests a pool, the answer is about that pool only.
+  /// Evaluates each pool by the rules of ``allocate(_:)``, for a Service that holds no address and requests no specific
+  /// address.
+  ///
+  /// Eligible pools come first, in the order in which the allocator tries them, followed by the ineligible pools. If
+  /// the Service requests a pool, only that pool is evaluated.
   package func verdicts(for request: ServiceRequest) -> [PoolVerdict] {
     if let name = request.requestedPool {
       return table.index(ofPool: name).map { [verdict(on: $0, for: request)] } ?? []
@@ -104,7 +107,7 @@ extension Allocator {
     }
   }
 
-  /// - Parameter error: why ``firstPlacement(for:in:)`` found nothing in the pool.
+  /// - Parameter error: The error that ``firstPlacement(for:in:)`` threw for the pool.
   private func refusal(
     _ error: AllocationError, pool: Int, _ request: ServiceRequest
   ) -> PoolRefusal {

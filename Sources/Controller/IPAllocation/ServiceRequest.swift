@@ -20,8 +20,8 @@ extension ServiceKey: Comparable, CustomStringConvertible {
   package var description: String { "\(namespace)/\(name)" }
 }
 
-/// A port that a Service listens on. Two Services may share an address only when they have no such pair in common;
-/// node ports and target ports do not matter.
+/// A protocol and port that a Service listens on. Two Services may share an address only if they have none in common.
+/// Node ports and target ports are irrelevant.
 package struct ServicePort: Sendable, Hashable {
   package enum Transport: String, Sendable, Hashable, CaseIterable {
     case tcp = "TCP"
@@ -47,10 +47,10 @@ extension ServicePort: CustomStringConvertible {
 package struct SharingIdentity: Sendable, Hashable {
   /// The value of the `allow-shared-ip` annotation; never empty.
   package var key: String
-  /// Empty for `externalTrafficPolicy: Cluster`; for `Local` the canonical text of the pod selector.
+  /// The canonical Pod selector for `externalTrafficPolicy: Local`, or empty for `Cluster`.
   package var backend: String
 
-  /// Nil without a key: the Service does not share.
+  /// Returns `nil` if `key` is empty, which means that the Service does not share addresses.
   package init?(key: String, backend: String) {
     guard !key.isEmpty else { return nil }
     self.key = key
@@ -58,15 +58,16 @@ package struct SharingIdentity: Sendable, Hashable {
   }
 }
 
-/// The address families that a Service wants.
+/// The address families that a Service requests.
 package enum FamilyDemand: Sendable, Hashable {
   case single(AddressFamily)
-  /// Both, or one if no pool has both. `first` comes first in a pair, and is preferred for a single address.
+  /// Both families, or one if no pool has both. `first` is listed first, and is preferred if only one address is
+  /// allocated.
   case preferDual(first: AddressFamily)
-  /// Both or none. `first` comes first in a pair.
+  /// Both families or no address at all. `first` is listed first.
   case requireDual(first: AddressFamily)
 
-  /// The wanted families in the order in which addresses are written.
+  /// The requested families in status order.
   package var families: [AddressFamily] {
     switch self {
     case .single(let family): [family]
@@ -75,19 +76,19 @@ package enum FamilyDemand: Sendable, Hashable {
   }
 }
 
-/// The properties of a Service that the allocator needs. The caller reads them from the Service, so this module has no
-/// rules about annotations or cluster addresses.
+/// The properties of a Service that the allocator needs. The caller extracts them, so this module has no logic for
+/// annotations or cluster IPs.
 package struct ServiceRequest: Sendable, Hashable {
   package var service: ServiceKey
   package var labels: [String: String]
   package var ports: [ServicePort]
   package var sharing: SharingIdentity?
   package var families: FamilyDemand
-  /// The requested addresses; empty for any.
+  /// The requested addresses, or empty if any address will do.
   package var requestedAddresses: [IPAddress]
   /// The requested pool.
   package var requestedPool: String?
-  /// The number of addresses of each family that the Service wants.
+  /// The number of addresses requested per family.
   package var count = 1
 
   package init(
