@@ -7,7 +7,7 @@ import MetalLBAPI
 import Synchronization
 import Timekeeping
 
-/// Keeps the configuration in force up to date with the configuring objects, and reports objects with faults.
+/// Keeps the active configuration in sync with the configuration resources, and reports invalid resources.
 final class ConfigurationReconciler: Sendable {
   let queue: WorkQueue<SingleKey>
   private let key = SingleKey("configuration")
@@ -38,7 +38,7 @@ final class ConfigurationReconciler: Sendable {
     queue = WorkQueue(time: time)
   }
 
-  /// Schedules an assessment after a change of a source.
+  /// Schedules an assessment after a configuration source changes.
   func schedule() { queue.add(key) }
 
   var current: ConfigurationAssessment? { follower.current }
@@ -58,13 +58,13 @@ final class ConfigurationReconciler: Sendable {
     return isWaiting ? .requeue(after: DelayedWarnings.delay) : .done
   }
 
-  /// Reports new problems. Returns whether others may have to be reported later.
+  /// Logs and records new problems. Returns whether other problems are still pending and may need reporting later.
   private func tell(_ step: ConfigurationFollower.Step) -> Bool {
     let (due, isWaiting) = warnings.withLock { warnings in
       (warnings.due(step.assessment.warnings, now: time.now), warnings.isWaiting)
     }
     for problem in step.problems {
-      // The documentation of MetalLB mentions this text.
+      // The MetalLB documentation quotes this message.
       logger.error("failed to parse the configuration", metadata: ["problem": "\(problem)"])
       recorder.record(
         .warning, reason: problem.fault.reason.rawValue, "\(problem)", on: problem.object.reference)

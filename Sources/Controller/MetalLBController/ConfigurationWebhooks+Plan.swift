@@ -7,7 +7,7 @@ import ServiceAssignment
 import WebhookServer
 
 extension ConfigurationWebhooks {
-  /// The largest number of Services that a warning names.
+  /// The maximum number of Services that are named in warnings.
   private static let limit = 5
 
   /// Allows every change, and warns about its effects on Services.
@@ -20,7 +20,7 @@ extension ConfigurationWebhooks {
   ) async -> AdmissionResponse {
     guard request.namespace == options.namespace else { return .allowed() }
     do {
-      // For a deletion of several objects, there is a request for each, without its name.
+      // A collection delete sends one request per object, without a name, so take the name from the old object.
       let name =
         request.oldObject?[path: ["metadata", "name"]]?.stringValue ?? request.name
       let new = try request.object?.decode(R.self)
@@ -30,13 +30,13 @@ extension ConfigurationWebhooks {
         NamespacedName(namespace: request.namespace, name: name), by: new, in: place)
       return .allowed(warnings: try await disruptions(from: before, to: after))
     } catch {
-      // This webhook only advises: the validating webhook reports faults of the object.
+      // This webhook is only advisory. The validating webhook reports errors in the object.
       return .allowed()
     }
   }
 
-  /// The effects of an update on Services that have addresses, one line each. The update is still allowed, as with
-  /// upstream. Empty without the right to list Services, as in upstream's installations.
+  /// Returns one warning for each Service whose address an update would disrupt. As with upstream, the update is still
+  /// allowed. The result is empty without RBAC permission to list Services, as in upstream installations.
   func disruptions(
     from before: ConfigurationSources, to after: ConfigurationSources
   ) async throws -> [String] {
@@ -46,7 +46,7 @@ extension ConfigurationWebhooks {
     guard let namespaces = try await allNamespaces else { return [] }
     var (before, after) = (before, after)
     (before.namespaces, after.namespaces) = (namespaces, namespaces)
-    // The sources are assembled one after the other, as in the running controller.
+    // Assemble both versions in sequence with one assembler, as the running controller would.
     var assembler = ConfigurationAssembler()
     let old = assembler.assemble(before)
     let new = assembler.assemble(after)

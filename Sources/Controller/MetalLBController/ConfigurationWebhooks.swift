@@ -7,22 +7,22 @@ import LegacyConfiguration
 import MetalLBAPI
 package import WebhookServer
 
-/// Validates the objects that configure MetalLB before they are stored, and converts peers between their versions.
+/// Validates MetalLB configuration resources before they are stored, and converts BGPPeers between API versions.
 ///
-/// Every request is checked against the whole configuration, which is read at that moment: an informer might miss an
-/// object that the same `kubectl apply` has just stored. Two conflicting requests at the same time may still both pass;
-/// then ranks decide (`ConfigurationAssembler`).
+/// Each request is checked against the whole configuration, read live from the API server, because an informer could
+/// miss an object that the same `kubectl apply` has just stored. Two concurrent conflicting requests may still both be
+/// admitted. `ConfigurationAssembler` then resolves the conflict by rank.
 package struct ConfigurationWebhooks: Sendable {
   let client: APIClient
   let options: ControllerOptions
 
   package init(client: APIClient, options: ControllerOptions) {
-    // API servers wait for ten seconds.
+    // Stay within the API server's webhook timeout of ten seconds.
     self.client = client.timeout(.seconds(5))
     self.options = options
   }
 
-  /// By path.
+  /// The handlers, keyed by URL path.
   package var handlers: [String: WebhookHandler] {
     [
       ValidatingWebhookName.ipAddressPool.path: handler(\.ipAddressPools),
@@ -41,14 +41,14 @@ package struct ConfigurationWebhooks: Sendable {
     ]
   }
 
-  /// The present configuration of the cluster, read from the API.
+  /// Reads the cluster's current configuration from the API server.
   func sources() async throws -> ConfigurationSources {
     try await ConfigurationSources(
       reading: client, namespace: options.namespace, configMapName: options.configMapName,
       bgpType: options.bgpType)
   }
 
-  /// The place of a kind's objects among all sources.
+  /// A key path to the objects of one kind in `ConfigurationSources`.
   typealias Place<R> = any WritableKeyPath<ConfigurationSources, [R]> & Sendable
 
   private func handler<R: KubernetesResource>(_ place: Place<R>) -> WebhookHandler {
@@ -61,7 +61,7 @@ package struct ConfigurationWebhooks: Sendable {
     _ object: R, _ request: AdmissionRequest, _ place: Place<R>
   ) async -> AdmissionResponse {
     guard object.metadata.namespace == options.namespace else {
-      // The object may be older than this rule. It is not in use, so its faults do not matter.
+      // The object may predate this rule. It is not in use, so its errors do not matter.
       guard request.operation == .create else { return .allowed() }
       return .denied("resource must be created in \(options.namespace) namespace")
     }
@@ -99,7 +99,7 @@ package struct ConfigurationWebhooks: Sendable {
     }
   }
 
-  /// A peer whose profile is gone would be left without a session.
+  /// Denies deleting a BFDProfile that is in use, because its peers would be left without a session.
   private func judgeDeletion(ofBFDProfile request: AdmissionRequest) async -> AdmissionResponse {
     guard request.namespace == options.namespace else { return .allowed() }
     let peers: [BGPPeer]

@@ -28,13 +28,13 @@ struct ControllerMetrics: Sendable {
     isStale.record(0)
   }
 
-  /// Notes that a configuration is in force. `isStale` is true when it lacks the latest version of some object.
+  /// Records that a configuration is loaded. `isStale` is `true` if it lacks the latest version of any object.
   func configured(isStale: Bool) {
     isLoaded.record(1)
     self.isStale.record(isStale ? 1 : 0)
   }
 
-  /// Counts a call of an endpoint for floating IPs.
+  /// Counts a call to a floating IP hook endpoint.
   func countFloatingIPCall(_ answer: FloatingIPAnswer) {
     let result =
       switch answer {
@@ -52,7 +52,7 @@ struct ControllerMetrics: Sendable {
     pools.update(counters, factory: factory)
   }
 
-  /// The gauges of every pool, made when the pool first appears.
+  /// The per-pool gauges, which are created when a pool first appears.
   private final class PoolGauges: Sendable {
     private struct Gauges {
       var total: Gauge

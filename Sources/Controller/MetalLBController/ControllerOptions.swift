@@ -1,38 +1,38 @@
 import KubernetesAPI
 import LegacyConfiguration
 
-/// The options of `metallb controller` from flags and environment (the names are in the command's help). Values have the
-/// defaults of the flags.
+/// The options of `metallb controller`, from flags and environment variables. The defaults match those of the flags;
+/// see the command's help.
 package struct ControllerOptions: Sendable, Hashable {
-  /// The role of the process for admission webhooks.
+  /// Whether the process serves admission webhooks.
   package enum WebhookMode: String, Sendable, Hashable, CaseIterable {
     case enabled
     case disabled
-    /// Serves webhooks and assigns no addresses; the operator runs one such process.
+    /// Serves webhooks but does not assign addresses. The operator runs one process in this mode.
     case onlyWebhook = "onlywebhook"
   }
 
   /// `--namespace`, `METALLB_NAMESPACE`: MetalLB's own namespace.
   package var namespace: String
-  /// `--config`: the ConfigMap of the legacy era.
+  /// `--config`: the name of the legacy configuration ConfigMap.
   package var configMapName = LegacyDocument.configMapName
-  /// `--ml-secret-name`, `METALLB_ML_SECRET_NAME`: the Secret with the speakers' gossip key, created when it is missing.
-  /// Empty: none.
+  /// `--ml-secret-name`, `METALLB_ML_SECRET_NAME`: the Secret with the speakers' gossip key, which is created if it is
+  /// missing. If empty, no Secret is managed.
   package var memberlistSecretName = ""
-  /// `--deployment`, `METALLB_DEPLOYMENT`: the Deployment that this process belongs to. Empty: unknown.
+  /// `--deployment`, `METALLB_DEPLOYMENT`: the Deployment that this process belongs to, or empty if unknown.
   package var deploymentName = ""
-  /// `--pod-name`, `METALLB_POD_NAME`: the Pod that this process runs in. Empty: unknown.
+  /// `--pod-name`, `METALLB_POD_NAME`: the Pod that this process runs in, or empty if unknown.
   package var podName = ""
-  /// `--lb-class`: only Services of this class are handled. Empty: those without a class.
+  /// `--lb-class`: the load balancer class to handle. If empty, Services without a class are handled.
   package var loadBalancerClass = ""
   package var webhookMode = WebhookMode.enabled
-  /// `METALLB_BGP_TYPE`: the BGP backend, if no MetalLB object names one. Empty: native.
+  /// `METALLB_BGP_TYPE`: the BGP backend to assume if no MetalLB object specifies one. Empty means native.
   package var bgpType = ""
   /// `METALLB_NODE_FAILURE=fast`: mark the Pods of dead nodes as not ready.
   package var marksPodsOfDeadNodes = false
 
   package init(namespace: String) { self.namespace = namespace }
 
-  /// The Lease of the leader.
+  /// The Lease used for leader election.
   var lease: NamespacedName { NamespacedName(namespace: namespace, name: "metallb-controller") }
 }

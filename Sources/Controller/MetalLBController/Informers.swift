@@ -7,17 +7,17 @@ import MetalLBAPI
 import ServiceLifecycle
 import Timekeeping
 
-/// All objects that the leader reads.
+/// The informers for all objects that the leader reads.
 struct Informers: Sendable {
   let services: Informer<KubernetesAPI.Service>
   let configuration: ConfigurationInformers
   let states: Informer<ConfigurationState>
-  /// Their labels show which selectors match no node, and which objects select the same nodes. Their addresses are not
-  /// for Services. Upstream's RBAC rules do not allow to watch them.
+  /// Node labels are used to find selectors that match no node and objects that select the same nodes. Node addresses
+  /// are withheld from automatic allocation. Upstream's RBAC rules do not allow watching Nodes.
   let nodes: Informer<Node>
-  /// The speakers' findings on the link.
+  /// The speakers' reports of address owners and conflicts.
   let layer2Statuses: Informer<ServiceL2Status>
-  /// Without its content; nil where no name is configured.
+  /// The memberlist Secret without its data, or `nil` if no name is configured.
   let memberlistSecret: Informer<Secret>?
 
   init(
@@ -41,7 +41,7 @@ struct Informers: Sendable {
           name: node.metadata.name, uid: node.metadata.uid,
           resourceVersion: node.metadata.resourceVersion, labels: node.metadata.labels))
       var kept = Node.Spec()
-      // The cloud identifies the machine by it.
+      // Floating IP hooks identify the machine by its provider ID.
       kept.providerID = spec?.providerID
       kept.podCIDRs = spec?.podCIDRs ?? spec?.podCIDR.map { [$0] }
       if kept != Node.Spec() { node.spec = kept }
@@ -74,12 +74,12 @@ struct Informers: Sendable {
     try await configuration.waitForSync()
   }
 
-  /// Returns once the nodes are in sync, or after a short time-out, as addresses must not wait long for them.
+  /// Waits for the node informer to sync, with a short timeout so that address assignment is not held up.
   func waitForNodes(_ time: TimeSource) async throws {
     _ = try await time.limit(.seconds(5)) { [nodes] in try await nodes.waitForSync() }
   }
 
-  /// All nodes; none without the right to read them.
+  /// All nodes, or none if reading them is not permitted.
   var knownNodes: [Node] { nodes.unavailable == nil ? nodes.store.values : [] }
 
   /// The labels of all nodes; nil while they are not known.
@@ -90,7 +90,8 @@ struct Informers: Sendable {
 }
 
 extension ServiceL2Status {
-  /// Keeps only conflicts from before the first announcement, the Service, and the owners of its addresses.
+  /// Drops unused fields, keeping the Service, the owners of its addresses, and conflicts found before the first
+  /// announcement.
   fileprivate mutating func dropUnread() {
     metadata.annotations = [:]
     metadata.ownerReferences = []
@@ -109,8 +110,8 @@ extension ServiceL2Status {
 }
 
 extension KubernetesAPI.Service {
-  /// Drops unused fields. Metadata and status are written back, so they stay, but for long annotations. A status write does
-  /// not change the spec.
+  /// Drops unused fields. Metadata and status are kept because they are written back, except for long annotations. The
+  /// spec can be trimmed because a status write does not change it.
   mutating func dropUnread() {
     metadata.dropLongAnnotations()
     guard let full = spec else { return }

@@ -8,10 +8,10 @@ import MetalLBAPI
 import ServiceLifecycle
 import Timekeeping
 
-/// The work of the leading replica.
+/// The service that runs the controller's reconcilers while this replica is the leader.
 struct Leader: ServiceLifecycle.Service {
   let elector: LeaderElector
-  /// Checks the deadline of the lease before every write.
+  /// A client that checks the lease deadline before every write.
   let client: APIClient
   let recorder: EventRecorder
   let options: ControllerOptions
@@ -32,7 +32,7 @@ struct Leader: ServiceLifecycle.Service {
     try await ServiceGroup(parts: services(), logger: logger).run()
   }
 
-  /// A replica that waits for the Lease is ready, too.
+  /// Waits for leadership. A standby replica reports ready once it sees that another replica holds the Lease.
   private func waitForLeadership() async throws {
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { try await elector.waitForLeadership() }
@@ -121,7 +121,7 @@ struct Leader: ServiceLifecycle.Service {
     let secretKey = SingleKey("memberlist secret")
     let secretQueue = WorkQueue<SingleKey>(time: time)
     secretQueue.add(secretKey)
-    // A deleted Secret is created again at once, as speakers wait for it when they start.
+    // Recreate a deleted Secret immediately, because speakers wait for it at startup.
     informers.memberlistSecret?.enqueue(into: secretQueue) { $0.new == nil ? secretKey : nil }
     return informers.all + [
       Controller(

@@ -3,11 +3,11 @@ import KubernetesAPI
 import KubernetesClient
 import Logging
 
-/// The Secret with the key that encrypts the speakers' gossip: created where there is none, never changed.
+/// The Secret with the key that encrypts the speakers' gossip. It is created if missing, and the key is never changed.
 ///
-/// Its owners are the controller's Deployment and the owner of that, the MetalLB object. So it survives the replacement
-/// of the Deployment: a new key would separate speakers from those that still have the old one. The deletion of the
-/// MetalLB object also deletes the Secret.
+/// It is owned by both the controller's Deployment and the Deployment's owner, the MetalLB object. It therefore
+/// survives replacement of the Deployment, which matters because a new key would partition new speakers from those with
+/// the old key. Deleting the MetalLB object also deletes the Secret.
 struct MemberlistSecret: Sendable {
   /// The data key that speakers mount as a file.
   static let dataKey = "secretkey"
@@ -30,14 +30,14 @@ struct MemberlistSecret: Sendable {
 
   private func create(_ name: String) async throws {
     guard let owners = try await owners() else {
-      // The Secret was deleted by an uninstallation.
+      // The Secret was deleted because MetalLB is being uninstalled.
       logger.info(
         "not creating the memberlist Secret because the controller Deployment does not exist")
       return
     }
     var secret = Secret(metadata: ObjectMeta(name: name, namespace: options.namespace))
     secret.metadata.ownerReferences = owners
-    // `data` is base64 of the value, and the value itself is text.
+    // The key is itself Base64 text, and `data` encodes it again.
     secret.data = [Self.dataKey: Data(Self.newKey().utf8).base64EncodedString()]
     do {
       _ = try await client.create(secret)
@@ -47,7 +47,8 @@ struct MemberlistSecret: Sendable {
     }
   }
 
-  /// Adds missing owners to a Secret that a controller created for the Deployment alone. A user's Secret stays unchanged.
+  /// Adds missing owners to a Secret that a controller created with only the Deployment as its owner. A user-created
+  /// Secret is left unchanged.
   private func complete(_ secret: Secret) async throws {
     let present = secret.metadata.ownerReferences
     guard present.contains(where: { $0.kind == "Deployment" && $0.name == options.deploymentName }),
@@ -68,7 +69,8 @@ struct MemberlistSecret: Sendable {
       ]))
   }
 
-  /// The Deployment and its owners; empty when no Deployment is configured, nil when it is deleted or being deleted.
+  /// Returns references to the Deployment and its owners. The result is empty if no Deployment is configured, and `nil`
+  /// if the Deployment is deleted or terminating.
   private func owners() async throws -> [OwnerReference]? {
     guard !options.deploymentName.isEmpty else { return [] }
     guard

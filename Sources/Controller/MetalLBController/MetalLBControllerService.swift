@@ -8,7 +8,7 @@ import MetalLBAPI
 import ServiceLifecycle
 package import Timekeeping
 
-/// The controller process: assigns addresses of pools to Services.
+/// The controller process, which assigns addresses from pools to Services.
 ///
 /// ```
 ///  IPAddressPools, L2Advertisements, ─▶ ConfigurationReconciler ─▶ ServiceReconciler ◀─ Services
@@ -17,10 +17,10 @@ package import Timekeeping
 ///                                ConfigurationState, events   Service status   pool status, metrics
 /// ```
 ///
-/// One of several replicas leads; the others wait for the Lease. The informers of a new leader start when it leads, so it
-/// decides on fresh objects. Before every write, it checks the deadline of the lease on the monotonic clock. A leader
-/// that loses the Lease discards its state and becomes a candidate again. All replicas serve webhooks, and watch over the Pods
-/// of dead nodes (``PodMarker``).
+/// One replica is the leader, and the others wait for the Lease. A new leader starts its informers only after it is
+/// elected, so it works from fresh objects. It checks the lease deadline on the monotonic clock before every write. A
+/// leader that loses the Lease discards its state and becomes a candidate again. All replicas serve webhooks and mark
+/// the Pods of dead nodes (``PodMarker``).
 package struct MetalLBControllerService: ServiceLifecycle.Service {
   private let options: ControllerOptions
   private let client: APIClient
@@ -29,12 +29,14 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
   private let logger: Logger
   private let metrics: ControllerMetrics
   private let readiness: @Sendable (_ failure: String?) -> Void
-  /// Calls the endpoints that move floating IPs.
+  /// Creates the client that calls floating IP hook endpoints.
   var makeEndpoint: @Sendable () -> any FloatingIPCalling = { FloatingIPEndpoint() }
 
+  /// Creates the controller service.
+  ///
   /// - Parameters:
-  ///   - readiness: called with the reason why the process is not ready, or nil once it is ready: when it leads with
-  ///     informers in sync, or when another replica leads.
+  ///   - readiness: Called with the reason why the process is not ready, or with `nil` once it is. It is ready when it
+  ///     is the leader and its informers have synced, or when another replica is the leader.
   package init(
     options: ControllerOptions, client: APIClient, metrics factory: any MetricsFactory,
     time: TimeSource = .system, timing: LeaseTiming = LeaseTiming(), logger: Logger,
@@ -49,9 +51,9 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
     metrics = ControllerMetrics(factory: factory)
   }
 
-  /// Runs until graceful shutdown, which finishes running work and then releases the lease.
+  /// Runs until graceful shutdown, which finishes in-flight work and then releases the lease.
   ///
-  /// Throws where Leases are forbidden and the Deployment has several replicas.
+  /// Throws if access to Leases is forbidden and the Deployment has multiple replicas.
   package func run() async throws {
     guard options.webhookMode != .onlyWebhook else {
       readiness(nil)
@@ -59,7 +61,7 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
       return
     }
     guard options.marksPodsOfDeadNodes else { return try await assign() }
-    // Every replica marks, also one that waits for the lease.
+    // Every replica marks Pods, including standby replicas.
     let marker = PodMarker(
       client: client, namespace: options.namespace, metrics: metrics, time: time, logger: logger)
     try await withThrowingTaskGroup(of: Void.self) { group in
@@ -69,9 +71,9 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
     }
   }
 
-  /// Stands for election again and again, until graceful shutdown.
+  /// Takes part in leader election until graceful shutdown, rejoining whenever leadership is lost.
   private func assign() async throws {
-    // The owner is read at the start, so that a lease that is created while the Deployment is being deleted still has it.
+    // Read the owner at startup, so that a lease created while the Deployment is being deleted still gets an owner.
     let owner = await leaseOwner()
     let identity = identity
     while true {
@@ -99,13 +101,14 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
     try await ServiceGroup(parts: [elector, recorder, leader], logger: logger).run()
   }
 
-  /// A Pod runs one such process at a time, so a restarted one can take its own lease at once.
+  /// The leader election identity. A Pod runs one controller at a time, so using the Pod name lets a restarted process
+  /// reacquire its own lease immediately.
   private var identity: String {
     options.podName.isEmpty
       ? "controller_\(String(UInt64.random(in: .min ... .max), radix: 16))" : options.podName
   }
 
-  /// The Deployment as the owner of the lease, so that an uninstallation leaves none behind. Nil when the Deployment
+  /// Returns the Deployment as the lease's owner, so that uninstalling removes the lease, or `nil` if the Deployment
   /// cannot be read.
   @Sendable private func leaseOwner() async -> OwnerReference? {
     guard !options.deploymentName.isEmpty,
@@ -115,7 +118,8 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
     return deployment.ownerReference(controller: false, blockOwnerDeletion: false)
   }
 
-  /// Without Leases, as in upstream's installations, only a single replica may run.
+  /// Returns whether the Deployment has a single replica, which is required to run without access to Leases, as in
+  /// upstream installations.
   @Sendable private func mayRunUnelected() async throws -> Bool {
     guard !options.deploymentName.isEmpty else { return false }
     let deployment = try await client.find(

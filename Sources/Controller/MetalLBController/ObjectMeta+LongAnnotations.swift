@@ -1,17 +1,20 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// A status write of a Service replaces all its annotations, and those of other programs may have 256 KB. Long ones are read again
-/// before each write instead of staying in memory. A patch would not need them, but upstream's RBAC rules allow none.
+/// A Service status update replaces all annotations, and third-party annotations can total 256 KB. Instead of keeping
+/// long annotations in memory, the controller rereads them before each write. A patch would avoid this, but upstream's
+/// RBAC rules do not allow patches.
 extension ObjectMeta {
-  /// In bytes, for all annotations of other programs together. What `kubectl apply` adds to a usual Service stays below.
+  /// The limit in bytes for all third-party annotations combined. The annotation that `kubectl apply` adds to a typical
+  /// Service fits within it.
   private static let annotationLimit = 2048
-  /// Stands for the dropped annotations. It is no valid key, so the server refuses a write that would lose them.
+  /// A placeholder for the dropped annotations. It is not a valid key, so the server rejects any write that would lose
+  /// them.
   private static let droppedMark = "(dropped)"
 
   var hasDroppedAnnotations: Bool { annotations[Self.droppedMark] != nil }
 
-  /// Drops the annotations of other programs if they are long.
+  /// Drops third-party annotations if they exceed the size limit.
   mutating func dropLongAnnotations() {
     let size = annotations.reduce(0) { size, entry in
       ServiceAnnotation.mayBeOurs(entry.key)
@@ -22,7 +25,7 @@ extension ObjectMeta {
     annotations[Self.droppedMark] = ""
   }
 
-  /// Takes the annotations of other programs from a complete copy of the object.
+  /// Restores third-party annotations from a complete copy of the object.
   mutating func restoreAnnotations(from complete: ObjectMeta) {
     annotations[Self.droppedMark] = nil
     for (key, value) in complete.annotations where !ServiceAnnotation.mayBeOurs(key) {

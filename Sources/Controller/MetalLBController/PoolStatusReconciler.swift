@@ -8,10 +8,10 @@ import MetalLBAPI
 import Synchronization
 import Timekeeping
 
-/// Keeps counters of addresses in the status of every IPAddressPool and in the metrics. Level-triggered: it compares
-/// and writes the present numbers, at most every half second.
+/// Publishes address counts in the status of every IPAddressPool and in the metrics. It is level-triggered and writes
+/// changed counts at most every 500 ms.
 final class PoolStatusReconciler: Sendable {
-  /// Schedules the next comparison. Every single allocation calls it, but only the first one adds a key to the queue.
+  /// Debounces reconciles. Every allocation calls `schedule()`, but only the first call adds a key to the queue.
   final class Agenda: Sendable {
     private static let delay = Duration.milliseconds(500)
 
@@ -28,7 +28,7 @@ final class PoolStatusReconciler: Sendable {
       queue.add(key, after: Self.delay)
     }
 
-    /// Starts a comparison. Later changes need another one.
+    /// Marks the start of a reconcile, so that later changes schedule another one.
     fileprivate func begin() { isScheduled.store(false, ordering: .sequentiallyConsistent) }
   }
 
@@ -86,9 +86,9 @@ final class PoolStatusReconciler: Sendable {
     do {
       _ = try await client.updateStatus(object)
     } catch let error as KubernetesError where error.isNotFound {
-      return  // deleted meanwhile
+      return  // The pool has been deleted.
     } catch let error as KubernetesError where error.isConflict {
-      // After the conflict, the store will have the newer version.
+      // Retry once the store has the newer version.
       agenda.schedule()
     } catch let error as KubernetesError where error.isForbidden {
       isForbidden.withLock { $0 = true }

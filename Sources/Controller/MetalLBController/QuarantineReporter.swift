@@ -8,8 +8,8 @@ import NetworkAddresses
 import Synchronization
 import Timekeeping
 
-/// Writes the addresses in quarantine into the status of `ConfigurationState/controller`, so that users see why no
-/// Service gets them.
+/// Publishes quarantined addresses in the status of `ConfigurationState/controller`, so that users can see why they are
+/// not allocated.
 final class QuarantineReporter: Sendable {
   typealias Quarantine = ConfigurationState.Quarantine
 
@@ -24,7 +24,7 @@ final class QuarantineReporter: Sendable {
 
   private struct State {
     var quarantines: [IPAddress: Quarantine] = [:]
-    /// Whether the server forbids such objects, as in upstream's installations.
+    /// Whether access to ConfigurationStates is forbidden, as in upstream installations.
     var isForbidden = false
   }
 
@@ -43,7 +43,7 @@ final class QuarantineReporter: Sendable {
 
   func schedule() { queue.add(Self.key) }
 
-  /// - Parameter hardwareAddress: the hardware address of the host that uses the address.
+  /// - Parameter hardwareAddress: The MAC address of the conflicting host.
   func begin(_ address: IPAddress, usedBy hardwareAddress: String, for duration: Duration) {
     let end = time.wall.advanced(by: duration)
     let quarantine = Quarantine(
@@ -58,7 +58,8 @@ final class QuarantineReporter: Sendable {
     schedule()
   }
 
-  /// Writes changes. ``ConfigurationStateWriter`` creates the object, which leads to another call.
+  /// Updates the status if it changed. If the object is missing, ``ConfigurationStateWriter`` creates it, which
+  /// triggers another reconcile.
   func reconcile() async throws -> ReconcileResult {
     let (quarantines, isForbidden) = state.withLock { state in
       (state.quarantines.sorted { $0.key < $1.key }.map(\.value), state.isForbidden)
@@ -66,7 +67,8 @@ final class QuarantineReporter: Sendable {
     guard !isForbidden, let object = states[name],
       quarantines != object.status?.extensions?.quarantined ?? []
     else { return .done }
-    // With upstream's schema, the server drops the member. Server-side apply would refuse the whole status.
+    // Use a merge patch: with upstream's schema the server just drops the unknown field, whereas server-side apply
+    // would reject the whole status.
     let extensions: JSONValue =
       quarantines.isEmpty ? .null : ["quarantined": try JSONValue(encoding: quarantines)]
     do {

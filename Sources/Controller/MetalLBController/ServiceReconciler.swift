@@ -11,10 +11,10 @@ import ServiceAssignment
 import Synchronization
 import Timekeeping
 
-/// The keys of the service workers.
+/// A key in the Service work queue.
 enum ServiceKeyOrWaiters: Hashable, Sendable, CustomStringConvertible {
   case service(NamespacedName)
-  /// Something became available: serve the waiting Services.
+  /// Capacity became available, so retry the waiting Services.
   case waiters
   /// The quarantine of an address is over.
   case endOfQuarantine(IPAddress)
@@ -31,23 +31,23 @@ enum ServiceKeyOrWaiters: Hashable, Sendable, CustomStringConvertible {
   }
 }
 
-/// Drives ``ServiceConvergence``: reads Services from the store, writes each decision with one request, and records the
-/// events. Several workers run at the same time, but only one on each Service.
+/// Drives ``ServiceConvergence``: reads Services from the store, writes each decision in one request, and records
+/// events. Workers run concurrently, but each Service is handled by one worker at a time.
 final class ServiceReconciler: Sendable {
   typealias Queue = WorkQueue<ServiceKeyOrWaiters>
 
   /// The number of concurrent status writes.
   static let writers = 16
-  /// The debounce interval after a release, before waiting Services are served.
+  /// The debounce interval between a release and retrying the waiting Services.
   private static let waiterDelay = Duration.milliseconds(5)
   /// The debounce interval for changes of nodes.
   private static let nodeDelay = Duration.milliseconds(100)
-  /// The quarantine of an address that a foreign host uses. If the host still uses it afterwards, the speaker of the
-  /// next Service detects it again.
+  /// How long an address that another host uses is quarantined. If the host still uses it afterward, the speaker
+  /// detects the conflict again for the next Service that gets it.
   static let quarantine = Duration.seconds(600)
   /// The delay before a retry after a conflict, if no event comes earlier.
   private static let conflictDelay = Duration.milliseconds(100)
-  /// The priority of changes by users, which come before the backlog of a restart or a new configuration.
+  /// The queue priority of user changes, which are handled before the backlog from a restart or a new configuration.
   private static let changePriority = 1
 
   let queue: Queue
@@ -68,10 +68,11 @@ final class ServiceReconciler: Sendable {
     var convergence: ServiceConvergence
     var writes = PendingWrites<NamespacedName, Service>()
     var newAddresses = NewAddresses()
-    /// Pools with BGP advertisements: routers get their addresses at once, without a probe for other hosts.
+    /// The pools with BGP advertisements. Their addresses are advertised to routers immediately, without probing for
+    /// conflicts.
     var routedPools: Set<String> = []
 
-    /// The latest known version of the Service: that of the store, or our own write after it.
+    /// Returns the latest known version of the Service: the stored version, or our own newer write.
     func present(_ stored: Service) -> Service {
       writes.written(stored.namespacedName, after: stored.metadata) ?? stored
     }
@@ -114,7 +115,8 @@ final class ServiceReconciler: Sendable {
         "Services are losing their addresses because of a pool change",
         metadata: ["count": "\(losses.count)"])
     }
-    // The Services are read after the first configuration is in force, as earlier changes did not queue them.
+    // Read the Services only after the configuration is applied, because changes before the first configuration are not
+    // queued.
     let order = services.snapshot.values.map {
       (created: $0.metadata.creationTimestamp?.microseconds ?? .max, name: $0.namespacedName)
     }.sorted { $0 < $1 }
@@ -134,14 +136,14 @@ final class ServiceReconciler: Sendable {
   /// Our last write of the Service, until the informer has delivered it.
   func written(_ name: NamespacedName) -> Service? { state.withLock { $0.writes.written(name) } }
 
-  /// Whether Services wait for a free writer.
+  /// Whether there is a backlog: more Services are queued than there are writers.
   var isBusy: Bool { queue.count > Self.writers }
 
   /// Schedules an update after a change of nodes.
   func noteNodes() { queue.add(.nodes, after: Self.nodeDelay) }
 
-  /// Handles the report of a speaker. When another host uses an address that was never announced, the Service gets
-  /// another one, if possible. An address that was announced stays with its Service.
+  /// Handles a speaker's status report. If another host uses an address that was never announced, the Service is
+  /// assigned a different address if possible. An address that has been announced stays with its Service.
   func noteStatus(_ status: ServiceL2Status?) {
     guard let status, let service = status.announcedService else { return }
     let (key, now) = (ServiceKey(service), time.now)
@@ -262,7 +264,7 @@ final class ServiceReconciler: Sendable {
     do {
       var write = update.statusWrite
       if write.metadata.hasDroppedAnnotations {
-        // If this is another version than that of the write, the write conflicts.
+        // If the version read here differs from that of the update, the write fails with a conflict.
         let complete = try await client.get(Service.self, name.name, namespace: name.namespace)
         write.metadata.restoreAnnotations(from: complete.metadata)
       }
@@ -314,9 +316,9 @@ final class ServiceReconciler: Sendable {
 }
 
 extension Service {
-  /// The parts that a status write needs: the server keeps its own spec and time of creation.
+  /// The Service reduced to what a status write needs. The server keeps its own spec and creation timestamp.
   fileprivate var statusWrite: Service {
-    // The server sets the default of `ipMode` only for `LoadBalancer`, and refuses an address without one.
+    // Keep the type: the server defaults `ipMode` only for `LoadBalancer`, and rejects an address without `ipMode`.
     var write = Service(metadata: metadata, spec: Spec(type: spec?.type), status: status)
     write.metadata.creationTimestamp = nil
     return write

@@ -7,7 +7,7 @@ import NIOHTTP1
 import NIOPosix
 import NIOSSL
 
-/// The body of a call, as `samples/floating-ip` describes it.
+/// The request body of a floating IP hook call, as documented in `samples/floating-ip`.
 struct FloatingIPCall: Codable, Hashable, Sendable {
   var address: String
   var node: String
@@ -17,11 +17,11 @@ struct FloatingIPCall: Codable, Hashable, Sendable {
   var number: Int64
 }
 
-/// The destination of a call, with the secret parts of its request.
+/// The URL of a hook endpoint, with the headers and CAs from its Secret.
 struct FloatingIPTarget: Hashable, Sendable {
   var url: String
   var headers: [String: String] = [:]
-  /// Certificates (PEM) to trust instead of the usual ones.
+  /// PEM certificates to trust instead of the system's CAs.
   var authorities: String?
 }
 
@@ -29,7 +29,7 @@ protocol FloatingIPCalling: Sendable {
   func call(_ call: FloatingIPCall, _ target: FloatingIPTarget) async -> FloatingIPAnswer
 }
 
-/// Calls endpoints over HTTPS. Redirections are failures, as the headers are secret.
+/// Calls hook endpoints over HTTPS. Redirects are treated as failures because the headers contain secrets.
 final class FloatingIPEndpoint: FloatingIPCalling {
   private static let timeout = TimeAmount.seconds(10)
   private static let answerLimit = 16 * 1024
@@ -69,7 +69,7 @@ final class FloatingIPEndpoint: FloatingIPCalling {
     }
   }
 
-  /// The meaning of a status and a body. The body of an answer may hold secrets, so it is never shown.
+  /// Interprets a response. The body may contain secrets, so it is never included in a message.
   static func answer(_ code: Int, _ body: [UInt8]) -> FloatingIPAnswer {
     struct Refusal: Codable { var number: Int64? }
     switch code {

@@ -10,7 +10,8 @@ import ServiceAssignment
 import Synchronization
 import Timekeeping
 
-/// Calls users' endpoints with the node of an address, for clouds in which only an API can move it.
+/// Notifies user-provided endpoints of the node that owns an address, for clouds where an address can be moved only
+/// through an API.
 ///
 /// ```
 ///  ServiceL2Status: the owner ──┐
@@ -19,10 +20,10 @@ import Timekeeping
 ///                                        └────── another owner, or not accepted: again after a while ◀─┘
 /// ```
 ///
-/// Only the leader runs it. The queue gives each address to one worker at a time, so there is one call at a time for each
-/// address. Every call has the present owner, so a newer one replaces a waiting one.
+/// Only the leader runs this reconciler. The queue hands each address to one worker at a time, so at most one call per
+/// address is in flight. Each call uses the current owner, so a newer change supersedes a pending call.
 final class FloatingIPReconciler: Sendable {
-  /// The number of calls at the same time, so that a hanging endpoint does not block others.
+  /// The maximum number of concurrent calls, so that one hung endpoint does not block the others.
   static let workers = 8
   private static let longestPause = Duration.seconds(60)
 
@@ -38,7 +39,7 @@ final class FloatingIPReconciler: Sendable {
     var hasHooks = false
     var assignments: [IPAddress: Assignment] = [:]
     var addresses: [NamespacedName: Set<IPAddress>] = [:]
-    /// The last written status. The store may be behind.
+    /// The last status written for each address, which may be newer than the store.
     var known: [IPAddress: L2Advertisement.FloatingIP] = [:]
     var failures: [IPAddress: Int] = [:]
   }
@@ -72,7 +73,7 @@ final class FloatingIPReconciler: Sendable {
     queue = WorkQueue(time: time)
   }
 
-  // MARK: What is to be moved
+  // MARK: Addresses with hooks
 
   func configure(_ configuration: ValidatedConfiguration) {
     let hasHooks = configuration.pools.contains { pool in
@@ -86,9 +87,9 @@ final class FloatingIPReconciler: Sendable {
     for service in informers.services.store.keys { note(service) }
   }
 
-  /// Schedules the addresses of a Service after a change of the Service or its owner.
+  /// Queues the addresses of a Service after the Service or its owning node changes.
   func note(_ name: NamespacedName) {
-    // Another load balancer may have the same addresses, elsewhere.
+    // Ignore other classes: another load balancer may use the same addresses on a different network.
     let service = informers.services.store[name].flatMap {
       $0.hasClass(loadBalancerClass) ? $0 : nil
     }
@@ -129,7 +130,7 @@ final class FloatingIPReconciler: Sendable {
     let step = FloatingIPStep(
       known, address: text, owner: owner, milliseconds: time.wall.microseconds / 1000)
     guard case .call(let entry) = step else { return .done }
-    // It is written before the call, so that the next leader continues with a higher number.
+    // Persist the entry before the call so that the next leader continues with a higher number.
     try await write(entry, address, assignment)
     let answer = await endpoint.call(
       FloatingIPCall(
@@ -141,7 +142,7 @@ final class FloatingIPReconciler: Sendable {
     tell(answer, entry, assignment, isNews: known?.message != entry.after(answer).message)
     guard answer != .accepted else {
       state.withLock { $0.failures[address] = nil }
-      // The owner may have changed meanwhile: then the queue has the address again.
+      // If the owner changed during the call, the address has already been requeued.
       return .done
     }
     let failures = state.withLock { state in
@@ -184,7 +185,7 @@ final class FloatingIPReconciler: Sendable {
             L2Advertisement.self, assignment.advertisement.name,
             namespace: assignment.advertisement.namespace)
         else { return }
-        // The next write removes the entries of addresses that no Service has any more.
+        // Also prune the entries of addresses that no Service uses anymore.
         let used = state.withLock { Set($0.assignments.keys.map(\.description)) }
         var entries = object.status?.extensions?.floatingIPs ?? []
         entries.removeAll { $0.address == entry.address || !used.contains($0.address) }
@@ -194,7 +195,7 @@ final class FloatingIPReconciler: Sendable {
         _ = try await client.updateStatus(object)
       }
     } catch let error as KubernetesError where error.isForbidden {
-      // The call can go on, as numbers also grow with the time.
+      // The call can proceed anyway, because request numbers also increase with time.
       logger.debug("not permitted to update the L2Advertisement status")
     }
     state.withLock { $0.known[address] = entry }

@@ -1,19 +1,21 @@
 import MetalLBAPI
 
-/// The next step for an address that only a user's endpoint can move.
+/// The next step for an address that only a user-provided endpoint can move.
 ///
-/// The number of a call grows with every new node, even after a restart of the controller or a new use of the address: it is at
-/// least the present time in milliseconds. So an endpoint can refuse a late call.
+/// The request number increases with every new node, even across controller restarts or reuse of the address, because
+/// it is at least the current Unix time in milliseconds. This lets an endpoint reject a stale call.
 enum FloatingIPStep: Hashable {
-  /// The endpoint has accepted the present owner, or there is none.
+  /// The endpoint has accepted the current owner, or the address has no owner.
   case done
-  /// Record this, then call.
+  /// Record this entry in the status, then call the endpoint.
   case call(L2Advertisement.FloatingIP)
 
+  /// Determines the next step.
+  ///
   /// - Parameters:
-  ///   - known: the last recorded call.
-  ///   - owner: the node that has the address now.
-  ///   - milliseconds: the time since 1970.
+  ///   - known: The last recorded call.
+  ///   - owner: The node that currently owns the address.
+  ///   - milliseconds: The current Unix time in milliseconds.
   init(
     _ known: L2Advertisement.FloatingIP?, address: String, owner: String?, milliseconds: Int64
   ) {
@@ -40,13 +42,13 @@ enum FloatingIPStep: Hashable {
 /// The result of a call.
 enum FloatingIPAnswer: Hashable, Sendable {
   case accepted
-  /// The endpoint knows a higher number: this one, if it says so.
+  /// The endpoint has seen a higher request number, which is `last` if the endpoint reported it.
   case outdated(last: Int64?)
   case failed(String)
 }
 
 extension L2Advertisement.FloatingIP {
-  /// The record after a call.
+  /// Returns the entry updated with the result of a call.
   func after(_ answer: FloatingIPAnswer) -> Self {
     var next = self
     switch answer {

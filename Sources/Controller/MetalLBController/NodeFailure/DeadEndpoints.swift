@@ -1,26 +1,29 @@
 import KubernetesAPI
 
-/// The Pods of dead nodes that may leave their Services.
+/// The Pods on dead nodes that can be removed from their Services' endpoints.
 ///
-/// A Pod leaves only if every one of its Services keeps a ready endpoint of the same address family on a node that no speaker
-/// misses. So the last ready Pod of a Service stays, and a Service whose Pods were all on dead nodes stays as it is.
+/// A Pod is removed only if each of its Services keeps a ready endpoint of the same address family on a node that no
+/// speaker reports as dead. A Service's last ready Pod is therefore never removed, and a Service whose Pods are all on
+/// dead nodes is left unchanged.
 struct DeadEndpoints: Hashable {
   struct Endpoint: Hashable {
     var pod: NamespacedName
-    /// Of this incarnation of the Pod.
+    /// The UID that identifies this instance of the Pod.
     var uid: String
     var node: String
     var services: Set<ObjectReference>
   }
 
-  /// By name of the Pod.
+  /// The endpoints to remove, sorted by Pod name.
   private(set) var leaving: [Endpoint] = []
-  /// The number of Pods that some Service cannot do without.
+  /// The number of Pods that are kept because one of their Services has no healthy alternative.
   private(set) var indispensable = 0
 
+  /// Selects the Pods to remove.
+  ///
   /// - Parameters:
-  ///   - dead: the nodes whose Pods have to leave.
-  ///   - missed: nodes that may be dead as well.
+  ///   - dead: The nodes whose Pods should be removed.
+  ///   - missed: The nodes that may also be dead.
   init(_ slices: some Sequence<EndpointSlice>, dead: Set<String>, missed: Set<String>) {
     var groups: [EndpointGroup: (pods: [Endpoint], hasOthers: Bool)] = [:]
     for slice in slices {
@@ -49,7 +52,8 @@ struct DeadEndpoints: Hashable {
   }
 }
 
-/// Pods of dead nodes that became ready again. Only a kubelet writes that, so it lives and reaches the API server.
+/// Detects Pods on dead nodes that become ready again. Only a kubelet makes a Pod ready, so this shows that the kubelet
+/// is running and can reach the API server.
 struct KubeletSigns: Sendable {
   private struct Key: Hashable {
     var group: EndpointGroup
@@ -86,7 +90,7 @@ private struct EndpointGroup: Hashable {
   var service: NamespacedName
   var family: String
 
-  /// Nil for a slice that belongs to no Service.
+  /// Returns `nil` for a slice that does not belong to a Service.
   init?(_ slice: EndpointSlice) {
     guard let name = slice.metadata.labels[EndpointSlice.serviceNameLabel], !name.isEmpty else {
       return nil
@@ -97,7 +101,7 @@ private struct EndpointGroup: Hashable {
 }
 
 extension EndpointSlice {
-  /// For events. The Service owns its slices, which tells its uid.
+  /// A reference to the slice's Service, for events. The UID comes from the slice's owner reference.
   fileprivate var serviceReference: ObjectReference {
     ObjectReference(
       apiVersion: "v1", kind: "Service", namespace: metadata.namespace,

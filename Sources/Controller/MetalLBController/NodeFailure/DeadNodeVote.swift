@@ -1,26 +1,26 @@
-/// Decides which nodes are dead, from the reports of all speakers.
+/// Determines which nodes are dead from the reports of all speakers.
 ///
 /// ```
 ///  reports ─▶ claims, with the time of their arrival ─▶ more than half of all speakers? ─(agreementTime)─▶ dead
 ///                                                    └▶ more than a third of all nodes? ─▶ spared
 /// ```
 ///
-/// Every doubt speaks for the node, as a wrong verdict takes working Pods out of their Services. Without a verdict, Kubernetes
-/// does the same 40 to 50 s later.
+/// When in doubt, a node is treated as alive, because a false positive removes working Pods from their Services. If no
+/// decision is made here, Kubernetes removes the Pods 40 to 50 s later anyway.
 ///
-/// Clocks of nodes differ, so a report cannot tell its age. Therefore only claims count that arrived here a short time ago: a
-/// speaker that has died cannot take its claims back.
+/// Node clocks differ, so a report's age cannot be determined from its content. Only claims that this process received
+/// recently are counted, because a speaker that has died cannot retract its claims.
 struct DeadNodeVote: Sendable {
   typealias Instant = ContinuousClock.Instant
 
   struct Decision: Sendable, Hashable {
-    /// The nodes whose Pods leave their Services.
+    /// The nodes whose Pods are removed from their Services.
     var dead: Set<String> = []
-    /// All nodes that a speaker misses. Pods there are no replacement for others.
+    /// The nodes that at least one speaker reports as dead. Their Pods do not count as replacements for other Pods.
     var missed: Set<String> = []
-    /// Whether so many nodes are missed that the fault is probably in the network between them.
+    /// Whether so many nodes are reported as dead that a network failure is the more likely cause.
     var isWide = false
-    /// When to decide again, without news.
+    /// When to reevaluate if no new reports arrive.
     var next: Instant?
   }
 
@@ -29,36 +29,41 @@ struct DeadNodeVote: Sendable {
     var node: String
   }
 
-  /// The time for which a claim counts. After it, Kubernetes has noticed, too.
+  /// How long a claim is counted. After this time, Kubernetes detects the failure itself.
   static let validity = Duration.seconds(30)
-  /// The time for which the agreement about a node has to last. Speakers notice nodes that fail together one after the other.
+  /// How long a majority must persist before a node is declared dead. Speakers detect simultaneous node failures one at
+  /// a time.
   static let agreementTime = Duration.milliseconds(800)
-  /// The time for which a node is spared after its return, so that a loose cable does not take Pods in and out.
+  /// How long a recovered node is exempt from being declared dead, so that a flapping link does not make endpoints
+  /// flap.
   static let rest = Duration.seconds(60)
 
   /// The number of speakers.
   private var speakers = 0
   /// When each claim arrived.
   private var claims: [Claim: Instant] = [:]
-  /// Since when more than half of all speakers agree about a node.
+  /// For each node, the time since which a majority of speakers has reported it as dead.
   private var agreed: [String: Instant] = [:]
   private var dead: Set<String> = []
-  /// Nodes that get no verdict, with the time at which a speaker last missed them.
+  /// The nodes that are exempt from being declared dead, with the time at which each was last reported as dead.
   private var spared: [String: Instant] = [:]
 
-  /// - Parameter reports: the reports at the start of this process. They may be of any age, so their claims do not count.
+  /// - Parameter reports: The reports that exist at startup. Their age is unknown, so their claims are not counted.
   init(_ reports: [String: Set<String>], now: Instant) {
     update(reports, now: now)
     for claim in claims.keys { claims[claim] = now - Self.validity }
   }
 
-  /// Whether no speaker misses a node.
+  /// Whether no speaker reports any node as dead.
   var isQuiet: Bool { claims.isEmpty }
 
-  /// - Parameter reports: the nodes that each speaker takes for dead, by the speaker's node. Speakers with an empty list count, too.
+  /// Replaces the reports.
+  ///
+  /// - Parameter reports: The nodes that each speaker considers dead, keyed by the speaker's node. Include speakers
+  ///   with an empty set, because they count toward the total.
   mutating func update(_ reports: [String: Set<String>], now: Instant) {
     speakers = reports.count
-    // A node rests from the moment at which the last speaker stops missing it.
+    // A node's exemption period starts when the last speaker stops reporting it as dead.
     for node in Set(claims.keys.map(\.node)) where spared[node] != nil { spared[node] = now }
     spared = spared.filter { now - $0.value < Self.rest }
     var present: [Claim: Instant] = [:]
@@ -72,7 +77,7 @@ struct DeadNodeVote: Sendable {
     claims = present
   }
 
-  /// The kubelet of a node has written the status of a Pod, so the node lives.
+  /// Records that a node is alive because its kubelet has written a Pod's status.
   mutating func noteLife(of node: String, now: Instant) {
     dead.remove(node)
     spared[node] = now
@@ -80,7 +85,7 @@ struct DeadNodeVote: Sendable {
 
   mutating func decide(now: Instant) -> Decision {
     let valid = claims.filter { now - $0.value < Self.validity }.map(\.key)
-    // The dead have no vote.
+    // Ignore the claims of speakers that a majority reports as dead.
     let accused = majority(valid)
     let credible = valid.filter { !accused.contains($0.speaker) }
     let (condemned, missed) = (majority(credible), Set(credible.map(\.node)))
@@ -88,7 +93,7 @@ struct DeadNodeVote: Sendable {
     dead.formIntersection(condemned)
     var decision = Decision(missed: missed, isWide: 3 * missed.count > speakers)
     guard !decision.isWide else {
-      // Nodes that were cut off together come back one after the other, and the last one is not dead either.
+      // Nodes that were partitioned together recover one at a time, and the last one must not be declared dead.
       for node in missed { spared[node] = now }
       (agreed, dead) = ([:], [])
       return decision
@@ -109,7 +114,7 @@ struct DeadNodeVote: Sendable {
     return decision
   }
 
-  /// The nodes that more than half of all speakers miss.
+  /// Returns the nodes that more than half of all speakers report as dead.
   private func majority(_ claims: [Claim]) -> Set<String> {
     var votes: [String: Int] = [:]
     for claim in claims { votes[claim.node, default: 0] += 1 }

@@ -9,19 +9,21 @@ import ServiceLifecycle
 import Synchronization
 import Timekeeping
 
-/// Takes the Pods of dead nodes out of their Services, for `nodeFailure: Fast`.
+/// Removes the Pods of dead nodes from their Services' endpoints, implementing `nodeFailure: Fast`.
 ///
 /// ```
 ///  ConfigurationStates of speakers ─▶ DeadNodeVote ─▶ DeadEndpoints ─▶ Ready=False in the status of Pods ─▶ EndpointSlices
 ///  EndpointSlices ──▶ KubeletSigns ───────┘                └─▶ events on the Services
 /// ```
 ///
-/// Every replica does this, as the leader may be on the dead node. Replicas decide alike and write the same. The condition of
-/// the Node stays as it is: the node controller waits for that change, and its taints would evict Pods.
+/// Every replica does this, because the leader may be on the dead node. Replicas reach the same decisions and make the
+/// same writes. The Node's condition is left unchanged, because the node controller reacts to that change with taints
+/// that would evict Pods.
 ///
-/// A mark needs no undoing. The kubelet of a node that lives compares the status of its Pods every 10 s and corrects it.
+/// Marks never need to be reverted. If the node is alive, its kubelet checks the status of its Pods every 10 s and
+/// corrects it.
 final class PodMarker: ServiceLifecycle.Service {
-  /// The number of Pods that are written at the same time.
+  /// The maximum number of concurrent Pod writes.
   private static let writers = 16
 
   private let states: Informer<ConfigurationState>
@@ -35,15 +37,16 @@ final class PodMarker: ServiceLifecycle.Service {
   private let state = Mutex(State())
 
   private struct State {
-    /// Nil until the objects have been read.
+    /// The vote, or `nil` until the informers have synced.
     var vote: DeadNodeVote?
     var signs = KubeletSigns()
     var decision = DeadNodeVote.Decision()
-    /// The written Pods by uid. Those that stay endpoints when they are not ready are written once, too.
+    /// The UIDs of the marked Pods. This ensures that a Pod that remains an endpoint while not ready is written only
+    /// once.
     var marked: Set<String> = []
   }
 
-  /// - Parameter client: any replica writes with it, so it knows no lease.
+  /// - Parameter client: A client without a lease guard, because every replica writes with it.
   init(
     client: APIClient, namespace: String, metrics: ControllerMetrics, time: TimeSource,
     logger: Logger
@@ -63,7 +66,7 @@ final class PodMarker: ServiceLifecycle.Service {
     queue = WorkQueue(maximumDelay: .seconds(5), time: time)
     let key = SingleKey("dead nodes")
     states.enqueue(into: queue) { $0.old?.status == $0.new?.status ? nil : key }
-    // Nothing depends on endpoints while all nodes are well.
+    // Endpoint changes are irrelevant while all nodes are healthy.
     endpointSlices.enqueue(into: queue) { [weak self] _ in self?.isAlert == true ? key : nil }
   }
 
@@ -127,7 +130,7 @@ final class PodMarker: ServiceLifecycle.Service {
 
   // MARK: Writing
 
-  /// Writes all Pods, and then throws the first error.
+  /// Marks all Pods, then throws the first error, if any.
   private func mark(_ endpoints: [DeadEndpoints.Endpoint]) async throws {
     var marked: [DeadEndpoints.Endpoint] = []
     var failure: (any Error)?
@@ -157,7 +160,7 @@ final class PodMarker: ServiceLifecycle.Service {
     if let failure { throw failure }
   }
 
-  /// Returns false if the Pod is gone.
+  /// Marks a Pod as not ready. Returns `false` if the Pod no longer exists.
   private func mark(_ endpoint: DeadEndpoints.Endpoint) async throws -> Bool {
     let condition: JSONValue = [
       "type": "Ready", "status": "False", "lastTransitionTime": .string(time.wall.rfc3339),
@@ -165,7 +168,7 @@ final class PodMarker: ServiceLifecycle.Service {
       "message": .string("The MetalLB speakers detected that node \(endpoint.node) has failed"),
     ]
     do {
-      // The server refuses the uid of another Pod with this name.
+      // The UID makes the server reject the patch if another Pod now has this name.
       _ = try await client.patch(
         Pod.resource, endpoint.pod.name, namespace: endpoint.pod.namespace,
         .strategicMerge([
@@ -178,7 +181,7 @@ final class PodMarker: ServiceLifecycle.Service {
     return true
   }
 
-  /// One event for each Service and node.
+  /// Reports marked Pods in metrics and logs, and records one event per Service and node.
   private func tell(_ endpoints: [DeadEndpoints.Endpoint]) {
     guard !endpoints.isEmpty else { return }
     metrics.podsOfDeadNodes.increment(by: endpoints.count)
@@ -197,7 +200,7 @@ final class PodMarker: ServiceLifecycle.Service {
 }
 
 extension ConfigurationState {
-  /// The nodes that a speaker takes for dead, with its own node.
+  /// The speaker's node and the nodes that the speaker considers dead.
   fileprivate var report: (String, Set<String>)? {
     let prefix = "speaker-"
     guard metadata.name.hasPrefix(prefix) else { return nil }
