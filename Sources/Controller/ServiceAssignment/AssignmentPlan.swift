@@ -3,19 +3,19 @@ import IPAllocation
 package import KubernetesAPI
 import NetworkAddresses
 
-/// The effects of a configuration change on the addresses of Services, computed without making the change.
+/// A dry run that shows how a configuration change would affect the addresses of Services.
 ///
-/// The controller's decisions run twice on copies of the Services: first with the present configuration, until nothing
-/// changes any more, and then with the new one. The difference is the effect of the change.
+/// The controller's logic runs twice on copies of the Services: first with the current configuration until it
+/// converges, and then with the new one. The difference is the effect of the change.
 package struct AssignmentPlan: Sendable, Hashable {
   package struct Change: Sendable, Hashable {
     package enum Kind: String, Sendable, Hashable, CaseIterable {
-      /// It has an address and would have none.
+      /// The Service would lose its address.
       case loses = "Loses"
       case changes = "Changes"
-      /// It keeps its address, but no node would announce it any more.
+      /// The Service would keep its address, but no node would announce it.
       case notAnnounced = "NotAnnounced"
-      /// It waits and would get an address.
+      /// The Service is pending and would get an address.
       case gains = "Gains"
     }
 
@@ -23,20 +23,22 @@ package struct AssignmentPlan: Sendable, Hashable {
     package var kind: Kind
     package var before: [String]
     package var after: [String]
-    /// The pools of these addresses.
+    /// The pools that the addresses belong to.
     package var poolsBefore: [String]
     package var poolsAfter: [String]
-    /// Why, in the controller's words; empty without one.
+    /// The controller's explanation, or empty if there is none.
     package var reason: String
   }
 
-  /// By kind, the worst first, then by name.
+  /// The changes, sorted by kind (most disruptive first) and then by Service name.
   package private(set) var changes: [Change] = []
 
+  /// Computes the effects of changing the configuration from `before` to `after`.
+  ///
   /// - Parameters:
-  ///   - services: all present Services of the cluster.
-  ///   - loadBalancerClass: the class that the controller serves; empty for Services without one.
-  ///   - newLoadBalancerClass: the class that it would serve, if it changes.
+  ///   - services: All Services in the cluster.
+  ///   - loadBalancerClass: The class that the controller handles, or empty for Services without a class.
+  ///   - newLoadBalancerClass: The class that it would handle, or `nil` if the class does not change.
   package init(
     services: [Service], before: ConfigurationAssessment, after: ConfigurationAssessment,
     loadBalancerClass: String = "", newLoadBalancerClass: String? = nil
@@ -70,7 +72,8 @@ package struct AssignmentPlan: Sendable, Hashable {
     sort()
   }
 
-  /// The effect of this controller on Services that have their addresses from another one, such as upstream's.
+  /// Computes the effects of taking over Services whose addresses were assigned by another controller, such as
+  /// upstream's.
   package init(
     takingOver services: [Service], by assessment: ConfigurationAssessment,
     loadBalancerClass: String = ""
@@ -95,10 +98,10 @@ package struct AssignmentPlan: Sendable, Hashable {
     }
   }
 
-  /// Whether some Service would be worse off: lose or change an address, or not be announced any more.
+  /// Whether any Service would lose its address, change its address or no longer be announced.
   package var isDisruptive: Bool { changes.contains { $0.kind != .gains } }
 
-  /// One line for each Service that would be worse off; of many, the first and how many more there are.
+  /// Returns one line per disrupted Service. Beyond `limit` lines, the rest are summarized as a count.
   package func warnings(limit: Int = 10) -> [String] {
     let lines = changes.filter { $0.kind != .gains }.map(\.description)
     guard lines.count > limit else { return lines }
@@ -107,7 +110,7 @@ package struct AssignmentPlan: Sendable, Hashable {
 }
 
 extension AssignmentPlan.Change {
-  /// - Parameter after: nil for a Service that the controller would not serve any more.
+  /// - Parameter after: The new configuration, or `nil` if the controller would no longer handle the Service.
   fileprivate init?(
     _ old: Service, _ new: Service, reason: String, before: ValidatedConfiguration,
     after: ValidatedConfiguration?
@@ -132,7 +135,7 @@ extension AssignmentPlan.Change {
 }
 
 extension AssignmentPlan.Change: CustomStringConvertible {
-  /// `service default/a would change its address from 10.0.0.1 to 10.1.0.1: …`
+  /// A sentence such as `Service default/a would change its address from 10.0.0.1 to 10.1.0.1: …`.
   package var description: String {
     let (old, new) = (before.joined(separator: ", "), after.joined(separator: ", "))
     let what =
@@ -146,10 +149,10 @@ extension AssignmentPlan.Change: CustomStringConvertible {
   }
 }
 
-/// The controller's decisions on copies of Services.
+/// Runs the controller's logic on copies of Services.
 private struct AssignmentSimulation {
   private(set) var services: [NamespacedName: Service]
-  /// Why a Service last gave up or was refused an address.
+  /// For each Service, the most recent reason for releasing an address or failing to allocate one.
   private(set) var reasons: [NamespacedName: String] = [:]
   private var convergence: ServiceConvergence
 
@@ -160,14 +163,14 @@ private struct AssignmentSimulation {
     self.convergence = convergence
   }
 
-  /// Repeats the decisions until nothing changes any more.
+  /// Applies the configuration and converges the Services until nothing changes.
   mutating func settle(_ assessment: ConfigurationAssessment) {
     reasons = [:]
     _ = convergence.configure(assessment)
     convergence.adopt(services.values)
     let order = services.values.map { convergence.age(of: $0) }.sorted()
     var queue = order.map(\.key.namespacedName)
-    // Every round serves a Service or is the last one. The limit is a safeguard against rules that never settle.
+    // Every round but the last serves at least one Service. The bound guards against rules that never converge.
     for _ in 0...services.count {
       while !queue.isEmpty {
         let round = queue
@@ -196,7 +199,7 @@ private struct AssignmentSimulation {
 }
 
 extension ValidatedConfiguration {
-  /// Their names, each once.
+  /// Returns the unique names of the pools that contain the addresses.
   fileprivate func pools(of addresses: [String]) -> [String] {
     var names: [String] = []
     for address in addresses {

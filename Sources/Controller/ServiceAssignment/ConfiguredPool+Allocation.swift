@@ -4,7 +4,7 @@ import KubernetesAPI
 import NetworkAddresses
 
 extension ConfiguredPool {
-  /// The pool as the allocator takes it.
+  /// The pool in the allocator's representation.
   var allocationPool: Pool {
     Pool(
       name: name, blocks: ranges.flatMap(\.blocks), autoAssign: autoAssign,
@@ -18,7 +18,7 @@ extension ConfiguredPool {
 }
 
 extension ServiceSelector {
-  /// A selector that passed validation.
+  /// Converts a label selector that has passed validation.
   fileprivate init(_ selector: LabelSelector) {
     let labels = (selector.matchLabels ?? [:]).map {
       Requirement.isIn(key: $0.key, values: [$0.value])

@@ -3,14 +3,17 @@ package import NetworkAddresses
 
 /// The addresses that this process assigned recently and that no speaker has announced yet.
 ///
-/// Only these are replaced when a speaker reports another host with the address. A stolen speaker token is enough to forge such
-/// reports. So an address that was announced stays, and so does one that an earlier process assigned.
+/// Only these addresses are replaced when a speaker reports a conflict with another host, because a stolen speaker
+/// token is enough to forge such a report. Addresses that have been announced, or that an earlier process assigned, are
+/// never replaced.
 package struct NewAddresses: Sendable {
-  /// Speakers probe an address within ten minutes after its assignment, and need up to 30 s for a result.
+  /// How long an address counts as new. Speakers probe an address within ten minutes of its assignment, and a probe
+  /// takes up to 30 s.
   private static let life = Duration.seconds(640)
-  /// With recorded owners, a speaker writes its status before it has probed the address.
+  /// How long a conflict is still accepted after a speaker reports ownership. With recorded owners, a speaker writes
+  /// its status before it has probed the address.
   private static let probing = Duration.seconds(5)
-  /// The number of replacements for one Service within ``life``.
+  /// The maximum number of replacements for one Service within ``life``.
   package static let mostExchanges = 8
 
   private struct Gift {
@@ -26,7 +29,7 @@ package struct NewAddresses: Sendable {
 
   package init() {}
 
-  /// Notes the assignment of unshared addresses to a Service.
+  /// Records the assignment of unshared addresses to a Service.
   package mutating func give(
     _ addresses: some Sequence<IPAddress>, to service: ServiceKey, now: ContinuousClock.Instant
   ) {
@@ -42,7 +45,7 @@ package struct NewAddresses: Sendable {
     for address in addresses { gifts[address] = Gift(service: service, time: now) }
   }
 
-  /// Notes that a speaker announces a Service, or with `isCertain` false that it is about to.
+  /// Records that a speaker is announcing a Service or, if `isCertain` is `false`, is about to.
   package mutating func noteAnnouncement(
     of service: ServiceKey, _ addresses: some Sequence<IPAddress>, isCertain: Bool,
     now: ContinuousClock.Instant
@@ -56,8 +59,8 @@ package struct NewAddresses: Sendable {
     }
   }
 
-  /// Whether a Service may get another address instead of this one, because another host uses it. If so, it counts as a
-  /// replacement.
+  /// Returns whether a Service's address may be replaced because another host uses it. If so, the replacement is
+  /// counted toward the limit.
   package mutating func exchange(
     _ address: IPAddress, of service: ServiceKey, now: ContinuousClock.Instant
   ) -> Bool {

@@ -2,7 +2,8 @@ import KubernetesAPI
 import MetalLBAPI
 
 extension ObjectMeta {
-  /// Annotations and labels of a Service that look like requests to MetalLB but have no effect, each with its fix.
+  /// Warnings about annotations and labels that appear to be meant for MetalLB but have no effect, each with a
+  /// suggested fix.
   var annotationDoubts: [String] {
     let groups = ["metallb.io", ServiceAnnotation.deprecatedPrefix]
     func name(_ key: String) -> String? {
@@ -29,7 +30,7 @@ extension ObjectMeta {
 }
 
 extension ServiceAnnotation {
-  /// Frequent wrong names of annotations that are no typing errors.
+  /// Common incorrect annotation names that are not typos.
   private static let otherNames: [String: Self] = [
     "pool": .addressPool, "pool-name": .addressPool, "ip-address-pool": .addressPool,
     "ip": .loadBalancerIPs, "ips": .loadBalancerIPs, "ip-address": .loadBalancerIPs,
@@ -37,7 +38,7 @@ extension ServiceAnnotation {
     "shared-ip": .allowSharedIP, "sharing-key": .allowSharedIP, "share-ip": .allowSharedIP,
   ]
 
-  /// The annotation that was most likely meant. Nil without a likely one.
+  /// Finds the annotation that was most likely intended. Returns `nil` if there is no clear match.
   fileprivate init?(meant name: String) {
     let names = Self.allCases.filter { $0 != .allocatedFromPool }.map { ($0.rawValue, $0) }
     let known = Dictionary(uniqueKeysWithValues: names).merging(Self.otherNames) { first, _ in first

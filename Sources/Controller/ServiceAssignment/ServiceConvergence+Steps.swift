@@ -4,10 +4,10 @@ package import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
 
-/// The decision about one Service, step by step: type, pools, cluster addresses, present addresses, requested pool,
-/// requested addresses, second family, allocation. Upstream has the same order.
+/// The steps that converge one Service, in the same order as upstream: type, pools, cluster IPs, current addresses,
+/// requested pool, requested addresses, second family, allocation.
 extension ServiceConvergence {
-  /// Decides about the present version of a Service.
+  /// Computes the decision for the current version of a Service.
   package mutating func converge(_ service: Service) -> ServiceDecision {
     guard isConfigured else { return ServiceDecision(outcome: .ignored) }
     let key = ServiceKey(service.namespacedName)
@@ -149,7 +149,7 @@ extension ServiceConvergence {
     switch intent.requestedAddresses {
     case .success(let addresses): requested = addresses
     case .failure(let fault):
-      // An address that is claimed but not written yet is not kept.
+      // Do not keep an address that is claimed but not yet written to the status.
       if !current.isEmpty, pass.view.addresses != .none {
         pass.kept = allocator.assignment(of: pass.key)
       } else {
@@ -163,15 +163,15 @@ extension ServiceConvergence {
     return complete(request, isNew: false, &pass)
   }
 
-  /// The addresses of the Service that have the right families. An address that may stay is kept even when another one has
-  /// to be added or removed.
+  /// Returns the Service's current addresses that are in the requested families. A valid address is kept even if
+  /// another has to be added or removed.
   private mutating func present(
     _ families: FamilyDemand, _ pass: inout Pass
   ) -> [IPAddress] {
     let addresses: [IPAddress]
     switch pass.view.addresses {
     case .none:
-      // A claim without a status is either not written yet, or another client has emptied the status.
+      // A claim without a status either has not been written yet or was cleared by another client.
       guard records[pass.key]?.isUnwritten == true else { return [] }
       addresses = allocator.assignment(of: pass.key)?.addresses ?? []
     case .held(let held):
@@ -186,9 +186,9 @@ extension ServiceConvergence {
     return addresses.filter { families.families.contains($0.family) }
   }
 
-  /// Claims the present addresses of the Service. When two Services turn out to have one address, the older one keeps
-  /// it. That does not apply to a Service with an earlier claim or a pending change: it has changed, so it loses the
-  /// address.
+  /// Claims the Service's current addresses. If two Services are found to have the same address, the older one keeps
+  /// it. The exception is a Service with an earlier claim or a pending update: its own change caused the conflict, so
+  /// it loses the address.
   private mutating func keep(
     _ addresses: [IPAddress], _ request: ServiceRequest, _ pass: inout Pass
   ) -> Result<Allocator.Assignment, AllocationError> {
@@ -225,7 +225,7 @@ extension ServiceConvergence {
     }
   }
 
-  /// Adds the second family if it is wanted. A Service with requested addresses gets only those.
+  /// Adds the second family if the Service needs it. A Service that requests specific addresses gets only those.
   private mutating func complete(
     _ request: ServiceRequest, isNew: Bool, _ pass: inout Pass
   ) -> ServiceDecision.Outcome {
@@ -240,7 +240,7 @@ extension ServiceConvergence {
     }
     guard !isComplete else { return assigned(assignment, isNew: isNew, &pass) }
     guard request.families.prefersDual else {
-      // One address is not enough. It stays if its pool has the other family, too.
+      // Both families are required. Keep the current address if its pool also has the other family.
       guard request.requestedAddresses.isEmpty, let pair = try? allocator.extend(request) else {
         return allocate(request, &pass)
       }
@@ -260,7 +260,7 @@ extension ServiceConvergence {
     }
   }
 
-  /// Adds addresses until the Service has the wanted number, or its pool has no more.
+  /// Adds addresses until the Service has the requested number or its pool is exhausted.
   private mutating func grow(
     _ assignment: Allocator.Assignment, _ request: ServiceRequest, isNew: Bool, _ pass: inout Pass
   ) -> ServiceDecision.Outcome {
@@ -310,7 +310,7 @@ extension ServiceConvergence {
     pass.events.append(ServiceEvent(reason, message))
   }
 
-  /// The command that removes all addresses but ours from the status.
+  /// Returns a `kubectl` command that removes every address except ours from the status.
   private func cleaning(_ key: ServiceKey, _ addresses: [IPAddress]) -> String {
     let entries = addresses.map { "{\"ip\":\"\($0)\"}" }.joined(separator: ",")
     return """

@@ -4,8 +4,8 @@ package import KubernetesAPI
 import LegacyConfiguration
 package import NetworkAddresses
 
-/// Decides about the addresses of one Service after the other. The status of the Services is the source of truth: their
-/// addresses are adopted, the oldest Service first, before new ones are assigned.
+/// Decides which addresses each Service gets, one Service at a time. The Service status is the source of truth:
+/// existing addresses are adopted, oldest Service first, before new ones are assigned.
 ///
 /// ```
 ///  Service ──▶ ours? ──▶ families ──▶ keeps what it has? ──▶ allocate ──▶ decision: status, annotation, events
@@ -15,47 +15,48 @@ package import NetworkAddresses
 ///                                                    waits for the next release
 /// ```
 ///
-/// A value without clock, log and network. The shell writes the decision and calls ``confirm(_:)``. An unconfirmed
-/// claim stays valid for the next decision, so that a failed write or an outdated Service does not lose an address.
+/// This value type does not use a clock, logger or network. The caller writes each decision and then calls
+/// ``confirm(_:)``. An unconfirmed claim remains valid for the next decision, so a failed write or a stale Service does
+/// not lose an address.
 package struct ServiceConvergence: Sendable {
-  /// Only Services of this class are ours; those without a class when it is nil.
+  /// The load balancer class to handle, or `nil` to handle Services without a class.
   let loadBalancerClass: String?
   package internal(set) var allocator = Allocator()
-  /// False until the first configuration: there are no decisions before.
+  /// Whether a configuration has been applied. No decisions are made until then.
   package private(set) var isConfigured = false
-  /// Whether pools may be missing because of faults. Then addresses that no pool covers stay with their Services.
+  /// Whether pools may be missing because of configuration errors. If so, Services keep addresses that no pool covers.
   private(set) var mayMissPools = false
   var records: [ServiceKey: Record] = [:]
-  /// Services that want more addresses than they have, with their requests.
+  /// The requests of Services that are waiting for an address or for additional addresses.
   var waiting: [ServiceKey: ServiceRequest] = [:]
   private var servedAvailability: UInt64 = 0
   private var poolNames: Set<String> = []
 
-  /// The addresses of nodes. A Service gets one only on request, and an event warns about it.
+  /// The addresses of nodes. One is assigned only on explicit request, with a warning event.
   private(set) var nodeAddresses = NodeAddresses()
 
-  /// The memory of a Service from one decision to the next.
+  /// The per-Service state that is kept between decisions.
   struct Record {
     var age: Age
-    /// The claim is not written into the Service yet.
+    /// Whether the claim has yet to be written to the Service.
     var isUnwritten = false
     /// Whether there is an unconfirmed decision, so that the status of the Service is outdated.
     var isOutdated = false
-    /// The last reported refusal, which is not repeated with every pass.
+    /// The last failure or warning reported, which is remembered so that it is not repeated on every pass.
     var told: String?
     /// Becomes `told` when the decision is confirmed.
     var telling: String?
-    /// Annotations without an effect: those that have been reported, and those of the present decision.
+    /// The warnings about ineffective annotations that have been reported, and those of the current decision.
     var toldDoubts: [String] = []
     var doubts: [String] = []
   }
 
-  /// The age of a Service, which decides when two Services have one address.
+  /// The age of a Service, which breaks ties when two Services have the same address.
   struct Age: Comparable {
     var created: Timestamp?
     var key: ServiceKey
 
-    /// The older one is less. A Service without a time is not stored yet, so it is the youngest.
+    /// Orders older Services first. A Service without a creation timestamp has not been stored yet, so it sorts last.
     static func < (left: Age, right: Age) -> Bool {
       switch (left.created, right.created) {
       case (let own?, let others?) where own != others: own < others
@@ -70,7 +71,7 @@ package struct ServiceConvergence: Sendable {
     self.loadBalancerClass = loadBalancerClass.flatMap { $0.isEmpty ? nil : $0 }
   }
 
-  // MARK: Inputs besides single Services
+  // MARK: Cluster-wide inputs
 
   /// Replaces the pools. Every Service has to be adopted and converged afterwards.
   /// - Returns: the claims that no pool covers any more.
@@ -81,7 +82,7 @@ package struct ServiceConvergence: Sendable {
     return allocator.setPools(assessment.configuration.pools.map(\.allocationPool))
   }
 
-  /// Claims the present addresses of Services, the oldest first. ``converge(_:)`` handles those that cannot be claimed.
+  /// Claims the current addresses of Services, oldest first. ``converge(_:)`` handles addresses that cannot be claimed.
   package mutating func adopt(_ services: some Sequence<Service>) {
     let holders = services.filter { isOurs($0) && $0.spec?.type == "LoadBalancer" }
     // Sort indices instead of Services, which are large values: sorting thousands of them would take most of the time.
@@ -99,15 +100,15 @@ package struct ServiceConvergence: Sendable {
     }
   }
 
-  /// Forgets a Service that is deleted, or not served any more.
+  /// Releases the state of a Service that was deleted or is no longer handled.
   package mutating func forget(_ key: ServiceKey) {
     allocator.release(key)
     waiting[key] = nil
     records[key] = nil
   }
 
-  /// Replaces the addresses of nodes.
-  /// - Returns: the Services that have to be converged, as they have one of these addresses.
+  /// Replaces the node addresses.
+  /// - Returns: The Services that must be converged because they hold a newly added node address.
   package mutating func setNodeAddresses(_ new: NodeAddresses) -> [ServiceKey] {
     guard new != nodeAddresses else { return [] }
     let found = new.nodes.keys.filter { nodeAddresses[$0] == nil }
@@ -116,7 +117,8 @@ package struct ServiceConvergence: Sendable {
     return found.flatMap { allocator.services(on: $0) }
   }
 
-  /// Whether a Service that gives up an address gets another one. A Service that requests this address does not.
+  /// Returns whether the Service would get another address if it released this one. This is `false` if it requests this
+  /// address explicitly.
   package func hasAlternative(to address: IPAddress, for service: Service) -> Bool {
     guard let request = request(of: service), !request.requestedAddresses.contains(address) else {
       return false
@@ -124,8 +126,8 @@ package struct ServiceConvergence: Sendable {
     return (try? allocator.check(request)) != nil
   }
 
-  /// Takes an address out of use because another host has it. Its Services need another one.
-  /// - Returns: the Services that have to be converged.
+  /// Quarantines an address that another host uses. The Services that hold it need a new address.
+  /// - Returns: The Services that must be converged.
   package mutating func quarantine(_ address: IPAddress) -> [ServiceKey] {
     allocator.quarantine(address)
   }
@@ -145,7 +147,7 @@ package struct ServiceConvergence: Sendable {
     records[key] = record
   }
 
-  /// Whether something became available since waiting Services were last served.
+  /// Whether capacity has become available since the waiting Services were last retried.
   package var hasNewsForWaiters: Bool {
     !waiting.isEmpty && allocator.availability != servedAvailability
   }
@@ -178,14 +180,14 @@ package struct ServiceConvergence: Sendable {
     return served
   }
 
-  // MARK: Facts
+  // MARK: Queries
 
   /// Whether the Service's class is the one we serve.
   package func isOurs(_ service: Service) -> Bool {
     service.hasClass(loadBalancerClass ?? "")
   }
 
-  /// The Service's request to the allocator. Nil while it cannot be read.
+  /// Returns the Service's allocator request, or `nil` if its families or requested addresses are invalid.
   package func request(of service: Service) -> ServiceRequest? {
     let intent = intent(of: service)
     guard let families = try? intent.families.get(),
@@ -194,8 +196,8 @@ package struct ServiceConvergence: Sendable {
     return intent.request(families, addresses: addresses)
   }
 
-  /// The intent of a Service. A pool in the ConfigMap may have a name that is invalid for objects: a Service that
-  /// requests it by that name gets the pool under its new name.
+  /// Returns the intent of a Service. A ConfigMap pool may have a name that is not a valid object name; a request for
+  /// that name is mapped to the pool's converted name.
   func intent(of service: Service) -> ServiceIntent {
     var intent = ServiceIntent(service)
     if let name = intent.requestedPool, !poolNames.contains(name),
@@ -223,6 +225,6 @@ package struct ServiceConvergence: Sendable {
 }
 
 extension Service {
-  /// Whether a controller for this load balancer class handles the Service. Empty: one for Services without a class.
+  /// Returns whether the Service has this load balancer class. An empty name matches Services without a class.
   package func hasClass(_ name: String) -> Bool { (spec?.loadBalancerClass ?? "") == name }
 }

@@ -2,21 +2,21 @@ package import IPAllocation
 package import KubernetesAPI
 package import NetworkAddresses
 
-/// The decision about one Service.
+/// The result of converging one Service.
 package struct ServiceDecision: Sendable, Equatable {
   package enum Outcome: Sendable, Hashable {
-    /// The Service is not ours.
+    /// This controller does not handle the Service.
     case ignored
-    /// The Service has no address of ours, and needs none.
+    /// The Service does not need an address, and any that it had is released.
     case released
     case assigned(Allocator.Assignment)
-    /// Its addresses belong to no known pool, but a pool has a fault: they stay.
+    /// The addresses are not in any known pool, but they are kept because a pool is invalid.
     case kept([IPAddress])
-    /// It stays without an address, or with the one it has, until something changes.
+    /// Allocation failed. The Service has no address, or keeps its current one, until something changes.
     case failed(Failure)
   }
 
-  /// The closed list of reasons why a Service has no address.
+  /// The reason why a Service could not be assigned an address.
   package enum Failure: Sendable, Hashable {
     case noPools
     case families(ServiceIntent.FamilyFault)
@@ -44,14 +44,14 @@ package struct ServiceEvent: Sendable, Hashable {
     case loadBalancerFailed = "LoadBalancerFailed"
     case noLBIPsIPFamily = "nolbIPsIPFamily"
     case noClusterIPsIPFamily = "noclusterIPsIPFamily"
-    /// With the spaces that users' filters expect.
+    /// The raw value contains spaces because users' event filters expect them.
     case notEnoughClusterIPs = "not enough clusterips"
     case deprecatedAnnotation = "deprecatedAnnotation"
-    /// An annotation that looks like a request to MetalLB but has no effect.
+    /// An annotation appears to be meant for MetalLB but has no effect.
     case unknownAnnotation
     /// Another controller has written into the status, too.
     case foreignIngress
-    /// An address of the Service is that of a node.
+    /// One of the Service's addresses belongs to a node.
     case addressOfNode
     case internalError = "InternalError"
 
@@ -70,7 +70,7 @@ package struct ServiceEvent: Sendable, Hashable {
 }
 
 extension ServiceDecision.Failure: CustomStringConvertible {
-  /// The reason of the event, the word for machines, and the sentence for people.
+  /// The event reason, the machine-readable reason and the human-readable message.
   package var row: (event: ServiceEvent.Reason, word: RefusalWord, sentence: String) {
     switch self {
     case .noPools: (.allocationFailed, .noPool, "no address pools are configured")

@@ -3,36 +3,36 @@ package import KubernetesAPI
 import MetalLBAPI
 package import NetworkAddresses
 
-/// The wishes of a Service, read once from its spec, labels and annotations.
+/// What a Service requests, parsed from its spec, labels and annotations.
 package struct ServiceIntent: Sendable, Hashable {
-  /// Why the families that a Service wants are unclear.
+  /// The reason why a Service's address families cannot be determined.
   package enum FamilyFault: Error, Sendable, Hashable {
     case noClusterIP
-    /// `None`, text that is no address, two of one family, or more than two.
+    /// The cluster IPs are `None` or malformed, two are in the same family, or there are more than two.
     case unusableClusterIPs([String])
-    /// `RequireDualStack` with fewer than two cluster addresses.
+    /// The policy is `RequireDualStack`, but there are fewer than two cluster IPs.
     case notDualStack
   }
 
-  /// Why the requested addresses cannot be read.
+  /// The reason why an address request is invalid.
   package enum RequestFault: Error, Sendable, Hashable {
     case bothFieldAndAnnotation
     case notAnAddress(String)
     case tooManyAddresses([String])
     case sameFamily(IPAddress, IPAddress)
-    /// The annotation for several addresses.
+    /// The address count annotation has an invalid value.
     case notACount(String)
     case severalAndShared
     case severalAndRequested
   }
 
-  /// The largest number of addresses of each family that a Service may have.
+  /// The maximum number of addresses per family for one Service.
   static let mostAddresses = 16
 
   let annotations: ServiceAnnotations
   var families: Result<FamilyDemand, FamilyFault>
   var requestedAddresses: Result<[IPAddress], RequestFault>
-  /// Without requested addresses.
+  /// The base request, which ``request(_:addresses:)`` completes with families and requested addresses.
   private var request: ServiceRequest
 
   init(_ service: Service) {
@@ -59,7 +59,8 @@ package struct ServiceIntent: Sendable, Hashable {
     request.count = (try? Self.count(annotations)) ?? Self.mostAddresses
   }
 
-  /// The number of addresses of each family that the Service may keep. With an unreadable number, all its addresses.
+  /// The number of addresses per family that the Service may keep. If the count annotation is invalid, this is the
+  /// maximum, so that no address is lost.
   var limit: Int { request.count }
 
   private static func count(_ annotations: ServiceAnnotations) throws(RequestFault) -> Int {
@@ -84,7 +85,8 @@ package struct ServiceIntent: Sendable, Hashable {
     return request
   }
 
-  /// The families follow from the cluster addresses. In a cluster with one family, `PreferDualStack` means that family.
+  /// Derives the families from the cluster IPs. In a single-stack cluster, `PreferDualStack` means that cluster's
+  /// family.
   private static func families(of spec: Service.Spec) throws(FamilyFault) -> FamilyDemand {
     var texts = (spec.clusterIPs ?? []).filter { !$0.isEmpty }
     if texts.isEmpty, let single = spec.clusterIP, !single.isEmpty { texts = [single] }
@@ -138,8 +140,8 @@ package struct ServiceIntent: Sendable, Hashable {
     return addresses
   }
 
-  /// Services with `externalTrafficPolicy: Local` may share an address only if they have the same Pods, because the
-  /// Pods decide which nodes may get the traffic.
+  /// Returns the backend part of the sharing identity. Services with `externalTrafficPolicy: Local` may share an
+  /// address only if they select the same Pods, because the Pods determine which nodes can receive traffic.
   private static func backend(of spec: Service.Spec) -> String {
     guard spec.externalTrafficPolicy == "Local" else { return "" }
     return (spec.selector ?? [:]).sorted { $0.key < $1.key }
@@ -154,7 +156,7 @@ extension ServiceKey {
 }
 
 extension ServicePort {
-  /// The API server has checked both.
+  /// Converts a port. The API server has already validated its protocol and number.
   fileprivate init(_ port: Service.Port) {
     self.init(
       port.protocol.flatMap(Transport.init(rawValue:)) ?? .tcp, UInt16(clamping: port.port))
@@ -162,7 +164,7 @@ extension ServicePort {
 }
 
 extension FamilyDemand {
-  /// Whether one address is enough for now and a second is wanted.
+  /// Whether the Service prefers two families but can run with one.
   var prefersDual: Bool {
     switch self {
     case .preferDual: true

@@ -4,25 +4,26 @@ package import NetworkAddresses
 
 /// The load balancer status of a Service, split into our entries and those of other controllers.
 ///
-/// Entries without `ip` are never ours. An address is ours when the allocator holds it for the Service, or when it
-/// belongs to a pool. An address without a pool is ours when the annotation names a pool for the Service, and no other
-/// address fits better: then its pool was deleted. While pools may be unknown, every plausible address counts as ours.
+/// Entries without `ip` are never ours. An address is ours if the allocator holds it for the Service or it belongs to a
+/// pool. An address outside all pools is ours if the Service has the pool annotation and no other address is a better
+/// match, which means that its pool was deleted. While pools may be missing, every plausible address is treated as
+/// ours.
 ///
-/// MetalLB before 0.13.9 wrote no annotation. An address from that time whose pool was deleted is outdated: it stays until the
-/// Service has another one.
+/// MetalLB before 0.13.9 did not write the annotation. An address from such a version whose pool was deleted is
+/// considered outdated, and is kept until the Service has another address.
 package struct ServiceStatusView: Sendable {
   package enum Addresses: Sendable, Hashable {
     case none
-    /// As many addresses of each family as the Service may have, in the order of the status.
+    /// Our addresses in status order, up to the Service's limit per family.
     case held([IPAddress])
-    /// Text that is no address.
+    /// The entries contain text that is not an IP address.
     case nonsense([String])
-    /// Some of these are ours, but without all pools it is unclear which.
+    /// Some of these addresses are ours, but which ones cannot be determined while pools are missing.
     case unclear([String])
   }
 
   private let service: Service
-  /// Ours, in order.
+  /// Our entries, in status order.
   private let own: [Service.LoadBalancerIngress]
   private let foreign: [Service.LoadBalancerIngress]
   /// Addresses of a deleted pool, from a controller that wrote no annotation.
@@ -32,9 +33,11 @@ package struct ServiceStatusView: Sendable {
   /// The number of addresses of each family that the Service may have.
   private let limit: Int
 
+  /// Splits the status of a Service.
+  ///
   /// - Parameters:
-  ///   - isKnown: whether an address is held for the Service, or belongs to a pool.
-  ///   - mayMissPools: whether pools may be unknown because of faults in the configuration.
+  ///   - isKnown: Returns whether an address is held for the Service or belongs to a pool.
+  ///   - mayMissPools: Whether pools may be missing because of configuration errors.
   init(
     _ service: Service, _ intent: ServiceIntent, isKnown: (IPAddress) -> Bool, mayMissPools: Bool
   ) {
@@ -62,10 +65,10 @@ package struct ServiceStatusView: Sendable {
     (outdated, foreign) = isOutdated ? (others, []) : ([], others)
   }
 
-  /// The finalizer on Services with a load balancer of a cloud or of K3s.
+  /// The finalizer that cloud providers and K3s set on Services whose load balancer they manage.
   private static let cloudFinalizer = "service.kubernetes.io/load-balancer-cleanup"
 
-  /// Whether all entries are addresses, and not more of a family than the Service may have.
+  /// Returns whether all entries are IP addresses and no family exceeds the limit.
   private static func isPlausible(_ entries: [Service.LoadBalancerIngress], _ limit: Int) -> Bool {
     let families = entries.compactMap { $0.ip.flatMap { IPAddress($0) }?.family }
     return families.count == entries.count
@@ -84,11 +87,12 @@ package struct ServiceStatusView: Sendable {
     guard parsed.count == texts.count, first.count == parsed.count || !mayBeUnclear else {
       return mayBeUnclear ? .unclear(texts) : .nonsense(texts)
     }
-    // Another load balancer may have left several addresses of a family: clients know the first one.
+    // Another load balancer may have left several addresses of one family. Keep the first, which is the one that
+    // clients use.
     return .held(first)
   }
 
-  /// The entries of others: addresses, or host names. Entries with neither do not count.
+  /// The addresses or hostnames in other controllers' entries. Entries with neither are omitted.
   package var foreignEntries: [String] {
     foreign.compactMap { $0.ip?.isEmpty == false ? $0.ip : $0.hostname }
   }
@@ -96,7 +100,7 @@ package struct ServiceStatusView: Sendable {
   /// Addresses that are removed as soon as the Service has others.
   var outdatedAddresses: [String] { outdated.compactMap(\.ip) }
 
-  /// The Service with these addresses and the mark of their pool; nil when it has them already.
+  /// Returns the Service with these addresses and the pool annotation, or `nil` if it is already up to date.
   func assigning(_ addresses: [IPAddress], pool: String) -> Service? {
     let entries = addresses.map { address in
       own.first { $0.ip.flatMap { IPAddress($0) } == address }
@@ -105,7 +109,7 @@ package struct ServiceStatusView: Sendable {
     return changed(to: entries, pool: pool)
   }
 
-  /// The Service without our addresses and mark; nil when there are none.
+  /// Returns the Service without our addresses and pool annotation, or `nil` if there is nothing to remove.
   func cleared() -> Service? { changed(to: [], pool: nil) }
 
   private func changed(to entries: [Service.LoadBalancerIngress], pool: String?) -> Service? {
