@@ -24,7 +24,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test func `keys are reconciled, failures come back later and later`() async throws {
+  @Test func `keys are reconciled, and failures are retried with backoff`() async throws {
     let clock = ManualClock()
     let (runs, run) = AsyncStream.makeStream(of: String.self)
     let attempts = Mutex(0)
@@ -54,7 +54,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test func `a key asks to be looked at again`() async throws {
+  @Test func `a reconcile can requeue its key after a delay`() async throws {
     let clock = ManualClock()
     let (runs, run) = AsyncStream.makeStream(of: Void.self)
     let queue = WorkQueue<String>(time: TimeSource(clock: clock))
@@ -74,7 +74,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test func `one key never runs twice at once, different keys do`() async throws {
+  @Test func `different keys are reconciled concurrently, but the same key is not`() async throws {
     let running = Mutex<[String: Int]>([:])
     let gate = Gate()
     let (starts, started) = AsyncStream.makeStream(of: String.self)
@@ -98,7 +98,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test func `nothing runs before it is ready`() async throws {
+  @Test func `no key is reconciled before the controller is ready`() async throws {
     let gate = Gate()
     let (runs, run) = AsyncStream.makeStream(of: Bool.self)
     let controller = Controller<String>(
@@ -115,7 +115,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test func `graceful shutdown lets the present work finish`() async throws {
+  @Test func `graceful shutdown lets in-flight reconciles finish`() async throws {
     let gate = Gate()
     let (starts, started) = AsyncStream.makeStream(of: Void.self)
     let finished = Mutex<[String]>([])
@@ -140,7 +140,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     #expect(finished.withLock { $0 } == ["a"])
   }
 
-  @Test func `graceful shutdown ends one that is not ready yet`() async throws {
+  @Test func `graceful shutdown stops a controller that is not ready yet`() async throws {
     let (waits, waiting) = AsyncStream.makeStream(of: Void.self)
     let never = Gate()
     let controller = Controller<String>(

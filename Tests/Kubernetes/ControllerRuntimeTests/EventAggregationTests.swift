@@ -21,7 +21,7 @@ import Testing
     if case .create(let event) = decision { event } else { nil }
   }
 
-  @Test func `a first event is whole`() {
+  @Test func `a new event has all its fields set`() {
     var aggregation = EventAggregation(component: "metallb-controller", host: "node1")
     let event = created(aggregation.decide(facts(type: .warning), now: start, wall: wall))
     #expect(event?.metadata.namespace == "ns")
@@ -38,7 +38,7 @@ import Testing
     #expect(event?.lastTimestamp == wall)
   }
 
-  @Test func `the same again counts up, anything else is another event`() {
+  @Test func `a repeated event increments the count, and a different event is created`() {
     var aggregation = EventAggregation(component: "c", host: nil)
     let name = created(aggregation.decide(facts(), now: start, wall: wall))?.metadata.name ?? ""
     let later = wall.advanced(by: .seconds(3))
@@ -59,14 +59,14 @@ import Testing
     #expect(names.count == 5)
   }
 
-  @Test func `after ten minutes a new event begins`() {
+  @Test func `a repeat after ten minutes creates a new event`() {
     var aggregation = EventAggregation(component: "c", host: nil)
     _ = aggregation.decide(facts(), now: start, wall: wall)
     let late = start.advanced(by: .seconds(600))
     #expect(created(aggregation.decide(facts(), now: late, wall: wall)) != nil)
   }
 
-  @Test func `one object has a budget of its own`() {
+  @Test func `each object has its own rate limit`() {
     var aggregation = EventAggregation(component: "c", host: nil)
     for index in 0..<25 {
       #expect(aggregation.decide(facts("\(index)"), now: start, wall: wall) != .drop)
@@ -90,7 +90,7 @@ import Testing
     }
   }
 
-  @Test func `events of cluster-scoped objects go to default, long names are cut`() {
+  @Test func `cluster-scoped events go to the default namespace, and long names are truncated`() {
     var aggregation = EventAggregation(component: "c", host: nil)
     let name = String(repeating: "x", count: 253)
     let event = created(

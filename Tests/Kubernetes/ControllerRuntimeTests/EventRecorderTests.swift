@@ -16,9 +16,9 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     KubernetesAPI.Service(metadata: ObjectMeta(name: "svc", namespace: namespace, uid: "u"))
   }
 
-  @Test func `repetitions count one event up`() async throws {
+  @Test func `repeated events increment the count of a single Event`() async throws {
     try await withTestCluster { cluster in
-      // The two seconds that a shutdown sends for do not pass.
+      // With a manual clock, the two-second flush deadline at shutdown never expires.
       let recorder = EventRecorder(
         client: cluster.client, component: "metallb-controller",
         time: TimeSource(clock: ManualClock()), logger: silent)
@@ -31,7 +31,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
             on: service(cluster.namespace))
         }
         recorder.record(.warning, reason: "AllocationFailed", "no", on: service(cluster.namespace))
-        // Graceful shutdown sends what waits.
+        // Graceful shutdown flushes the queued events.
         await group.triggerGracefulShutdown()
         try await tasks.waitForAll()
       }
@@ -46,7 +46,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test func `recording never waits: what does not fit is dropped and counted`() {
+  @Test func `recording never blocks, and overflowing events are dropped and counted`() {
     let recorder = EventRecorder(
       client: APIClient(configuration: ClientConfiguration(server: "http://127.0.0.1:1")),
       component: "c", capacity: 3, logger: silent)
@@ -56,7 +56,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     #expect(recorder.droppedCount == 2)
   }
 
-  @Test func `where nothing fits a warning takes the place of what went well`() async throws {
+  @Test func `a warning displaces a Normal event when the queue is full`() async throws {
     try await withTestCluster { cluster in
       let recorder = EventRecorder(
         client: cluster.client, component: "c", capacity: 2,
@@ -78,7 +78,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test func `events make way for work, though not for long`() async throws {
+  @Test func `events wait for more urgent work for a limited time`() async throws {
     try await withTestCluster { cluster in
       let clock = ManualClock()
       let recorder = EventRecorder(
@@ -97,7 +97,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test func `an event that the server forgot is made anew`() async throws {
+  @Test func `an event that the server has deleted is recreated`() async throws {
     try await withTestCluster { cluster in
       let recorder = EventRecorder(client: cluster.client, component: "c", logger: silent)
       try await withThrowingTaskGroup(of: Void.self) { group in
@@ -114,7 +114,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  /// The name of the first event of the Service that appears.
+  /// Waits for an event on the Service whose name is not `except`, and returns its name.
   private func firstEvent(_ cluster: TestCluster, except: String) async throws -> String {
     let events = try await cluster.client.watch(Event.resource, namespace: cluster.namespace)
     for try await case .added(let object) in events {
@@ -124,7 +124,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     return ""
   }
 
-  @Test func `a forbidden event silences the recorder for a minute`() async throws {
+  @Test func `a 403 response suppresses events for a minute`() async throws {
     let clock = ManualClock()
     try await ScriptedServer.run { _, response in
       try await response.fail(403, reason: "Forbidden")
@@ -148,7 +148,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test func `a busy server gets an event a little later`() async throws {
+  @Test func `an event is retried after a server error`() async throws {
     let clock = ManualClock()
     try await ScriptedServer.run { request, response in
       if request.number == 0 {
@@ -165,7 +165,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       recorder.record(.normal, reason: "R", "m", on: service("ns"))
       await clock.waitForSleepers()
       clock.advance(by: .seconds(1))
-      // The recorder ends once it has read the answer.
+      // The recorder stops once it has read the response.
       await group.triggerGracefulShutdown()
       try await running
       #expect(server.requests.count == 2)

@@ -10,10 +10,10 @@ import Testing
 
 private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
-/// What informers and leader election make of a server that goes wrong.
+/// Tests informers and leader election against a server with injected faults.
 @Suite(.timeLimit(.minutes(3)), .faultsOnRequest)
 struct FaultsOnRequestTests {
-  @Test func `A store becomes equal to the server through cuts, 410, 500, 429 and resets`()
+  @Test func `A store converges with the server despite dropped watches, 410, 500, 429 and resets`()
     async throws
   {
     try await withTestCluster { cluster in
@@ -29,7 +29,7 @@ struct FaultsOnRequestTests {
 
       let informer = Informer<ConfigMap>(
         client: client, namespace: namespace, labelSelector: "app=x", logger: silent)
-      // What handlers were told must add up to what the store has.
+      // The changes delivered to handlers must add up to the contents of the store.
       let told = Mutex<[String: String]>([:])
       let (changes, signal) = AsyncStream.makeStream(of: Void.self)
       informer.onChange { change in
@@ -50,7 +50,7 @@ struct FaultsOnRequestTests {
         }
         try await client.delete(ConfigMap.self, "map-3", namespace: namespace)
         var wanted: [String: String] = [:]
-        // Lists are hit by the faults too.
+        // The faults also affect this list, so retry it.
         while wanted.isEmpty {
           let list = try? await client.list(
             ConfigMap.self, namespace: namespace, options: ListOptions(labelSelector: "app=x"))
@@ -68,7 +68,7 @@ struct FaultsOnRequestTests {
     }
   }
 
-  @Test func `There is never a second leader, and there is one again after the faults`()
+  @Test func `There is at most one leader during faults, and exactly one afterward`()
     async throws
   {
     try await withTestCluster { cluster in
@@ -91,7 +91,7 @@ struct FaultsOnRequestTests {
       try await withThrowingTaskGroup(of: Void.self) { group in
         for elector in electors {
           group.addTask {
-            // Who loses the lease stands again, as a process that is restarted does.
+            // An elector that loses the lease rejoins the election, as a restarted process would.
             while !Task.isCancelled {
               do {
                 try await elector.run()
@@ -99,7 +99,7 @@ struct FaultsOnRequestTests {
             }
           }
         }
-        // One clock for all: two deadlines that hold at the same instant are two leaders.
+        // Check all electors at the same instant: two unexpired deadlines mean two leaders.
         func leaders() -> [String] {
           let now = ContinuousClock.now
           return electors.filter { $0.isLeader(at: now) }.map(\.identity)

@@ -36,12 +36,12 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   }
 
   @Test(.faultsOnRequest, arguments: [false, true])
-  func `an own write is taken as it is, and an overwritten one is skipped`(areMany: Bool)
+  func `our own write is not decoded, and an overwritten version is skipped`(areMany: Bool)
     async throws
   {
     try await withTestCluster { cluster in
       let client = cluster.client
-      // The informer lists, and cannot watch before both writes have their answers.
+      // Let the informer list, but block its watch until both writes have completed.
       let refusal = try cluster.inject(.status(500), ["configmaps"], verbs: ["watch"])
       let informer = Informer<ConfigMap>(
         client: client, namespace: cluster.namespace, labelSelector: "app=x", logger: silent)
@@ -57,7 +57,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         _ = refusal.end()
         var changes = changes.makeAsyncIterator()
         #expect(await changes.next()?.new == object)
-        // A later version is read.
+        // A later version is decoded normally.
         object.data = ["k": "3"]
         _ = try await client.update(object)
         #expect(await changes.next()?.new?.data == ["k": "3"])
@@ -65,7 +65,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test func `a store follows the server`() async throws {
+  @Test func `a store tracks changes on the server`() async throws {
     try await withTestCluster { cluster in
       let client = cluster.client
       _ = try await client.create(map("old", cluster, labels: ["app": "x"]))
@@ -93,7 +93,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         #expect(changed?.old?.data == ["k": "1"])
         #expect(changed?.new?.data == ["k": "2"])
 
-        // Leaving the selection is going away.
+        // An object that no longer matches the selector is reported as deleted.
         _ = try await client.patch(
           ConfigMap.self, "new", namespace: cluster.namespace,
           .merge(["metadata": ["labels": ["app": "z"]]]))
@@ -107,7 +107,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test func `metadata alone is enough for any kind`() async throws {
+  @Test func `any kind can be watched as metadata only`() async throws {
     try await withTestCluster { cluster in
       _ = try await cluster.client.create(map("a", cluster, labels: ["app": "x"]))
       let informer = Informer<PartialObject>(
@@ -120,7 +120,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test func `an optional kind that does not exist counts as empty`() async throws {
+  @Test func `an optional kind that does not exist is treated as empty`() async throws {
     try await withTestCluster { cluster in
       let kind = ResourceKind(group: "nosuch.example", version: "v1", kind: "X", plural: "xs")
       let informer = Informer<PartialObject>(
@@ -134,7 +134,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   }
 
   @Test(arguments: [(true, Logger.Level.info), (false, .warning)])
-  func `a kind that is missing is a warning where it is needed only`(
+  func `a missing kind is logged as a warning only if it is required`(
     isOptional: Bool, level: Logger.Level
   ) async throws {
     let (levels, continuation) = AsyncStream.makeStream(of: Logger.Level.self)
@@ -154,7 +154,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  /// Tells how loudly it is said that a kind cannot be read.
+  /// Captures the log level of the message that a kind cannot be read.
   private struct Unavailability: LogHandler {
     var metadata: Logger.Metadata = [:]
     var logLevel = Logger.Level.info
@@ -170,8 +170,8 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test func `a broken watch goes on from its version without losing anything`() async throws {
-    // The second watch ends in the middle of a line; the third one has the rest.
+  @Test func `a broken watch resumes from its last version without losing events`() async throws {
+    // The second watch breaks in the middle of a line, and the third delivers the remaining events.
     @Sendable func event(_ type: String, _ name: String, _ version: String) -> String {
       let object = #"{"metadata":{"name":"\#(name)","resourceVersion":"\#(version)"}}"#
       return #"{"type":"\#(type)","object":\#(object)}"# + "\n"
@@ -203,7 +203,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         try await response.write(#"{"type":"ERROR","object":\#(gone)}"# + "\n")
         try await response.hang()
       case 5:
-        // The list after 410: b went unnoticed, d came.
+        // The relist after 410: b was deleted and d was added in the meantime.
         try await response.send(
           200,
           [
@@ -226,7 +226,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         var changes = changes.makeAsyncIterator()
         var seen: [String] = []
         for _ in 0..<2 { seen.append(await changes.next()?.text ?? "") }
-        // Only the broken connection backs off; the watch of the dead connection is gone then.
+        // Wait for the backoff timer of the broken connection. By then, the timer of its watch has been canceled.
         while clock.deadlines.first.map({ $0 > clock.now.advanced(by: .seconds(1)) }) ?? true {
           await Task.yield()
         }
@@ -238,7 +238,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test func `an object that does not decode keeps its last version and stops nothing`()
+  @Test func `an undecodable object keeps its last version and does not block other events`()
     async throws
   {
     try await ScriptedServer.run { request, response in
@@ -267,7 +267,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test func `silence ends a watch, and the next one begins where it was`() async throws {
+  @Test func `a silent watch is closed and resumed from its last version`() async throws {
     let clock = ManualClock()
     try await ScriptedServer.run { request, response in
       try await response.head(200)
@@ -291,7 +291,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test func `a resync shows every object again`() async throws {
+  @Test func `a resync redelivers every object`() async throws {
     try await withTestCluster { cluster in
       let clock = ManualClock()
       _ = try await cluster.client.create(map("a", cluster, labels: ["app": "x"]))
@@ -301,7 +301,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       try await running(informer) { changes in
         var changes = changes.makeAsyncIterator()
         #expect(await changes.next()?.old == nil)
-        // That of the watch is the other one.
+        // The other sleeper is the watch's silence timer.
         await clock.waitForSleepers(2)
         clock.advance(by: .seconds(60))
         let again = await changes.next()
@@ -310,7 +310,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test(.faultsOnRequest) func `after a forgotten history a store is complete again`() async throws
+  @Test(.faultsOnRequest) func `the store relists after its resource version expires`() async throws
   {
     try await withTestCluster { cluster in
       let informer = Informer<ConfigMap>(

@@ -22,7 +22,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       identity: identity, timing: timing, time: time, logger: silent)
   }
 
-  @Test func `one of two leads, and the other follows when it stops`() async throws {
+  @Test func `one of two candidates leads, and the other takes over when it stops`() async throws {
     try await withTestCluster { cluster in
       let timing = LeaseTiming(
         duration: .seconds(15), renewDeadline: .seconds(10), retryPeriod: .milliseconds(20))
@@ -39,7 +39,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         #expect(b.holder == "a" && !b.isLeader)
 
         await first.triggerGracefulShutdown()
-        // Long before the fifteen seconds are over: the lease was given up.
+        // The lease was released, so this does not wait for the 15-second lease duration.
         try await b.waitForLeadership()
         #expect(b.isLeader && !a.isLeader)
         let lease = try await cluster.client.get(
@@ -51,7 +51,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test func `a leader that the server does not hear gives up in time`() async throws {
+  @Test func `a leader whose renewals time out steps down by the renew deadline`() async throws {
     let clock = ManualClock()
     let stored = LeaseBox()
     try await ScriptedServer.run { request, response in
@@ -79,7 +79,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         let guarded = APIClient(configuration: server.configuration).guardingWrites {
           try elector.checkDeadline()
         }
-        // Each step to the next deadline: a pause, a request that times out, another pause…
+        // Advance to each deadline in turn: a retry delay, a request timeout, another retry delay, and so on.
         while clock.now < sentAt.advanced(by: .seconds(10)) {
           #expect(elector.isLeader)
           await clock.waitForSleepers()
@@ -97,7 +97,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test func `a lease whose creation got no answer is given up at the end, too`() async throws {
+  @Test func `a lease is released at shutdown even if its create response is lost`() async throws {
     let stored = Mutex<JSONValue?>(nil)
     let (creations, created) = AsyncStream<Void>.makeStream()
     let (releases, release) = AsyncStream<JSONValue>.makeStream()
@@ -140,7 +140,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test func `a forbidden lease is a typed error`() async throws {
+  @Test func `forbidden access to the lease throws a typed error`() async throws {
     try await ScriptedServer.run { _, response in
       try await response.fail(403, reason: "Forbidden", message: "leases are forbidden")
     } _: { server in
@@ -166,7 +166,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test func `a lease that somebody took is lost at once`() async throws {
+  @Test func `leadership is lost immediately when another process takes the lease`() async throws {
     try await withTestCluster { cluster in
       let timing = LeaseTiming(
         duration: .seconds(15), renewDeadline: .seconds(10), retryPeriod: .milliseconds(20))
@@ -188,7 +188,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   }
 }
 
-/// Answers a creation with what was sent.
+/// Responds to a create request by echoing its body with a resource version.
 private struct LeaseBox: Sendable {
   func store(_ body: String) throws -> JSONValue {
     var lease = try JSONValue(parsing: body)

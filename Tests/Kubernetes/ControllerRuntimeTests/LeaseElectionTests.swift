@@ -29,7 +29,7 @@ import Testing
     start.advanced(by: .seconds(seconds))
   }
 
-  @Test func `a lease that does not exist is made`() {
+  @Test func `a missing lease is created`() {
     var election = election("a")
     guard case .create(let lease) = election.next(nil, now: start, wall: wall) else {
       Issue.record("no creation")
@@ -55,11 +55,11 @@ import Testing
     election.written(lease(holder: "a", renewed: 8), sentAt: after(8))
     #expect(election.isLeader(at: after(17)))
     #expect(!election.isLeader(at: after(18)))
-    // Nobody else takes over before fifteen.
+    // No other candidate takes over before 15 seconds have passed.
     #expect(LeaseTiming().requestTimeout + LeaseTiming().renewDeadline < LeaseTiming().duration)
   }
 
-  @Test func `a renewal keeps what it does not change`() {
+  @Test func `a renewal preserves the other fields of the lease`() {
     var election = election("a")
     let held = lease(holder: "a")
     guard case .update(let renewed) = election.next(held, now: start, wall: wall) else {
@@ -72,7 +72,7 @@ import Testing
     #expect(renewed.metadata.resourceVersion == "1")
   }
 
-  @Test func `a lease of somebody else is left alone while it changes`() {
+  @Test func `a lease is not taken over while its holder keeps renewing it`() {
     var election = election("b")
     for round in 0..<10 {
       let held = lease(holder: "a", renewed: Int64(round))
@@ -81,10 +81,10 @@ import Testing
     #expect(election.holder == "a")
   }
 
-  @Test func `a lease that nobody renews is taken over after its duration`() {
+  @Test func `a lease that is not renewed is taken over after its duration`() {
     var election = election("b")
     let held = lease(holder: "a", seconds: 20)
-    // Its clock may be years off: only our own counts.
+    // The holder's clock may be off by years, so only the local clock is used.
     #expect(election.next(held, now: start, wall: wall) == .wait)
     #expect(election.next(held, now: after(19), wall: wall) == .wait)
     guard case .update(let taken) = election.next(held, now: after(20), wall: wall) else {
@@ -97,7 +97,7 @@ import Testing
     #expect(taken.spec?.acquireTime == MicroTime(wall))
   }
 
-  @Test func `a lease without a holder is taken at once`() {
+  @Test func `a lease without a holder is acquired immediately`() {
     var election = election("b")
     guard case .update(let taken) = election.next(lease(holder: ""), now: start, wall: wall)
     else {
@@ -113,7 +113,7 @@ import Testing
     }
   }
 
-  @Test func `giving up frees the lease for others`() {
+  @Test func `releasing a lease lets another candidate acquire it`() {
     var election = election("a")
     let held = lease(holder: "a")
     election.written(held, sentAt: start)

@@ -16,7 +16,7 @@ import Testing
     writes.current(key, shown: shown)?.metadata.resourceVersion
   }
 
-  @Test func `The answer stands in until the informer shows it`() {
+  @Test func `The write response is used until the informer delivers it`() {
     var writes = Writes()
     writes.begin(key)
     #expect(current(writes, shown: object("1")) == "1")
@@ -29,7 +29,7 @@ import Testing
     #expect(current(writes, shown: nil) == nil)
   }
 
-  @Test func `An informer that was faster counts`() {
+  @Test func `A newer version that the informer delivers before the response takes precedence`() {
     var writes = Writes()
     writes.begin(key)
     writes.observe(key, object("4"))
@@ -37,7 +37,7 @@ import Testing
     #expect(current(writes, shown: object("4")) == "4")
   }
 
-  @Test func `An object that was deleted before the answer came is gone`() {
+  @Test func `An object that is deleted before the response arrives stays deleted`() {
     var writes = Writes()
     writes.begin(key)
     writes.observe(key, object("3"))
@@ -46,7 +46,7 @@ import Testing
     #expect(current(writes, shown: nil) == nil)
   }
 
-  @Test func `A deletion after the answer ends it`() {
+  @Test func `A deletion after the response clears the pending write`() {
     var writes = Writes()
     writes.begin(key)
     writes.finish(key, written: object("3"))
@@ -54,7 +54,7 @@ import Testing
     #expect(current(writes, shown: nil) == nil)
   }
 
-  @Test func `A deleted object is gone until another incarnation shows`() {
+  @Test func `A deleted object is hidden until an object with a new UID appears`() {
     var writes = Writes()
     writes.begin(key)
     writes.finish(key, deleted: object("3"))
@@ -72,7 +72,7 @@ import Testing
     #expect(current(writes, shown: object("1")) == "1")
   }
 
-  @Test func `Versions that came during a write are news, unless they are the write itself`() {
+  @Test func `Versions that arrive during a write count as changes, except the write itself`() {
     var writes = Writes()
     writes.begin(key)
     let isTold = writes.observe(key, object("3"))
@@ -92,7 +92,7 @@ import Testing
     #expect(!nothing)
   }
 
-  @Test func `Our own write is no news when it shows later`() {
+  @Test func `The later echo of our own write is not reported as a change`() {
     var writes = Writes()
     writes.begin(key)
     writes.finish(key, written: object("3"))
@@ -102,7 +102,7 @@ import Testing
     #expect(other)
   }
 
-  @Test func `A store that is ahead of its handler wins over the answer`() {
+  @Test func `A store that is ahead of its handler takes precedence over the write response`() {
     var writes = Writes()
     writes.begin(key)
     writes.finish(key, written: object("3"))

@@ -26,14 +26,14 @@ import Testing
     #expect(contents.remove(key("a")) == nil)
   }
 
-  @Test func `the same object again is no change`() {
+  @Test func `upserting an identical object reports no change`() {
     var contents = StoreContents<ConfigMap>()
     _ = contents.upsert(map("a", "1"))
     #expect(contents.upsert(map("a", "1")) == nil)
     #expect(contents.upsert(map("a", "1", version: "2")) != nil)
   }
 
-  @Test func `a replacement says what went, came and changed`() {
+  @Test func `replacing the contents reports deletions, additions and updates`() {
     var contents = StoreContents<ConfigMap>()
     let (a, b, c) = (map("a", "1"), map("b", "1"), map("c", "1"))
     for object in [a, b, c] { _ = contents.upsert(object) }
@@ -59,7 +59,7 @@ import Testing
     #expect(contents.objects == [key("a"): a])
   }
 
-  @Test func `indexes follow every change`() {
+  @Test func `indexes are updated on every change`() {
     var contents = StoreContents(indexes: [byValue])
     func names(_ value: String) -> [String] {
       contents.keys(index: "value", key: value).map(\.name).sorted()
@@ -78,7 +78,7 @@ import Testing
     #expect(contents.keys(index: "nosuch", key: "1").isEmpty)
   }
 
-  @Test func `a store is read by key, namespace and index`() {
+  @Test func `a store can be queried by key, namespace and index`() {
     let store = Store(indexes: [byValue])
     _ = store.upsert(map("a", "1"))
     _ = store.upsert(
@@ -91,7 +91,7 @@ import Testing
     #expect(Set(store.keys.map(\.namespace)) == ["ns", "other"])
   }
 
-  @Test func `a status write is no change of the generation`() {
+  @Test func `a status write is not a generation change`() {
     var old = map("a", "1")
     old.metadata.generation = 1
     old.metadata.uid = "u"

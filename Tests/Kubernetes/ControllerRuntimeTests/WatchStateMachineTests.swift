@@ -6,7 +6,7 @@ import Timekeeping
 
 @testable import ControllerRuntime
 
-/// A machine with a clock and a generator at hand, and delays without jitter.
+/// A state machine with a simulated clock, a seeded generator and a backoff without jitter.
 private struct Script {
   typealias Machine = WatchStateMachine<ConfigMap>
 
@@ -25,7 +25,7 @@ private struct Script {
     return machine.step(event, now: now, using: &generator)
   }
 
-  /// Brings the machine to a watch from `version`.
+  /// Returns a script whose state machine is watching from `version`.
   static func watching(from version: String = "10") -> Script {
     var script = Script(streamsLists: false)
     _ = script.step(.start)
@@ -53,13 +53,13 @@ private struct Script {
       APIStatus(message: "message", code: code), retryAfter: retryAfter, request: "request")
   }
 
-  /// The version that the last action watches from; `""` for a streaming list.
+  /// Returns the version that the last action watches from, or `""` for a streaming list.
   private func watched(_ actions: [WatchStateMachine<ConfigMap>.Action]) -> String? {
     guard case .watch(let options, _) = actions.last else { return nil }
     return options.resourceVersion ?? ""
   }
 
-  // MARK: The normal life
+  // MARK: Normal operation
 
   @Test func `it lists, then watches from the version of the list`() {
     var script = Script(streamsLists: false)
@@ -78,7 +78,7 @@ private struct Script {
     #expect(silence == .seconds(seconds + 15))
   }
 
-  @Test func `events change the copy, bookmarks only the version`() {
+  @Test func `events update the copy, and bookmarks update only the version`() {
     var script = Script.watching()
     let a = map("a", version: "11")
     #expect(script.step(.received(.upsert(a, version: "11"))) == [.upsert(a)])
@@ -91,7 +91,7 @@ private struct Script {
     #expect(watched(script.step(.watchEnded)) == "20")
   }
 
-  @Test func `a streaming list collects until its bookmark and goes on as a watch`() {
+  @Test func `a streaming list collects objects until its bookmark, then continues as a watch`() {
     var script = Script(streamsLists: true)
     let start = script.step(.start)
     guard case .watch(let options, _) = start.last else {
@@ -114,7 +114,7 @@ private struct Script {
     #expect(watched(script.step(.watchEnded)) == "10")
   }
 
-  @Test(arguments: [400, 422]) func `a server without streaming lists is listed from then on`(
+  @Test(arguments: [400, 422]) func `regular lists are used once streaming lists are rejected`(
     code: Int
   ) {
     var script = Script(streamsLists: true)
@@ -126,7 +126,7 @@ private struct Script {
     #expect(gone.last == .list)
   }
 
-  @Test func `after a streaming list that breaks off comes a plain one`() {
+  @Test func `an interrupted streaming list is followed by a regular list`() {
     for event in [WatchStateMachine<ConfigMap>.Event.watchEnded, .watchSilent] {
       var script = Script(streamsLists: true)
       _ = script.step(.start)
@@ -138,8 +138,8 @@ private struct Script {
     }
   }
 
-  /// Kubernetes 1.34 beside an etcd that is too old opens such a watch, and sends nothing but an error.
-  @Test func `a server that fails at streaming lists is listed at once, and asked again later`() {
+  /// Kubernetes 1.34 with an etcd that is too old accepts a streaming list and then sends only an error.
+  @Test func `a failed streaming list falls back to a regular list and is tried again later`() {
     var script = Script(streamsLists: true)
     _ = script.step(.start)
     _ = script.step(.watchOpened)
@@ -150,14 +150,14 @@ private struct Script {
     #expect(script.step(.listed(list)).first == .replace(list))
     _ = script.step(.watchOpened)
     #expect(watched(script.step(.received(.error(APIStatus(code: 410))))) == "")
-    // A server that is in trouble is left in peace.
+    // A repeated failure backs off, so as not to add load to a struggling server.
     #expect(script.step(.failed(error(503))).last == .wait(.seconds(2)))
     #expect(script.step(.waited) == [.list])
   }
 
-  // MARK: What can happen to a watch
+  // MARK: Watch failures
 
-  @Test func `410 lists again at once, and with back-off when it comes again`() {
+  @Test func `410 triggers an immediate relist, and a repeated 410 backs off`() {
     var script = Script.watching()
     let gone = error(410)
     var status = APIStatus(message: "message", code: 410)
@@ -172,12 +172,12 @@ private struct Script {
     #expect(script.step(.listed(snapshot("30"))).first == .replace(snapshot("30")))
   }
 
-  @Test func `410 as an HTTP status does the same`() {
+  @Test func `410 as an HTTP status also triggers an immediate relist`() {
     var script = Script.watching()
     #expect(script.step(.failed(error(410))) == [.report(error(410), retry: nil), .list])
   }
 
-  @Test func `a version that the server has not reached means a fresh list`() {
+  @Test func `a version that the server has not reached triggers a relist`() {
     var script = Script.watching()
     let ahead = KubernetesError(
       APIStatus(
@@ -189,7 +189,7 @@ private struct Script {
     #expect(script.step(.waited) == [.list])
   }
 
-  @Test func `401 renews the credentials, at once the first time`() {
+  @Test func `401 renews the credentials and is retried immediately the first time`() {
     var script = Script.watching()
     let first = script.step(.failed(error(401)))
     #expect(first.dropLast() == [.report(error(401), retry: nil), .renewCredentials])
@@ -200,12 +200,12 @@ private struct Script {
       ])
     #expect(watched(script.step(.waited)) == "10")
     _ = script.step(.watchOpened)
-    // The server took them: the next refusal is a first one again.
+    // The server accepted the credentials, so the next 401 is again retried immediately.
     let again = script.step(.failed(error(401)))
     #expect(watched(again) == "10")
   }
 
-  @Test func `a cache that fills is waited for in short steps, and not for ever`() {
+  @Test func `an initializing watch cache is retried quickly a limited number of times`() {
     var script = Script(streamsLists: true)
     _ = script.step(.start)
     let filling = KubernetesError(
@@ -224,7 +224,7 @@ private struct Script {
     #expect(retry >= .seconds(1))
   }
 
-  @Test(arguments: [409, 429]) func `a server's wish to wait is followed`(code: Int) {
+  @Test(arguments: [409, 429]) func `Retry-After is honored up to a limit`(code: Int) {
     var script = Script.watching()
     let busy = error(code, retryAfter: .seconds(7))
     #expect(script.step(.failed(busy)) == [.report(busy, retry: .seconds(7)), .wait(.seconds(7))])
@@ -237,7 +237,7 @@ private struct Script {
     KubernetesError.Failure.serverError, .timeout, .connection, .malformedResponse, .credentials,
     .forbidden, .notFound, .conflict, .tooManyRequests,
   ])
-  func `other failures back off and go on from the last version`(
+  func `other failures back off and resume from the last version`(
     failure: KubernetesError.Failure
   ) {
     var script = Script.watching()
@@ -250,13 +250,13 @@ private struct Script {
         ])
       #expect(watched(script.step(.waited)) == "11")
     }
-    // What arrives ends the back-off.
+    // Receiving an event resets the backoff.
     _ = script.step(.watchOpened)
     _ = script.step(.received(.upsert(map("a", version: "12"), version: "12")))
     #expect(script.step(.failed(error)).last == .wait(.seconds(1)))
   }
 
-  @Test func `a list that fails is tried again with back-off`() {
+  @Test func `a failed list is retried with backoff`() {
     var script = Script(streamsLists: false)
     _ = script.step(.start)
     for seconds in [1, 2, 4] {
@@ -267,7 +267,7 @@ private struct Script {
     #expect(script.step(.failed(error(500))).last == .wait(.seconds(1)))
   }
 
-  @Test func `an error event of the watch is treated like an error`() {
+  @Test func `an ERROR event is handled like a failed request`() {
     var script = Script.watching()
     let status = APIStatus(message: "boom", code: 500)
     let error = KubernetesError(status, request: "watch")
@@ -277,12 +277,12 @@ private struct Script {
       ])
   }
 
-  @Test func `a watch that the server ends is opened again at once`() {
+  @Test func `a watch that the server closes is reopened immediately`() {
     var script = Script.watching()
     #expect(watched(script.step(.watchEnded, after: .seconds(300))) == "10")
   }
 
-  @Test func `a server that closes watches at once is not hammered`() {
+  @Test func `watches that the server closes immediately are retried with backoff`() {
     var script = Script.watching()
     #expect(script.step(.watchEnded, after: .milliseconds(10)).last == .wait(.seconds(1)))
     _ = script.step(.waited)
@@ -294,7 +294,7 @@ private struct Script {
     #expect(watched(script.step(.watchEnded)) == "11")
   }
 
-  @Test func `silence reconnects from the last version`() {
+  @Test func `a silent watch reconnects from the last version`() {
     var script = Script.watching()
     _ = script.step(.received(.upsert(map("a", version: "11"), version: "11")))
     #expect(watched(script.step(.watchSilent, after: .seconds(400))) == "11")

@@ -9,7 +9,7 @@ import Testing
     WorkQueueCore(baseDelay: .milliseconds(5), maximumDelay: .seconds(1))
   }
 
-  @Test func `a queued key is handed out once`() {
+  @Test func `a key that is added repeatedly is dequeued once`() {
     var queue = queue()
     for key in ["a", "b", "a", "a"] { queue.add(key, priority: 0) }
     #expect(queue.queuedCount == 2)
@@ -19,7 +19,7 @@ import Testing
     #expect(queue.processingCount == 2)
   }
 
-  @Test func `a key that is processed waits for its end`() {
+  @Test func `a key that is added during processing is requeued when processing finishes`() {
     var queue = queue()
     queue.add("a", priority: 0)
     #expect(queue.next() == "a")
@@ -33,7 +33,7 @@ import Testing
     #expect(queue.processingCount == 0)
   }
 
-  @Test func `keys leave by priority, equal ones in order`() {
+  @Test func `keys are dequeued by priority, then in FIFO order`() {
     var queue = queue()
     queue.add("low", priority: -1)
     queue.add("a", priority: 0)
@@ -42,7 +42,7 @@ import Testing
     #expect([queue.next(), queue.next(), queue.next(), queue.next()] == ["high", "a", "b", "low"])
   }
 
-  @Test func `a queued key rises to a higher priority and never falls`() {
+  @Test func `the priority of a queued key can be raised but not lowered`() {
     var queue = queue()
     for key in ["a", "b", "c"] { queue.add(key, priority: 0) }
     queue.add("c", priority: 1)
@@ -51,7 +51,7 @@ import Testing
     #expect([queue.next(), queue.next(), queue.next(), queue.next()] == ["c", "a", "b", nil])
   }
 
-  @Test func `a key that was added while it was processed keeps its highest priority`() {
+  @Test func `a key that is added during processing keeps its highest priority`() {
     var queue = queue()
     queue.add("a", priority: 0)
     _ = queue.next()
@@ -62,7 +62,7 @@ import Testing
     #expect(queue.next() == "a")
   }
 
-  @Test func `delayed keys come at their time, in its order`() {
+  @Test func `delayed keys are queued when they are due, earliest first`() {
     var queue = queue()
     queue.add("late", due: start.advanced(by: .seconds(2)), priority: 0)
     queue.add("early", due: start.advanced(by: .seconds(1)), priority: 0)
@@ -76,7 +76,7 @@ import Testing
     #expect(queue.delayedCount == 0)
   }
 
-  @Test func `of two delayed additions the earlier one counts`() {
+  @Test func `the earliest of several delayed additions wins`() {
     var queue = queue()
     queue.add("a", due: start.advanced(by: .seconds(5)), priority: 0)
     queue.add("a", due: start.advanced(by: .seconds(1)), priority: 0)
@@ -89,7 +89,7 @@ import Testing
     #expect(queue.next() == nil)
   }
 
-  @Test func `a delayed key that comes due while it is processed runs again`() {
+  @Test func `a delayed key that becomes due during processing is processed again`() {
     var queue = queue()
     queue.add("a", priority: 0)
     _ = queue.next()
@@ -100,7 +100,7 @@ import Testing
     #expect(queue.next() == "a")
   }
 
-  @Test func `failures double the delay up to the maximum, each key for itself`() {
+  @Test func `failures double the delay of each key independently, up to the maximum`() {
     var queue = queue()
     let delays = (0..<10).map { _ in queue.nextDelay("a") }
     let expected = [5, 10, 20, 40, 80, 160, 320, 640, 1000, 1000].map {
@@ -114,8 +114,8 @@ import Testing
     #expect(queue.nextDelay("a") == .seconds(1))
   }
 
-  /// Against a slow model: random operations from a seeded generator, the same answers.
-  @Test(arguments: 0..<20) func `random operations keep the rules`(seed: UInt64) {
+  /// Compares the queue with a naive model under random operations from a seeded generator.
+  @Test(arguments: 0..<20) func `random operations match a naive model`(seed: UInt64) {
     var random = SeededGenerator(seed: seed)
     var queue = queue()
     var waiting: [String] = []

@@ -15,7 +15,7 @@ import Timekeeping
     #expect(queue.isIdle)
   }
 
-  @Test func `delayed keys arrive when the clock gets there`() async {
+  @Test func `delayed keys are delivered when their deadline is reached`() async {
     let clock = ManualClock()
     let queue = WorkQueue<String>(time: TimeSource(clock: clock))
     await withTaskGroup(of: Void.self) { group in
@@ -23,7 +23,7 @@ import Timekeeping
       queue.add("late", after: .seconds(10))
       await clock.waitForSleepers()
       queue.add("early", after: .seconds(5))
-      // The earlier key wakes the queue, which then sleeps for it.
+      // The earlier key wakes the queue, which then sleeps until that key is due.
       while clock.deadlines != [clock.start.advanced(by: .seconds(5))] { await Task.yield() }
       clock.advance(by: .seconds(5))
       #expect(await queue.next() == "early")
@@ -35,7 +35,7 @@ import Timekeeping
     }
   }
 
-  @Test func `failures wait longer and longer`() async {
+  @Test func `the delay increases with each failure`() async {
     let clock = ManualClock()
     let queue = WorkQueue<String>(
       baseDelay: .seconds(1), maximumDelay: .seconds(3), time: TimeSource(clock: clock))
@@ -47,7 +47,7 @@ import Timekeeping
     #expect(queue.addRateLimited("a") == .seconds(1))
   }
 
-  @Test func `shutting down and cancelling end the waiting`() async {
+  @Test func `shutdown and cancellation wake waiting workers`() async {
     let queue = WorkQueue<String>()
     await withTaskGroup(of: String?.self) { group in
       group.addTask { await queue.next() }
@@ -61,7 +61,7 @@ import Timekeeping
     #expect(await queue.next() == nil)
   }
 
-  @Test func `many workers share the keys without loss or repetition`() async {
+  @Test func `concurrent workers never receive the same key twice`() async {
     let queue = WorkQueue<Int>()
     let keys = 0..<1000
     let seen = await withTaskGroup(of: [Int].self) { group in
