@@ -13,7 +13,7 @@ import Testing
     try #require(server.base.split(separator: ":").last.flatMap { Int($0) })
   }
 
-  /// Connects and says nothing.
+  /// Opens connections without sending anything.
   private func connect(_ count: Int, to port: Int) async throws -> [any Channel] {
     var channels: [any Channel] = []
     for _ in 0..<count {
@@ -24,7 +24,7 @@ import Testing
     return channels
   }
 
-  @Test func `Idle connections keep nobody from being answered`() async throws {
+  @Test func `Idle connections do not block other requests`() async throws {
     let readiness = Readiness([])
     try await withService({ onListening in
       var endpoint = HealthEndpoint(
@@ -35,13 +35,13 @@ import Testing
     }) { server in
       let idle = try await connect(100, to: try port(of: server))
       for _ in 0..<10 { #expect(try await server.get("/healthz").status == 200) }
-      // Those that are beyond the limit were closed.
+      // The connections beyond the limit were closed.
       for channel in idle.prefix(80) { try await channel.closeFuture.get() }
       for channel in idle { channel.close(promise: nil) }
     }
   }
 
-  @Test func `Who says nothing, or does not read, is let go`() async throws {
+  @Test func `A client that sends nothing or does not read is disconnected`() async throws {
     let page = String(repeating: "x", count: 32 << 20)
     let idleTime = Duration.milliseconds(300)
     try await withService({ onListening in
@@ -57,10 +57,10 @@ import Testing
       try await silent[0].closeFuture.get()
       let deaf = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
         .channelOption(.autoRead, value: false).connect(host: "127.0.0.1", port: port).get()
-      // On a busy machine the server may close before the request, or before its answer.
+      // On a busy machine, the server may close the connection before the request or its response.
       deaf.writeAndFlush(
         ByteBuffer(string: "GET /metrics HTTP/1.1\r\nhost: x\r\n\r\n"), promise: nil)
-      // The end of the connection waits behind the unread answer, but a closed socket answers further bytes with a reset.
+      // The FIN is queued behind the unread response, but a closed socket responds to further data with a reset.
       while deaf.isActive {
         try await Task.sleep(for: idleTime * 2)
         deaf.writeAndFlush(ByteBuffer(string: "\r\n"), promise: nil)

@@ -5,7 +5,7 @@ import Testing
 @Suite struct ConnectionTableTests {
   private let limits = ConnectionLimits(total: 6, perClient: 3, idleTime: .seconds(1))
 
-  @Test func `A client that opens too many loses its oldest ones`() {
+  @Test func `A client that exceeds its limit loses its oldest connections`() {
     var table = ConnectionTable(limits)
     let other = table.add(from: "b")
     #expect(other.surplus == nil)
@@ -14,7 +14,7 @@ import Testing
     #expect(table.count == 4)
   }
 
-  @Test func `Where all are taken, the client with the most makes way`() {
+  @Test func `At the total limit, the client with the most connections loses one`() {
     var table = ConnectionTable(limits)
     for client in ["a", "a", "b", "b", "b", "c"] {
       let surplus = table.add(from: client).surplus
@@ -22,15 +22,15 @@ import Testing
     }
     let surplus = table.add(from: "d").surplus
     #expect(surplus == 3)
-    // Of two with as many, the one with the older connection.
+    // In a tie, the client with the oldest connection loses it.
     let next = table.add(from: "e").surplus
     #expect(next == 1)
-    // It closes later, and makes no room twice.
+    // When an evicted connection closes later, it is not subtracted a second time.
     table.remove(3, from: "b")
     #expect(table.count == 6)
   }
 
-  @Test func `A server leaves most descriptors to its process`() {
+  @Test func `A server leaves most file descriptors to the rest of the process`() {
     let limits = ConnectionLimits(total: 1000, perClient: 500, idleTime: .seconds(1))
     #expect(limits.fitting(descriptors: 65_536) == limits)
     let few = limits.fitting(descriptors: 1024)

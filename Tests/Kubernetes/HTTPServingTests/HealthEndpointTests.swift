@@ -7,7 +7,7 @@ import NIOHTTP1
 import Testing
 
 @Suite(.timeLimit(.minutes(3))) struct HealthEndpointTests {
-  @Test func `Is alive at once and ready when every check is`() async throws {
+  @Test func `Is live immediately and ready once every check passes`() async throws {
     let readiness = Readiness(["caches", "config"])
     try await withService({ onListening in
       HealthEndpoint(
@@ -30,7 +30,7 @@ import Testing
     }
   }
 
-  @Test func `Answers say when they were made, in the form that HTTP wants`() async throws {
+  @Test func `Responses have a Date header in the HTTP date format`() async throws {
     #expect(String.httpDate(784_111_777) == "Sun, 06 Nov 1994 08:49:37 GMT")
     try await withService({ onListening in
       HealthEndpoint(

@@ -10,13 +10,13 @@ import Testing
   private let server = LastingServer(
     name: "test", logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
 
-  @Test func `A server that never listened says why`() async {
+  @Test func `An error before the server first listens is thrown`() async {
     await #expect(throws: Loss(number: 1)) {
       try await server.run { _ in throw Loss(number: 1) }
     }
   }
 
-  @Test func `A server that is lost is begun again, also when that fails at first`() async throws {
+  @Test func `A stopped server is restarted, even if the first restart fails`() async throws {
     let (lives, life) = AsyncStream.makeStream(of: Int.self)
     let running = Task {
       var number = 0
@@ -25,7 +25,7 @@ import Testing
         life.yield(number)
         switch number {
         case 1:
-          // It ends without an error.
+          // The server stops without an error.
           listens()
         case 2: throw Loss(number: 2)
         default:

@@ -3,7 +3,7 @@ import Logging
 import Testing
 
 @Suite(.timeLimit(.minutes(3))) struct ListenErrorTests {
-  @Test func `A port of another process is named`() async throws {
+  @Test func `The error for a port in use includes the port`() async throws {
     let logger = Logger(label: "test")
     try await withService({ onListening in
       HealthEndpoint(
@@ -19,7 +19,7 @@ import Testing
     }
   }
 
-  @Test func `An address of another host is named`() async throws {
+  @Test func `The error for a nonlocal address includes the address`() async throws {
     let endpoint = HealthEndpoint(
       address: ListenAddress(host: "203.0.113.1", port: 0), readiness: Readiness([]),
       logger: Logger(label: "test"))

@@ -6,7 +6,7 @@ import Testing
 @testable import HTTPServing
 
 @Suite(.timeLimit(.minutes(2))) struct MetricsAuthorizationTests {
-  @Test func `Lets those read whom the API server lets read`() async throws {
+  @Test func `Allows only clients that the API server authorizes`() async throws {
     try await withTestCluster { cluster in
       let reader = try await token(of: "reader", in: cluster)
       let stranger = try await token(of: "stranger", in: cluster)

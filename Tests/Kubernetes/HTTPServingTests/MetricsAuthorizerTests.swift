@@ -6,7 +6,7 @@ import Timekeeping
 @testable import HTTPServing
 
 @Suite struct MetricsAuthorizerTests {
-  @Test func `Keeps answers for a while, and failures not at all`() async {
+  @Test func `Caches decisions for a limited time and does not cache failures`() async {
     let clock = ManualClock()
     let asked = Mutex<[String]>([])
     let authorizer = MetricsAuthorizer(time: TimeSource(clock: clock)) { token in
@@ -35,7 +35,7 @@ import Timekeeping
     #expect(await ask("good") == 1)
   }
 
-  @Test func `A flood of tokens does not grow it without bound`() async {
+  @Test func `A flood of tokens does not grow the cache without bound`() async {
     let asked = Mutex(0)
     let authorizer = MetricsAuthorizer { _ in
       asked.withLock { $0 += 1 }

@@ -30,7 +30,7 @@ import Testing
   static func trusting(_ certificate: ServingCertificate) -> TLSConfiguration {
     var configuration = TLSConfiguration.makeClientConfiguration()
     configuration.trustRoots = .certificates(certificate.chain)
-    // Tests connect to 127.0.0.1, which the certificate does not name.
+    // Tests connect to 127.0.0.1, which is not among the certificate's names.
     configuration.certificateVerification = .noHostnameVerification
     return configuration
   }
@@ -42,7 +42,7 @@ import Testing
     }
   }
 
-  @Test func `Serves a page of its own, and a health that everybody may ask for`() async throws {
+  @Test func `Serves custom metrics and an unauthenticated liveness path`() async throws {
     let failure = Mutex<String?>(nil)
     try await withService({ onListening in
       var endpoint = MetricsEndpoint(
@@ -61,7 +61,7 @@ import Testing
     }
   }
 
-  @Test func `Serves the registry over HTTPS with a certificate made on the spot`() async throws {
+  @Test func `Serves the registry over HTTPS with a self-signed certificate`() async throws {
     let certificate = try ServingCertificate.selfSigned(names: ["speaker"], at: now())
     try await withService(
       { endpoint(.tls(.fixed(certificate), TLSLimits()), nil, $0) },
@@ -71,7 +71,7 @@ import Testing
     }
   }
 
-  @Test func `Refuses TLS below the minimum`() async throws {
+  @Test func `Rejects TLS versions below the minimum`() async throws {
     let certificate = try ServingCertificate.selfSigned(names: ["speaker"], at: now())
     var client = Self.trusting(certificate)
     client.maximumTLSVersion = .tlsv12
@@ -106,7 +106,7 @@ import Testing
       await #expect(throws: (any Error).self) { try await server.get("/metrics") }
       try second.write(to: directory.path)
       #expect(try await server.get("/metrics") == page)
-      // Files that are being replaced do no harm: the server goes on with the one that it read last.
+      // While the files are being replaced, the server keeps using the last certificate that it loaded.
       try "garbage".write(toPath: directory.path + "/tls.crt")
       #expect(try await server.get("/metrics") == page)
       try second.write(to: directory.path)
@@ -114,7 +114,7 @@ import Testing
     }
   }
 
-  @Test func `A stop does not wait for the farewell of idle connections`() async throws {
+  @Test func `Shutdown does not wait for idle connections to close TLS`() async throws {
     let certificate = try ServingCertificate.selfSigned(names: ["speaker"], at: now())
     let configuration = try tlsConfiguration(
       source: .fixed(certificate), limits: TLSLimits(), logger: Logger(label: "test"))
@@ -123,17 +123,17 @@ import Testing
       { endpoint(.tls(.fixed(certificate), TLSLimits()), nil, $0) },
       tls: Self.trusting(certificate)
     ) { (server: ServedEndpoint) async throws in
-      // Leaves a connection open in the client's pool; the service has to end all the same.
+      // Leave a connection open in the client's pool. The service must stop anyway.
       #expect(try await server.get("/metrics", keepsConnection: true) == page)
     }
   }
 
-  @Test func `A directory without a certificate stops the start`() async throws {
+  @Test func `Startup fails if the directory has no certificate`() async throws {
     let missing = endpoint(.tls(.directory("/nonexistent"), TLSLimits())) { _ in }
     await #expect(throws: CertificateError.self) { try await missing.run() }
   }
 
-  @Test func `Asks for a bearer token and for permission`() async throws {
+  @Test func `Requires a bearer token with permission to read metrics`() async throws {
     let authorizer = MetricsAuthorizer { token in
       switch token {
       case "good": .allowed

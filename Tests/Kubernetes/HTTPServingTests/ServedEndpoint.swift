@@ -6,19 +6,20 @@ import NIOHTTP1
 import NIOSSL
 import ServiceLifecycle
 
-/// An answer that a test looks at.
+/// The parts of an HTTP response that tests check.
 struct Answer: Equatable {
   var status: Int
   var body: String
   var type: String?
 }
 
-/// A service that listens on loopback, as a client sees it.
+/// A client for a service that listens on loopback.
 struct ServedEndpoint {
   let client: HTTPClient
   let base: String
 
-  /// Each request opens its own connection, so that each one sees a fresh handshake; it stays open only if asked.
+  /// Sends a GET request on a new connection, so that it gets a fresh handshake. The connection is closed afterward
+  /// unless `keepsConnection` is set.
   func get(
     _ path: String, authorization: String? = nil, keepsConnection: Bool = false
   ) async throws -> Answer {
@@ -33,7 +34,7 @@ struct ServedEndpoint {
   }
 }
 
-/// Runs a service while `body` talks to the port that it reports, then stops it gracefully.
+/// Runs a service while `body` sends requests to it, then shuts it down gracefully.
 func withService(
   _ make: (_ onListening: @escaping @Sendable (Int) async -> Void) -> any Service,
   tls: TLSConfiguration? = nil, _ body: (ServedEndpoint) async throws -> Void

@@ -3,7 +3,7 @@ import NIOSSL
 import Testing
 
 @Suite struct TLSLimitsTests {
-  @Test func `Reads the flags`() throws {
+  @Test func `Parses the flags`() throws {
     let defaults = try TLSLimits(minimumVersion: "", cipherSuites: "", curvePreferences: "")
     #expect(defaults == TLSLimits())
     let limits = try TLSLimits(
@@ -19,7 +19,7 @@ import Testing
     #expect(limits.curves == [.x25519, .secp256r1])
   }
 
-  @Test func `What a profile allows and no server should offer is left out`() throws {
+  @Test func `Valid but unsupported values from a TLS profile are ignored`() throws {
     let old = try TLSLimits(
       minimumVersion: "VersionTLS10",
       cipherSuites: """
@@ -38,7 +38,7 @@ import Testing
     #expect(weak.minimumVersion == .tlsv13, "no suite of TLS 1.2 is left")
   }
 
-  @Test func `What nobody can mean is left out where it is tolerated`() {
+  @Test func `Lenient parsing ignores and reports invalid values`() {
     var problems: [TLSLimitsError] = []
     let limits = TLSLimits(
       minimumVersion: "VersionTLS12",
@@ -51,7 +51,7 @@ import Testing
   }
 
   @Test(arguments: ["", "VersionTLS13", "VersionTLS14"])
-  func `Suites without TLS 1.2 open nothing where they are tolerated`(version: String) {
+  func `Lenient parsing does not enable TLS 1.2 because cipher suites are listed`(version: String) {
     var problems: [TLSLimitsError] = []
     let limits = TLSLimits(
       minimumVersion: version, cipherSuites: "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
@@ -82,7 +82,7 @@ import Testing
   }
 
   @Test(arguments: Refusal.rows)
-  func `Names the flag that is wrong`(row: Refusal) {
+  func `An invalid flag value throws the matching error`(row: Refusal) {
     #expect(throws: row.error) {
       try TLSLimits(
         minimumVersion: row.version, cipherSuites: row.suites, curvePreferences: row.curves)

@@ -2,7 +2,7 @@ import Glibc
 
 @testable import HTTPServing
 
-/// A directory that goes away with the value.
+/// A temporary directory that is removed when this object is released.
 final class TemporaryDirectory {
   let path: String
 
