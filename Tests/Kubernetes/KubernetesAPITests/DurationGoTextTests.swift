@@ -13,7 +13,7 @@ struct DurationGoTextTests {
       (".5s", .milliseconds(500), "500ms"),
       ("1m0.25s", .milliseconds(60_250), "1m0.25s"),
     ] as [(String, Duration, String)])
-  func `A duration is read and printed as Go does it`(
+  func `A duration is parsed and formatted as in Go`(
     text: String, value: Duration, printed: String
   ) {
     #expect(Duration(goText: text) == value)
@@ -22,7 +22,7 @@ struct DurationGoTextTests {
   }
 
   @Test(arguments: ["", "s", "90", "1m30", "-", "1 m", "1x", "1..5s", ".s", "99999999999h", "٣s"])
-  func `What Go refuses is refused`(text: String) {
+  func `Text that Go rejects is rejected`(text: String) {
     #expect(Duration(goText: text) == nil)
   }
 }

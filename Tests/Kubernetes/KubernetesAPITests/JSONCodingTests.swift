@@ -3,7 +3,7 @@ import KubernetesAPI
 import Testing
 
 @Suite struct JSONCodingTests {
-  @Test func `A Service keeps what it declares and drops the rest`() throws {
+  @Test func `A Service keeps declared fields and drops unknown ones`() throws {
     let json: JSONValue = [
       "apiVersion": "v1", "kind": "Service",
       "metadata": ["name": "web", "namespace": "shop", "managedFields": [["manager": "x"]]],
@@ -23,14 +23,14 @@ import Testing
     #expect(try service.jsonValue() == expected)
   }
 
-  @Test func `Null counts as absent`() throws {
+  @Test func `Null is treated as absent`() throws {
     let map: ConfigMap = try JSONValue(parsing: #"{"metadata":{"labels":null},"data":null}"#)
       .decode()
     #expect(map.data == nil)
     #expect(map.metadata.labels == [:])
   }
 
-  @Test func `An empty DaemonSet status counts nothing`() throws {
+  @Test func `An empty DaemonSet status decodes with zero counts`() throws {
     let status: DaemonSet.Status = try JSONValue(parsing: "{}").decode()
     #expect(
       status
@@ -62,12 +62,12 @@ import Testing
     #expect(error?.plainText == message)
   }
 
-  @Test func `Integers that do not fit are refused`() throws {
+  @Test func `Integers that overflow are rejected`() throws {
     #expect(throws: DecodingError.self) { try JSONValue.integer(300).decode(UInt8.self) }
     #expect(throws: EncodingError.self) { try JSONValue(encoding: UInt64.max) }
   }
 
-  @Test func `Free-form fields travel unchanged`() throws {
+  @Test func `Free-form fields survive a round trip unchanged`() throws {
     var pod = PodSpec()
     pod.affinity = ["nodeAffinity": ["x": [1, "two", nil]]]
     let json = try JSONValue(encoding: pod)
@@ -99,7 +99,7 @@ import Testing
     "", "2026-11-20", "2026-11-20T23:01:42", "2026-13-01T00:00:00Z", "2026-11-20T24:00:00Z",
     "2026-11-20T23:01:42.Z", "2026-11-20T23:01:42Zx", "2026-11-20T23:01:42+0100",
   ])
-  func `Anything else is no time`(text: String) {
+  func `Invalid timestamps are rejected`(text: String) {
     #expect(Timestamp(text) == nil)
   }
 
@@ -146,7 +146,7 @@ import Testing
     #expect(selector.matches(Self.labels) == matches)
   }
 
-  @Test func `Paths follow group, version and scope`() {
+  @Test func `Resource paths reflect the group, version and scope`() {
     #expect(
       Service.resource.path(namespace: "a", name: "b", subresource: "status")
         == "/api/v1/namespaces/a/services/b/status")

@@ -26,14 +26,14 @@ import Testing
     #"{"a":"b\""#,
     #"{"type":tru}"#, #"{"a":1}}"#, #"{"a":1 "b":2}"#, #"{,"a":1}"#, #"{"a":1,}"#,
   ])
-  func `A text that is cut or unbalanced is refused`(text: String) {
+  func `Truncated or unbalanced text is rejected`(text: String) {
     #expect(throws: JSONParsingError.self) {
       try Self.parsed(text)
     }
   }
 
   @Test(arguments: 0..<20)
-  func `A byte that is not plain is found at any place of a string`(offset: Int) throws {
+  func `A special byte is detected at any offset in a string`(offset: Int) throws {
     let (head, tail) = (String(repeating: "!", count: offset), String(repeating: "#]", count: 9))
     for special in ["\"", "\\", "\n", "é", "\u{7F}", " "] {
       let value = JSONValue.string(head + special + tail)
@@ -56,7 +56,7 @@ import Testing
     }
   }
 
-  @Test func `An error names the field from the decoded value on`() throws {
+  @Test func `An error gives the field path relative to the decoded value`() throws {
     let text = #"{"object":{"metadata":{},"spec":{"ports":[{"port":1},{"name":"a","port":[2]}]}}}"#
     let error = #expect(throws: DecodingError.self) {
       try Self.parsed(text)["object"]?.decode(Service.self)
@@ -65,12 +65,12 @@ import Testing
   }
 
   @Test(arguments: [0, 1, 64, 65, 5000])
-  func `Dictionaries of any size come back`(count: Int) throws {
+  func `Dictionaries of any size survive a round trip`(count: Int) throws {
     let lists = Dictionary(uniqueKeysWithValues: (0..<count).map { ("k\"\($0)[", [$0, nil]) })
     #expect(try JSONValue(encoding: lists).decode([String: [Int?]].self) == lists)
   }
 
-  @Test func `Each member says the same as in the whole value`() throws {
+  @Test func `Member lookups agree with the fully decoded value`() throws {
     var generator = SeededGenerator(seed: 11)
     for _ in 0..<2000 {
       let value = Self.random(depth: 5, using: &generator)
@@ -81,7 +81,7 @@ import Testing
     }
   }
 
-  @Test func `Any bytes are read or refused`() {
+  @Test func `Arbitrary bytes are either parsed or rejected`() {
     var generator = SeededGenerator(seed: 12)
     let alphabet = Array(#"{}[]",:\u01tpe.-fal "#.utf8) + [0, 0xC3, 0xFF]
     for _ in 0..<20_000 {

@@ -6,7 +6,7 @@ import Testing
   struct Row: CustomTestStringConvertible {
     var text: String
     var value: JSONValue
-    /// What writing the value gives, when it is not `text`.
+    /// The serialized form of the value, if it differs from `text`.
     var canonical: String?
     var testDescription: String { text }
   }
@@ -64,7 +64,7 @@ import Testing
   ]
 
   @Test(arguments: rejected)
-  func `A malformed text is refused with its reason`(
+  func `Malformed text is rejected with the reason`(
     text: String, reason: JSONParsingError.Reason
   ) {
     let error = #expect(throws: JSONParsingError.self) { try JSONValue(parsing: text) }
@@ -84,7 +84,7 @@ import Testing
     #expect(error?.reason == .invalidUTF8)
   }
 
-  @Test func `Any bytes parse or throw`() {
+  @Test func `Arbitrary bytes either parse or throw`() {
     var generator = SeededGenerator(seed: 7)
     let alphabet = Array(#"{}[]",:\u0123456789.eE+-truefalsn "#.utf8) + [0, 0xC3, 0xFF]
     for _ in 0..<20_000 {
@@ -97,7 +97,7 @@ import Testing
     }
   }
 
-  @Test func `Objects are equal in any order and numbers by value`() {
+  @Test func `Equality ignores member order and compares numbers by value`() {
     let left: JSONValue = ["a": 1, "b": [1, 2.0]]
     let right: JSONValue = ["b": [1.0, 2], "a": .double(1)]
     #expect(left == right)

@@ -23,7 +23,7 @@ import Testing
     field(3, field(1, field(1, field(1, "192.0.2.1"), field(4, [8, 80])))))
   private static let envelope = Array("k8s\0".utf8) + sample
 
-  @Test func `An object comes out of its envelope`() throws {
+  @Test func `An object is decoded from its envelope`() throws {
     let service = try EncodedObject(parsing: Self.envelope).decode(Service.self)
     #expect(
       service.metadata
@@ -55,11 +55,11 @@ import Testing
   ]
 
   @Test(arguments: faults)
-  func `A malformed message is refused`(bytes: [UInt8], error: ProtobufError) {
+  func `A malformed message is rejected`(bytes: [UInt8], error: ProtobufError) {
     #expect(throws: error) { try Self.service(bytes) }
   }
 
-  @Test func `Every cut of an envelope is refused`() {
+  @Test func `Every truncation of an envelope is rejected`() {
     for count in 0..<Self.envelope.count {
       #expect(throws: (any Error).self) {
         try EncodedObject(parsing: Array(Self.envelope.prefix(count)))
@@ -67,7 +67,7 @@ import Testing
     }
   }
 
-  @Test func `Any bytes are read or refused`() {
+  @Test func `Arbitrary bytes are either decoded or rejected`() {
     var generator = SeededGenerator(seed: 27)
     var decoded = 0
     for _ in 0..<20_000 {

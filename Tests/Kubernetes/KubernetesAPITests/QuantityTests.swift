@@ -8,12 +8,12 @@ import Testing
     ("1500k", "1500k"), ("0", "0"), ("-1", "-1"), ("+5", "5"), (".5", "500m"), ("1.5Gi", "1536Mi"),
     ("0.5Mi", "512Ki"), ("1E", "1E"), ("1n", "1n"), ("0.0000000001", "1n"), ("512", "512"),
   ])
-  func `Quantities have one canonical text`(_ text: String, _ canonical: String) {
+  func `Quantities are formatted in canonical form`(_ text: String, _ canonical: String) {
     #expect(Quantity(text)?.description == canonical)
   }
 
   @Test(arguments: ["", "x", "1x", "1.2.3", "Mi", "1 Mi", "--1", "1e", "1e99"])
-  func `What is no quantity is refused`(_ text: String) {
+  func `Invalid quantities are rejected`(_ text: String) {
     #expect(Quantity(text) == nil)
   }
 

@@ -11,7 +11,7 @@ struct ReviewTests {
     ],
   ]
 
-  @Test func `An admission review is read`() throws {
+  @Test func `An admission review is parsed`() throws {
     let request = try AdmissionRequest(review: Self.admission.jsonBytes)
     #expect(
       request
@@ -54,27 +54,27 @@ struct ReviewTests {
       path: ["request", "oldObject"], value: .null, error: .malformed(field: "request.oldObject")),
   ]
 
-  @Test(arguments: damages) func `A damaged admission review is refused`(_ damage: Damage) throws {
+  @Test(arguments: damages) func `A malformed review is rejected`(_ damage: Damage) throws {
     var review = Self.admission
     review[path: damage.path] = damage.value
     #expect(throws: damage.error) { try AdmissionRequest(review: review.jsonBytes) }
   }
 
-  @Test func `What is not JSON is refused`() {
+  @Test func `A body that is not JSON is rejected`() {
     #expect(throws: ReviewError.self) { try AdmissionRequest(review: [UInt8]()) }
     let deep = Array(String(repeating: "[", count: 5000).utf8)
     #expect(throws: ReviewError.self) { try AdmissionRequest(review: deep) }
     #expect(throws: ReviewError.self) { try ConversionRequest(review: Array("{".utf8)) }
   }
 
-  @Test func `Every truncation of a review is refused and none traps`() {
+  @Test func `Every truncation of a review is rejected without trapping`() {
     let bytes = Self.admission.jsonBytes
     for count in 0..<bytes.count {
       #expect(throws: ReviewError.self) { try AdmissionRequest(review: bytes[..<count]) }
     }
   }
 
-  @Test func `Admission answers have the shape that the API wants`() {
+  @Test func `Admission responses match the API schema`() {
     #expect(
       AdmissionResponse.allowed(warnings: ["careful"]).review(uid: "u-1") == [
         "apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview",
@@ -93,7 +93,7 @@ struct ReviewTests {
       ])
   }
 
-  @Test func `Long warnings are cut`() {
+  @Test func `Long warnings are truncated`() {
     let review = AdmissionResponse.allowed(warnings: [String(repeating: "x", count: 300)])
       .review(uid: "u")
     let warning = review[path: ["response", "warnings"]]?.arrayValue?.first?.stringValue
@@ -101,7 +101,7 @@ struct ReviewTests {
     #expect(warning?.hasSuffix("…") == true)
   }
 
-  @Test func `A conversion review is read and answered`() throws {
+  @Test func `A conversion review is parsed and its response is encoded`() throws {
     let review: JSONValue = [
       "apiVersion": "apiextensions.k8s.io/v1", "kind": "ConversionReview",
       "request": [
@@ -124,7 +124,7 @@ struct ReviewTests {
       ])
   }
 
-  @Test func `A conversion review of anything but objects is refused`() {
+  @Test func `A conversion review that contains non-objects is rejected`() {
     let review: JSONValue = [
       "apiVersion": "apiextensions.k8s.io/v1", "kind": "ConversionReview",
       "request": ["uid": "c-1", "desiredAPIVersion": "metallb.io/v1beta2", "objects": [1]],
