@@ -98,7 +98,7 @@ import Testing
     }
   }
 
-  @Test func `lists follow pages and keep selectors`() async throws {
+  @Test func `lists follow pagination and apply selectors`() async throws {
     try await withTestCluster { cluster in
       let client = cluster.client
       for index in 0..<7 {
@@ -136,7 +136,7 @@ import Testing
     }
   }
 
-  @Test func `a status write leaves the specification alone`() async throws {
+  @Test func `a status write does not change the spec`() async throws {
     try await withTestCluster { cluster in
       let client = cluster.client
       var service = Service(metadata: ObjectMeta(name: "s", namespace: cluster.namespace))
@@ -153,7 +153,7 @@ import Testing
     }
   }
 
-  @Test func `a deletion with the uid of another incarnation is refused`() async throws {
+  @Test func `a delete with a mismatched UID is rejected`() async throws {
     try await withTestCluster { cluster in
       let client = cluster.client
       var map = try await client.create(configMap("a", cluster))
@@ -166,7 +166,7 @@ import Testing
     }
   }
 
-  @Test func `a watch shows changes after its version`() async throws {
+  @Test func `a watch delivers the changes after its version`() async throws {
     try await withTestCluster { cluster in
       let client = cluster.client
       let list = try await client.list(ConfigMap.self, namespace: cluster.namespace)
@@ -195,7 +195,7 @@ import Testing
     }
   }
 
-  @Test(.faultsOnRequest) func `a watch from a forgotten version reports 410`() async throws {
+  @Test(.faultsOnRequest) func `a watch from an expired version reports 410`() async throws {
     try await withTestCluster { cluster in
       try cluster.inject(.gone, ["configmaps"])
       let events = try await cluster.client.watch(
@@ -214,7 +214,7 @@ import Testing
   }
 
   @Test(.needsClusterOfItsOwn)
-  func `a client certificate signs in as its subject`() async throws {
+  func `a client certificate authenticates as its subject`() async throws {
     try await withTestCluster { cluster in
       let text = try cluster.kubeconfig(ofUser: "jane", group: "system:masters")
       let client = APIClient(configuration: try .kubeconfig(text: text))
@@ -228,7 +228,7 @@ import Testing
   }
 
   @Test(.needsClusterOfItsOwn)
-  func `a server whose certificate is signed by somebody else is refused`() async throws {
+  func `a server certificate from an untrusted CA is rejected`() async throws {
     try await withTestCluster { cluster in
       var configuration = cluster.configuration
       let key = try PrivateKey.p256()
@@ -247,10 +247,10 @@ import Testing
   }
 
   @Test(.needsClusterOfItsOwn)
-  func `a server name replaces the host in TLS`() async throws {
+  func `a configured server name is used for TLS instead of the host`() async throws {
     try await withTestCluster { cluster in
       var configuration = cluster.configuration
-      // An address that the certificate is not valid for.
+      // Use an address that the certificate is not valid for.
       configuration.server = configuration.server.replacing("localhost", with: "127.0.0.1")
       for (name, isAccepted) in [
         (nil, false), ("kubernetes.default.svc", true), ("other.example", false),
@@ -269,7 +269,7 @@ import Testing
     }
   }
 
-  @Test func `a write guard refuses writes and lets reads pass`() async throws {
+  @Test func `a write guard blocks writes and allows reads`() async throws {
     struct NotNow: Error {}
     try await withTestCluster { cluster in
       let guarded = cluster.client.guardingWrites { throw NotNow() }
@@ -282,7 +282,7 @@ import Testing
     }
   }
 
-  @Test func `a lost update is repeated from a fresh read`() async throws {
+  @Test func `a conflicting update is retried after a fresh read`() async throws {
     try await withTestCluster { cluster in
       let client = cluster.client
       _ = try await client.create(configMap("a", cluster, data: ["n": "0"]))

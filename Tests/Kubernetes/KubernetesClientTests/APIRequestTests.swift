@@ -8,7 +8,7 @@ import Testing
   private let nodes = ResourceKind(
     version: "v1", kind: "Node", plural: "nodes", isNamespaced: false)
 
-  @Test func `a list request carries its selection`() {
+  @Test func `a list request includes its selectors`() {
     let options = ListOptions(
       labelSelector: "a=b,c in (d)", fieldSelector: "metadata.name=x", limit: 10,
       resourceVersion: "0")
@@ -19,13 +19,13 @@ import Testing
     #expect(request.summary == "GET /api/v1/namespaces/ns/pods")
   }
 
-  @Test func `a further page names no version`() {
+  @Test func `a request for a later page omits the resource version`() {
     let options = ListOptions(resourceVersion: "5", resourceVersionMatch: "Exact")
     let request = APIRequest.list(pods, namespace: nil, options: options, token: "a+b/c=")
     #expect(request.target == "/api/v1/pods?limit=500&continue=a%2Bb%2Fc%3D")
   }
 
-  @Test func `a watch asks for bookmarks, a streaming list for its match`() {
+  @Test func `a watch requests bookmarks, and a streaming list sets resourceVersionMatch`() {
     let plain = APIRequest.watch(
       pods, namespace: nil, options: WatchOptions(resourceVersion: "7", timeoutSeconds: 300))
     #expect(
@@ -38,7 +38,7 @@ import Testing
         + "&sendInitialEvents=true&resourceVersionMatch=NotOlderThan")
   }
 
-  @Test func `paths of objects are checked and encoded`() throws {
+  @Test func `object paths are validated and percent-encoded`() throws {
     #expect(
       try pods.objectPath(namespace: "ns", name: "a", subresource: "status")
         == "/api/v1/namespaces/ns/pods/a/status")
@@ -50,7 +50,7 @@ import Testing
     #expect(throws: KubernetesError.self) { try pods.collectionPath(namespace: "") }
   }
 
-  @Test func `delete options become a body`() {
+  @Test func `delete options are encoded as the request body`() {
     let options = DeleteOptions(
       propagation: .foreground, gracePeriodSeconds: 0, uid: "u", resourceVersion: "5",
       dryRun: true)
@@ -63,7 +63,7 @@ import Testing
     #expect(DeleteOptions().json == ["kind": "DeleteOptions", "apiVersion": "v1"])
   }
 
-  @Test func `the four patches have their media types`() {
+  @Test func `each patch type has the correct media type`() {
     #expect(Patch.json([]).contentType == "application/json-patch+json")
     #expect(Patch.merge([:]).contentType == "application/merge-patch+json")
     #expect(Patch.strategicMerge([:]).contentType == "application/strategic-merge-patch+json")
@@ -76,7 +76,7 @@ import Testing
     ("https://[2001:db8::1]:443/x", "https", "2001:db8::1", "443", "/x"),
     ("http://[::1]", "http", "::1", nil, ""),
   ])
-  func `server URLs fall into their parts`(
+  func `server URLs are split into their components`(
     url: String, scheme: String, host: String, port: String?, path: String
   ) {
     let address = ServerAddress(parsing: url)
@@ -88,7 +88,7 @@ import Testing
   }
 
   @Test(arguments: ["", "example", "https:/x", "https://", "https://:443"])
-  func `what is no server URL`(url: String) { #expect(ServerAddress(parsing: url) == nil) }
+  func `invalid URLs are rejected`(url: String) { #expect(ServerAddress(parsing: url) == nil) }
 }
 
 @Suite struct KubernetesErrorTests {
@@ -100,21 +100,21 @@ import Testing
     (500, nil, .serverError), (500, "Expired", .gone), (503, nil, .serverError),
     (504, nil, .serverError), (302, nil, .badRequest),
   ])
-  func `status codes have their class`(
+  func `status codes map to failure categories`(
     code: Int, reason: String?, failure: KubernetesError.Failure
   ) {
     let error = KubernetesError(APIStatus(reason: reason, code: code), request: "GET /")
     #expect(error.failure == failure)
   }
 
-  @Test func `Retry-After comes from the header, else from the status`() {
+  @Test func `Retry-After comes from the header and falls back to the status`() {
     let status = APIStatus(details: .init(retryAfterSeconds: 2), code: 429)
     #expect(KubernetesError(status, request: "").retryAfter == .seconds(2))
     #expect(
       KubernetesError(status, retryAfter: .seconds(5), request: "").retryAfter == .seconds(5))
   }
 
-  @Test func `secrets do not print`() {
+  @Test func `secrets are redacted when printed`() {
     let secret = SecretBytes("s3cret")
     var text = "\(secret) \(String(reflecting: secret)) "
     dump(

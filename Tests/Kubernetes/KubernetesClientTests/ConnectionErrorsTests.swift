@@ -4,7 +4,7 @@ import KubernetesClient
 import NIOSSL
 import Testing
 
-/// What people are told of errors of HTTP and TLS.
+/// Tests the user-facing descriptions of HTTP and TLS errors.
 @Suite struct ConnectionErrorsTests {
   struct Mishap: CustomTestStringConvertible {
     var testDescription: String
@@ -33,7 +33,7 @@ import Testing
   ]
 
   @Test(arguments: mishaps)
-  func `An error is told in words, and names no type`(mishap: Mishap) throws {
+  func `An error is described in plain text without its type name`(mishap: Mishap) throws {
     let error = #expect(throws: (any Error).self) { try mishap.cause() }
     let text = try #require(error?.plainText)
     #expect(text == mishap.text)

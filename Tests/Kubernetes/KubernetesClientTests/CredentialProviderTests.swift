@@ -25,7 +25,7 @@ import Timekeeping
   }
 
   @Test(.timeLimit(.minutes(3)), .needsClusterOfItsOwn)
-  func `new certificates apply to the next request, and open watches go on`() async throws {
+  func `new certificates apply to the next request, and open watches continue`() async throws {
     try await withTestCluster { cluster in
       let folder = try TemporaryFolder()
       defer { folder.remove() }
@@ -69,7 +69,7 @@ import Timekeeping
     #expect(try await provider.credentials().token?.text == "three")
   }
 
-  @Test func `an unreadable token file is a credentials error that may pass`() async throws {
+  @Test func `an unreadable token file is a transient credentials error`() async throws {
     let provider = CredentialProvider(
       configuration: configuration(.tokenFile("/nosuch")), time: time)
     let error = await #expect(throws: KubernetesError.self) { try await provider.credentials() }
@@ -77,7 +77,7 @@ import Timekeeping
     #expect(error?.isTransient == true)
   }
 
-  @Test func `a plug-in runs again when its credential expires`() async throws {
+  @Test func `a plugin runs again when its credential expires`() async throws {
     let runs = Mutex(0)
     let expiry = epoch.advanced(by: .seconds(100))
     let provider = CredentialProvider(
@@ -99,7 +99,7 @@ import Timekeeping
     #expect(try await provider.credentials().token?.text == "token3")
   }
 
-  @Test func `a certificate that is none is a credentials error`() async {
+  @Test func `an invalid certificate is a credentials error`() async {
     let provider = CredentialProvider(
       configuration: ClientConfiguration(
         server: "https://127.0.0.1",
@@ -119,7 +119,7 @@ import Timekeeping
     """
   }
 
-  @Test func `a program's answer becomes a credential`() async throws {
+  @Test func `the output of a plugin is parsed as a credential`() async throws {
     let folder = try TemporaryFolder()
     defer { folder.remove() }
     let script = try folder.write(
@@ -148,7 +148,7 @@ import Timekeeping
       ])
   }
 
-  @Test func `a program that fails is named with its hint, without its output`() async throws {
+  @Test func `a plugin error includes its name and hint but not its output`() async throws {
     let plugin = ExecPlugin(
       command: "sh", arguments: ["-c", "echo s3cret; echo s3cret >&2; exit 3"],
       installHint: "Run setup first.")
@@ -166,7 +166,7 @@ import Timekeeping
     #expect(missing?.failure == .credentials)
   }
 
-  @Test func `certificates and tokens are read`() throws {
+  @Test func `certificates and tokens are parsed`() throws {
     let plugin = ExecPlugin(command: "x")
     let both = try plugin.parse(
       credential(#"{"clientCertificateData": "C", "clientKeyData": "K", "token": "T"}"#))
@@ -183,7 +183,7 @@ import Timekeeping
     #"{"apiVersion": "client.authentication.k8s.io/v1", "kind": "ExecCredential", "#
       + #""status": {"clientKeyData": "s3cret"}}"#,
   ])
-  func `other answers are refused without quoting them`(output: String) {
+  func `invalid plugin output is rejected without being quoted`(output: String) {
     let error = #expect(throws: KubernetesError.self) { try ExecPlugin(command: "x").parse(output) }
     #expect(error?.failure == .credentials)
     #expect(error.map { "\($0)".contains("s3cret") } == false)

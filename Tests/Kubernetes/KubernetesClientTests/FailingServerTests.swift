@@ -6,7 +6,7 @@ import Timekeeping
 
 @testable import KubernetesClient
 
-/// What a client does when the server is busy, broken or hostile.
+/// Tests the client against an overloaded, broken or hostile server.
 @Suite(.timeLimit(.minutes(3))) struct FailingServerTests {
   private struct NothingFailed: Error {}
   private let kind = ConfigMap.resource
@@ -31,7 +31,7 @@ import Timekeeping
     throw NothingFailed()
   }
 
-  @Test(arguments: [429, 503]) func `a busy server is asked again when it says so`(
+  @Test(arguments: [429, 503]) func `a request is retried after the Retry-After delay`(
     code: Int
   ) async throws {
     let clock = ManualClock()
@@ -45,7 +45,7 @@ import Timekeeping
       let client = client(server, time: TimeSource(clock: clock))
       async let answer = client.get(kind, "a", namespace: "ns")
       for _ in 0..<2 {
-        // The request's own timeout, and the wait.
+        // The two sleepers are the request timeout and the retry delay.
         await clock.waitForSleepers(2)
         clock.advance(by: .seconds(3))
       }
@@ -55,7 +55,7 @@ import Timekeeping
     }
   }
 
-  @Test func `a wait beyond the timeout is left to the caller`() async throws {
+  @Test func `a Retry-After beyond the timeout is returned to the caller`() async throws {
     try await ScriptedServer.run { _, response in
       try await response.fail(
         429, reason: "TooManyRequests", message: "busy", headers: ["Retry-After": "31"])
@@ -68,7 +68,7 @@ import Timekeeping
     }
   }
 
-  @Test func `repetitions are bounded`() async throws {
+  @Test func `retries are bounded`() async throws {
     try await ScriptedServer.run { _, response in
       try await response.fail(503, headers: ["Retry-After": "0"])
     } _: { server in
@@ -78,7 +78,7 @@ import Timekeeping
     }
   }
 
-  @Test func `what may have happened is not repeated`() async throws {
+  @Test func `non-idempotent requests are not retried`() async throws {
     try await ScriptedServer.run { _, response in
       try await response.fail(503, headers: ["Retry-After": "0"])
     } _: { server in
@@ -97,7 +97,7 @@ import Timekeeping
     }
   }
 
-  @Test func `an error without Retry-After is the caller's`() async throws {
+  @Test func `an error without Retry-After is not retried`() async throws {
     try await ScriptedServer.run { _, response in
       try await response.fail(500, reason: "InternalError", message: "boom")
     } _: { server in
@@ -108,7 +108,7 @@ import Timekeeping
     }
   }
 
-  @Test(.timeLimit(.minutes(3))) func `a cache that fills is asked again at once`() async throws {
+  @Test(.timeLimit(.minutes(3))) func `an initializing cache is retried quickly`() async throws {
     try await ScriptedServer.run { request, response in
       guard request.number == 0 else { return try await response.send(200) }
       try await response.fail(
@@ -120,7 +120,7 @@ import Timekeeping
     }
   }
 
-  @Test func `401 renews the credentials and repeats once`() async throws {
+  @Test func `401 renews the credentials and retries once`() async throws {
     let folder = try TemporaryFolder()
     defer { folder.remove() }
     let path = try folder.write("token", "old\n")
@@ -144,7 +144,7 @@ import Timekeeping
     }
   }
 
-  @Test func `a server that does not answer costs the timeout`() async throws {
+  @Test func `a request to an unresponsive server times out`() async throws {
     let clock = ManualClock()
     try await ScriptedServer.run { _, response in
       try await response.hang()
@@ -161,7 +161,7 @@ import Timekeeping
     }
   }
 
-  @Test func `a body that comes drop by drop costs no more than the timeout`() async throws {
+  @Test func `the timeout also applies to a stalled response body`() async throws {
     let clock = ManualClock()
     try await ScriptedServer.run { _, response in
       try await response.head(200)
@@ -187,13 +187,13 @@ import Timekeeping
       #expect(error.failure == .connection)
       #expect(error.isTransient)
     }
-    // Nobody listens there.
+    // Nothing listens on this port.
     let lonely = APIClient(configuration: ClientConfiguration(server: "http://127.0.0.1:1"))
     let refused = try await failure { try await lonely.get(kind, "a", namespace: "ns") }
     #expect(refused.failure == .connection)
   }
 
-  @Test func `only a read is repeated when the server closes its connection`() async throws {
+  @Test func `only reads are retried when the server closes the connection`() async throws {
     try await ScriptedServer.run { request, response in
       if request.number == 1 { try await response.send(200) } else { try await response.cut() }
     } _: { server in
@@ -209,7 +209,7 @@ import Timekeeping
     }
   }
 
-  @Test(arguments: ["", "<html>", "{\"kind\":", "[1,2"]) func `garbage is a malformed answer`(
+  @Test(arguments: ["", "<html>", "{\"kind\":", "[1,2"]) func `a non-JSON body is malformed`(
     body: String
   ) async throws {
     try await ScriptedServer.run { _, response in
@@ -223,7 +223,7 @@ import Timekeeping
     }
   }
 
-  @Test func `an error page of a proxy is an error with its code`() async throws {
+  @Test func `an error page from a proxy becomes an error with its status code`() async throws {
     try await ScriptedServer.run { _, response in
       try await response.head(502)
       try await response.write("<html>Bad Gateway</html>")
@@ -235,7 +235,7 @@ import Timekeeping
     }
   }
 
-  @Test func `an object of another shape does not decode`() async throws {
+  @Test func `an object that does not match the schema is a malformed response`() async throws {
     try await ScriptedServer.run { _, response in
       try await response.send(200, ["metadata": ["name": ["not": "a string"]]])
     } _: { server in
@@ -246,7 +246,7 @@ import Timekeeping
     }
   }
 
-  @Test func `a list that expires between its pages is fetched whole`() async throws {
+  @Test func `a list that expires between pages is refetched without pagination`() async throws {
     try await ScriptedServer.run { request, response in
       let item = { (name: String) -> JSONValue in ["metadata": ["name": .string(name)]] }
       switch (request.query("limit"), request.query("continue")) {
@@ -266,7 +266,7 @@ import Timekeeping
     }
   }
 
-  @Test func `a cancelled request is a cancellation`() async throws {
+  @Test func `a canceled request throws CancellationError`() async throws {
     try await ScriptedServer.run { _, response in
       try await response.hang()
     } _: { server in
@@ -295,14 +295,14 @@ import Timekeeping
     return events
   }
 
-  @Test func `lines may come in any pieces`() async throws {
+  @Test func `watch events can be split across chunks at any byte`() async throws {
     let line = #"{"type":"ADDED","object":{"metadata":{"name":"ä"}}}"# + "\n"
     let text = line + line + "\n" + line
     try await ScriptedServer.run { _, response in
       try await response.head(200)
       var rest = Array(text.utf8)[...]
       while let byte = rest.popFirst() {
-        // One byte a chunk, also within a character.
+        // Send one byte per chunk, which also splits multibyte characters.
         try await response.write(bytes: [byte])
       }
       try await response.end()
@@ -317,7 +317,7 @@ import Timekeeping
     "garbage\n", "{\"type\":\"ADDED\"}\n", "{\"type\":\"PUSHED\",\"object\":{}}\n",
     "{\"type\":\"BOOKMARK\",\"object\":{}}\n", "[]\n",
   ])
-  func `a line that is no event ends the watch`(line: String) async throws {
+  func `a line that is not a valid event terminates the watch`(line: String) async throws {
     try await ScriptedServer.run { _, response in
       try await response.head(200)
       try await response.write(line)
@@ -328,7 +328,7 @@ import Timekeeping
     }
   }
 
-  @Test func `a cut in the middle of a line is a connection error`() async throws {
+  @Test func `a disconnect in the middle of a line is a connection error`() async throws {
     try await ScriptedServer.run { _, response in
       try await response.head(200)
       try await response.write("{\"type\":\"ADDED\",")
@@ -339,7 +339,7 @@ import Timekeeping
     }
   }
 
-  @Test func `a refused watch is an error with its status`() async throws {
+  @Test func `a rejected watch throws an error with its status`() async throws {
     try await ScriptedServer.run { _, response in
       try await response.fail(
         429, reason: "TooManyRequests", message: "later", headers: ["Retry-After": "2"])

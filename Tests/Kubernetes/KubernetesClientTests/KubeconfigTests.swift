@@ -35,7 +35,7 @@ import Testing
     try ClientConfiguration.kubeconfig(text: text(user: user)).credentials
   }
 
-  @Test func `the current context names cluster, user and namespace`() throws {
+  @Test func `the current context selects the cluster, user and namespace`() throws {
     let configuration = try ClientConfiguration.kubeconfig(text: text(user: "token: abc"))
     #expect(configuration.server == "https://192.0.2.1:6443")
     #expect(configuration.namespace == "team")
@@ -60,9 +60,9 @@ import Testing
           serverName: "api.example"))
   }
 
-  @Test func `every kind of credentials`() throws {
+  @Test func `every type of credentials is parsed`() throws {
     #expect(try credentials("tokenFile: /run/token") == .tokenFile("/run/token"))
-    // A token file wins over a token, data over files, a plug-in over everything.
+    // A token file takes precedence over a token, inline data over files, and a plugin over everything else.
     #expect(try credentials("token: abc\ntokenFile: /run/token") == .tokenFile("/run/token"))
     #expect(
       try credentials("client-certificate-data: Yw==\nclient-key-data: aw==")
@@ -87,7 +87,7 @@ import Testing
     #expect(try credentials(exec) == .exec(plugin))
   }
 
-  @Test func `paths start at the folder of their file`() throws {
+  @Test func `relative paths are resolved against the directory of the kubeconfig`() throws {
     let folder = try TemporaryFolder()
     defer { folder.remove() }
     let user = "client-certificate: pki/c.pem\nclient-key: /abs/k.pem"
@@ -112,7 +112,7 @@ import Testing
         == .exec(plugin))
   }
 
-  @Test func `of several files what comes first wins`() throws {
+  @Test func `the first definition wins when several files are merged`() throws {
     let folder = try TemporaryFolder()
     defer { folder.remove() }
     let first = try folder.write(
@@ -132,7 +132,7 @@ import Testing
     #expect(named.namespace == "default")
   }
 
-  @Test func `what is missing is named`() {
+  @Test func `errors identify the missing entry or file`() {
     #expect(throws: ConfigurationError.missingContext(name: "nosuch")) {
       try ClientConfiguration.kubeconfig(text: text(), context: "nosuch")
     }
@@ -167,7 +167,7 @@ import Testing
       "exec: {apiVersion: client.authentication.k8s.io/v1, command: x, interactiveMode: Always}"
     ),
   ])
-  func `what this client does not do is refused with a way out`(
+  func `unsupported settings are rejected with a suggested fix`(
     cluster: String, user: String
   ) throws {
     do {
@@ -185,7 +185,7 @@ import Testing
     "current-context: a\nclusters: [{name: c, cluster: {certificate-authority-data: s3cret*}}]\n"
       + "contexts: [{name: a, context: {cluster: c}}]",
   ])
-  func `malformed files are refused without quoting them`(text: String) {
+  func `malformed files are rejected without being quoted`(text: String) {
     do {
       _ = try ClientConfiguration.kubeconfig(text: text)
       Issue.record("accepted")
@@ -194,7 +194,7 @@ import Testing
     }
   }
 
-  @Test func `a certificate without its key is refused`() {
+  @Test func `a certificate without its key is rejected`() {
     #expect(throws: ConfigurationError.self) { try credentials("client-certificate-data: Yw==") }
   }
 }
@@ -204,7 +204,7 @@ import Testing
     "KUBERNETES_SERVICE_HOST": "10.96.0.1", "KUBERNETES_SERVICE_PORT": "443",
   ]
 
-  @Test func `a Pod finds everything in its volume`() throws {
+  @Test func `a Pod is configured from its environment and service account volume`() throws {
     let folder = try TemporaryFolder()
     defer { folder.remove() }
     let token = try folder.write("token", "abc")
@@ -223,7 +223,7 @@ import Testing
     #expect(six.server == "https://[fd00::1]:443")
   }
 
-  @Test func `outside of a Pod it says what is missing`() {
+  @Test func `outside a Pod, the error identifies what is missing`() {
     #expect(throws: ConfigurationError.notInCluster(missing: "KUBERNETES_SERVICE_HOST")) {
       try ClientConfiguration.inCluster(environment: [:], root: "/nosuch")
     }
@@ -232,7 +232,7 @@ import Testing
     }
   }
 
-  @Test func `automatic takes what it is told, KUBECONFIG, the Pod, then the home folder`() throws {
+  @Test func `automatic prefers an explicit path to KUBECONFIG and needs some source`() throws {
     let folder = try TemporaryFolder()
     defer { folder.remove() }
     func config(_ server: String) -> String {

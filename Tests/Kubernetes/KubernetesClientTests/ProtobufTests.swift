@@ -3,7 +3,7 @@ import KubernetesClient
 import KubernetesTesting
 import Testing
 
-/// Protobuf of a real server reads as the same values as its JSON.
+/// Verifies that a real server's Protobuf and JSON responses decode to the same values.
 @Suite(.timeLimit(.minutes(3))) struct ProtobufTests {
   private static let metadata = """
     {"generateName": "web-", "labels": {"a": "b", "empty": ""}, "annotations": {"note": "ä\\n\\"x\\""},
@@ -11,7 +11,7 @@ import Testing
      "name": "o", "uid": "1", "controller": false, "blockOwnerDeletion": true}]}
     """
 
-  /// The first one has every field; the second one as few as possible.
+  /// The first sample sets every field, and the second sets as few as possible.
   private static let services = [
     """
     {"metadata": \(metadata), "spec": {"type": "LoadBalancer", "selector": {"app": "web", "tier": "1"},
@@ -49,7 +49,7 @@ import Testing
     try await compare(EndpointSlice.self, Self.slices)
   }
 
-  /// - Parameter unset: the properties that the server never sets in this kind.
+  /// - Parameter unset: The properties that the server never sets for this kind.
   private func compare<R: KubernetesResource>(
     _ type: R.Type, _ samples: [String], except unset: Set<String> = []
   ) async throws {
@@ -70,7 +70,7 @@ import Testing
         }
         let json = try await client.get(R.resource, name, namespace: namespace).decode(R.self)
         #expect(try await client.get(R.self, name, namespace: namespace) == json)
-        // The sample counts as well, as an older server drops newer fields.
+        // Include the sample itself, because an older server drops newer fields.
         Self.noteProperties(of: [json, try sample.decode(R.self)], in: &properties)
       }
       #expect(Set(properties.filter { !$1 }.keys.map(Self.lastName)).isSubset(of: unset))
@@ -96,7 +96,7 @@ import Testing
     String(path.split(separator: ".").last ?? "")
   }
 
-  /// Notes for each stored property, by its path, whether any value has set it.
+  /// Records, for the path of each stored property, whether any value has set it.
   private static func noteProperties(
     of value: Any, at path: String = "", in found: inout [String: Bool]
   ) {
@@ -119,7 +119,7 @@ import Testing
     return Service(metadata: ObjectMeta(name: name, namespace: cluster.namespace), spec: spec)
   }
 
-  @Test func `a refusal has the same status in both encodings`() async throws {
+  @Test func `a rejected request has the same status in both encodings`() async throws {
     try await withTestCluster { cluster in
       let client = cluster.client
       _ = try await client.create(Self.service("taken", cluster))
@@ -162,7 +162,7 @@ import Testing
 
   @Test func `a watch delivers its error`() async throws {
     try await withTestCluster { cluster in
-      // The server gives up on a version that it never reaches.
+      // The server times out waiting for a version that it never reaches.
       let options = WatchOptions(
         resourceVersion: "\(Int64.max)", sendsInitialEvents: true, representation: .protobuf)
       do {
@@ -176,7 +176,7 @@ import Testing
     }
   }
 
-  @Test func `a server may answer in JSON all the same`() async throws {
+  @Test func `a JSON response to a Protobuf request is accepted`() async throws {
     try await ScriptedServer.run { _, response in
       try await response.send(200, ["metadata": ["name": "a"]])
     } _: { server in

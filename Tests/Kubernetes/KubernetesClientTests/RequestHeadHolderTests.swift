@@ -7,7 +7,7 @@ import Testing
 
 @Suite struct RequestHeadHolderTests {
   @Test(arguments: [HTTPClientRequestPart.body(.byteBuffer(ByteBuffer(string: "{}"))), .end(nil)])
-  func `a head leaves with the part that follows it`(next: HTTPClientRequestPart) throws {
+  func `a request head is flushed together with the next part`(next: HTTPClientRequestPart) throws {
     let channel = EmbeddedChannel(handler: HTTPRequestEncoder())
     try RequestHeadHolder.add(to: channel)
     let head = HTTPRequestHead(version: .http1_1, method: .PUT, uri: "/api")

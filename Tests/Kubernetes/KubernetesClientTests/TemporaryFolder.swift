@@ -1,6 +1,6 @@
 import FoundationEssentials
 
-/// A folder for the files of one test.
+/// A temporary directory for the files of one test.
 struct TemporaryFolder {
   let path: String
 
@@ -12,7 +12,7 @@ struct TemporaryFolder {
     try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
   }
 
-  /// Returns the path of the file.
+  /// Writes a file and returns its path.
   @discardableResult
   func write(_ name: String, _ text: String) throws -> String {
     try Data(text.utf8).write(to: URL(filePath: "\(path)/\(name)"))

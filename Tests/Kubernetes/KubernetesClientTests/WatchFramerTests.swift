@@ -10,7 +10,7 @@ import Testing
     return lines
   }
 
-  /// Feeds the bytes in pieces of every size.
+  /// Feeds the bytes to the framer in chunks of every size and checks the resulting events.
   private func expect(_ events: [String], from bytes: [UInt8], _ empty: WatchFramer) throws {
     for size in 1...bytes.count {
       var (framer, seen) = (empty, [String]())
@@ -22,12 +22,12 @@ import Testing
     }
   }
 
-  @Test func `lines come out whole, whatever the pieces`() throws {
+  @Test func `lines are reassembled for every chunk size`() throws {
     let bytes = Array("one\n\ntwo\nthree\n".utf8)
     try expect(["one", "two", "three"], from: bytes, WatchFramer(.lines, limit: 100))
   }
 
-  @Test func `an unfinished line waits`() throws {
+  @Test func `an incomplete line is buffered`() throws {
     var framer = WatchFramer(.lines, limit: 100)
     framer.append(ByteBuffer(string: "on"))
     #expect(try framer.next() == nil)
@@ -37,25 +37,25 @@ import Testing
     #expect(try lines(&framer) == ["two"])
   }
 
-  @Test func `a line of the limit passes, a longer one does not`() throws {
+  @Test func `a line at the size limit is accepted, and a longer one is rejected`() throws {
     var framer = WatchFramer(.lines, limit: 3)
     framer.append(ByteBuffer(string: "abc\n"))
     #expect(try lines(&framer) == ["abc"])
     framer.append(ByteBuffer(string: "abcd\n"))
     #expect(throws: WatchFramer.EventTooLong(limit: 3)) { try framer.next() }
-    // It is noticed before its end has arrived.
+    // An oversized line is detected before its end arrives.
     var endless = WatchFramer(.lines, limit: 3)
     endless.append(ByteBuffer(string: "abcd"))
     #expect(throws: WatchFramer.EventTooLong(limit: 3)) { try endless.next() }
   }
 
-  @Test func `events behind their length come out whole, whatever the pieces`() throws {
+  @Test func `length-prefixed events are reassembled for every chunk size`() throws {
     let events = ["o\ne", "", String(repeating: "x", count: 300)]
     let bytes = events.flatMap { [0, 0, UInt8($0.count / 256), UInt8($0.count % 256)] + $0.utf8 }
     try expect(events, from: bytes, WatchFramer(.lengthPrefixed, limit: 300))
   }
 
-  @Test func `a length above the limit is refused before its event arrives`() {
+  @Test func `a length above the limit is rejected before its event arrives`() {
     var framer = WatchFramer(.lengthPrefixed, limit: 3)
     framer.append(ByteBuffer(bytes: [0, 0, 0, 4]))
     #expect(throws: WatchFramer.EventTooLong(limit: 3)) { try framer.next() }
