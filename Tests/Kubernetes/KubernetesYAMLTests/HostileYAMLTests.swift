@@ -2,9 +2,9 @@ import KubernetesAPI
 import KubernetesYAML
 import Testing
 
-/// Small texts that would take all stack or memory if they were followed.
+/// Tests small inputs that would exhaust the stack or memory without limits.
 @Suite(.timeLimit(.minutes(3))) struct HostileYAMLTests {
-  /// Each level is a list that names the one before `width` times.
+  /// Builds a "billion laughs" document in which each level is a list of `width` aliases of the previous level.
   private static func laughs(levels: Int, width: Int) -> String {
     var text = "a0: &a0 x\n"
     for level in 1...levels {
@@ -15,14 +15,14 @@ import Testing
   }
 
   @Test(arguments: [(12, 10), (100, 2), (2, 1000)])
-  func `Aliases that multiply are refused`(levels: Int, width: Int) {
+  func `Aliases that expand excessively are rejected`(levels: Int, width: Int) {
     let error = #expect(throws: YAMLReadingError.self) {
       try JSONValue(yaml: Self.laughs(levels: levels, width: width))
     }
     #expect(error?.message.contains("aliases") == true)
   }
 
-  @Test func `Aliases that do not are read`() throws {
+  @Test func `Moderate use of aliases is accepted`() throws {
     let text = Self.laughs(levels: 2, width: 2)
     #expect(try JSONValue(yaml: text)["a2"] == [["x", "x"], ["x", "x"]])
     let prose = "text: |\n" + String(repeating: "  *very* &much\n", count: 4)
@@ -30,7 +30,7 @@ import Testing
   }
 
   @Test(arguments: ["[", "{a: ", "- ", "? ", "a:\n  "])
-  func `Deep nesting is refused`(_ opening: String) {
+  func `Deep nesting is rejected`(_ opening: String) {
     #expect(throws: YAMLReadingError.self) {
       try JSONValue(yaml: String(repeating: opening, count: 100_000))
     }

@@ -3,7 +3,7 @@ import KubernetesYAML
 import Testing
 
 @Suite struct YAMLTests {
-  @Test func `A manifest reads as Kubernetes reads it`() throws {
+  @Test func `A manifest is parsed the way Kubernetes parses it`() throws {
     let text = """
       apiVersion: v1
       data:
@@ -31,14 +31,14 @@ import Testing
   }
 
   @Test(arguments: ["1234:1", "65000:65535", "1:30:00", "-1:2", "1:2.5"])
-  func `Numbers to the base of 60 are text`(scalar: String) throws {
+  func `Base-60 numbers are parsed as strings`(scalar: String) throws {
     #expect(
       try JSONValue(yaml: "a: \(scalar)\nb: [\(scalar)]") == [
         "a": .string(scalar), "b": [.string(scalar)],
       ])
   }
 
-  @Test func `Documents are separated and empty ones left out`() throws {
+  @Test func `Documents are split, and empty ones are skipped`() throws {
     #expect(
       try JSONValue.documents(yaml: "---\na: 1\n---\n---\n# nothing\n---\nb: 2\n") == [
         ["a": 1], ["b": 2],
@@ -56,7 +56,7 @@ import Testing
   ]
 
   @Test(arguments: mistakes)
-  func `A mistake is told with its line`(text: String, part: String) {
+  func `An error identifies its line or cause`(text: String, part: String) {
     let error = #expect(throws: YAMLReadingError.self) { try JSONValue(yaml: text) }
     #expect(error?.description.contains(part) == true, "\(error?.description ?? "")")
   }
@@ -72,14 +72,14 @@ import Testing
   ]
 
   @Test(arguments: values)
-  func `What is written reads the same`(value: JSONValue) throws {
+  func `Values survive a round trip through YAML`(value: JSONValue) throws {
     let text = try value.yamlText()
     #expect(try JSONValue.documents(yaml: text).first ?? .null == value, "\(text)")
     let nested: JSONValue = ["member": value, "list": [value]]
     #expect(try JSONValue(yaml: nested.yamlText()) == nested)
   }
 
-  @Test func `Order and block style are kept`() throws {
+  @Test func `Output preserves member order and uses block style`() throws {
     let value: JSONValue = [
       "kind": "ConfigMap", "apiVersion": "v1", "data": ["config": "a: 1\nb: 2\n"],
     ]
