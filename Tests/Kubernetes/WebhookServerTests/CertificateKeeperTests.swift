@@ -10,11 +10,11 @@ import Timekeeping
 
 @testable import WebhookServer
 
-/// Webhook servers as API servers use them: their certificates, and calls that must never fail.
+/// Tests certificate management against a real API server, whose webhook calls must never fail.
 @Suite(.timeLimit(.minutes(3))) struct CertificateKeeperTests {
   static let pods = ResourceKind(version: "v1", kind: "ConfigMap", plural: "configmaps")
 
-  /// A webhook server beside a cluster, registered for the ConfigMaps of the test's namespace.
+  /// A test cluster with a webhook that is registered for the ConfigMaps in the test's namespace.
   struct Fixture: Sendable {
     var cluster: TestCluster
     var registration: InjectionTarget
@@ -30,7 +30,7 @@ import Timekeeping
         client: cluster.client, time: time, logger: quiet, readiness: readiness)
     }
 
-    /// Registers the server at `port`; ConfigMaps named `bad…` are refused by it.
+    /// Registers the server at `port`, which denies ConfigMaps whose names start with `bad`.
     func register(port: Int) async throws {
       let body: JSONValue = [
         "apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingWebhookConfiguration",
@@ -60,7 +60,7 @@ import Timekeeping
         ConfigMap(metadata: ObjectMeta(name: name, namespace: cluster.namespace)))
     }
 
-    /// The authorities that the registration names.
+    /// Returns the CA bundle in the registration.
     func bundle() async throws -> String {
       let object = try await cluster.client.get(registration.resource, registration.name)
       return Self.bundle(of: object) ?? ""
@@ -90,7 +90,7 @@ import Timekeeping
     }
   }
 
-  /// Runs keepers, and endpoints that serve their certificates, while `body` runs. It gets the ports.
+  /// Runs the keepers, and an endpoint for each, while `body` runs. `body` receives the endpoints' ports.
   func running(
     _ keepers: [CertificateKeeper], _ body: ([Int]) async throws -> Void
   ) async throws {
@@ -119,7 +119,7 @@ import Timekeeping
     }
   }
 
-  /// Opens when a keeper is ready.
+  /// A gate that opens when a keeper reports that it is ready.
   final class ReadyGate: Sendable {
     let gate = Gate()
     let failures = Mutex<[String]>([])
@@ -128,7 +128,7 @@ import Timekeeping
     }
   }
 
-  @Test func `Calls are answered once the authority is injected; nothing else is touched`()
+  @Test func `Webhook calls succeed once the CA is injected, and other fields are unchanged`()
     async throws
   {
     try await withFixture { fixture in
@@ -163,9 +163,9 @@ import Timekeeping
     }
   }
 
-  @Test func `Not ready before every registration that exists knows the authority`() async throws {
+  @Test func `The keeper is not ready until every existing registration has the CA`() async throws {
     try await withFixture { fixture in
-      // Nobody listens there; the registration is what counts.
+      // Nothing listens on this port. Only the registration matters here.
       try await fixture.register(port: 1)
       let ready = ReadyGate()
       try await running([fixture.keeper { ready.note($0) }]) { _ in
@@ -178,7 +178,7 @@ import Timekeeping
     }
   }
 
-  @Test func `An account that may not read the Secret serves no webhooks, and is ready`()
+  @Test func `Webhooks are disabled if the service account cannot read the Secret`()
     async throws
   {
     try await withTestCluster { cluster in
@@ -211,7 +211,7 @@ import Timekeeping
     }
   }
 
-  @Test func `Without a server the failure policy decides`() async throws {
+  @Test func `The failure policy applies when the server is down`() async throws {
     try await withFixture { fixture in
       let ready = ReadyGate()
       let keeper = fixture.keeper { ready.note($0) }
@@ -235,7 +235,7 @@ import Timekeeping
     }
   }
 
-  @Test func `A bundle that somebody edits or removes is put back`() async throws {
+  @Test func `An edited or removed CA bundle is restored`() async throws {
     try await withFixture { fixture in
       let ready = ReadyGate()
       try await running([fixture.keeper { ready.note($0) }]) { ports in
@@ -267,7 +267,7 @@ import Timekeeping
     }
   }
 
-  @Test func `The conversion webhook of a CRD learns the authority`() async throws {
+  @Test func `The CA is injected into the conversion webhook of a CRD`() async throws {
     try await withFixture { fixture in
       let plural = fixture.cluster.uniqueName("things")
       let name = "\(plural).example.com"
@@ -312,7 +312,7 @@ import Timekeeping
     }
   }
 
-  @Test func `Several replicas share one Secret and settle on it`() async throws {
+  @Test func `Multiple replicas converge on one shared Secret`() async throws {
     try await withFixture { fixture in
       let gates = (0..<3).map { _ in ReadyGate() }
       let keepers = gates.map { gate in fixture.keeper { gate.note($0) } }
@@ -338,7 +338,7 @@ import Timekeeping
     }
   }
 
-  /// Creates ConfigMaps one after the other until `body` is done, and fails when one is refused.
+  /// Creates ConfigMaps continuously until `body` returns, and throws if any is rejected. Returns the number created.
   func underLoad(_ fixture: Fixture, _ body: @Sendable () async throws -> Void) async throws -> Int
   {
     let done = Gate()
@@ -367,7 +367,7 @@ import Timekeeping
     }
   }
 
-  @Test func `A deleted or damaged Secret is made anew, and no call fails meanwhile`() async throws
+  @Test func `A deleted or corrupted Secret is regenerated without failing any call`() async throws
   {
     try await withFixture { fixture in
       let ready = ReadyGate()
@@ -405,9 +405,9 @@ import Timekeeping
     }
   }
 
-  @Test func `An authority near its end is replaced, and no call fails meanwhile`() async throws {
+  @Test func `An expiring CA is rotated without failing any call`() async throws {
     try await withFixture { fixture in
-      // The first certificates are made in the past, so that they are due as soon as the clock is right.
+      // Issue the first certificates in the past, so that they are due for renewal as soon as the clock is corrected.
       let ahead = Mutex(Duration.seconds(-3580 * 86_400))
       let time = TimeSource(
         clock: ContinuousClock(),
@@ -431,7 +431,7 @@ import Timekeeping
         ) { Fixture.bundle(of: $0) != nil }
         let calls = try await underLoad(fixture) {
           ahead.withLock { $0 = .zero }
-          // Any event makes the keeper look; by itself it would within twelve hours.
+          // Any event triggers a reconcile. Without one, the keeper would check within twelve hours.
           _ = try await fixture.cluster.client.patch(
             Secret.self, fixture.secret.name, namespace: fixture.secret.namespace,
             .merge(["metadata": ["labels": ["look": "now"]]]))

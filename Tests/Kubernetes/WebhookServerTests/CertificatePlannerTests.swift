@@ -33,7 +33,7 @@ struct CertificatePlannerTests {
     return kept == certificates && (next == nil || nextLook == next)
   }
 
-  @Test func `Without a Secret an authority and a certificate are made, and kept`() throws {
+  @Test func `Without a Secret, a CA and a certificate are generated and then kept`() throws {
     let made = try written(nil, at: start)
     let leaf = try #require(made.chain.first)
     let authority = try #require(made.authorities.first)
@@ -47,11 +47,11 @@ struct CertificatePlannerTests {
     #expect(try isKept(made, until: start.advanced(by: .seconds(12 * 3600)), at: start))
   }
 
-  @Test func `An empty Secret, as it is shipped, is filled`() throws {
+  @Test func `The empty Secret from the manifests is populated`() throws {
     #expect(try isKept(try written([:], at: start), at: start))
   }
 
-  @Test func `The server's certificate is replaced 90 days before its end, by the same authority`()
+  @Test func `The server certificate is renewed by the same CA 90 days before it expires`()
     throws
   {
     let first = try written(nil, at: start)
@@ -62,11 +62,11 @@ struct CertificatePlannerTests {
     #expect(second.chain.first?.validity.upperBound == days(275 + 365).seconds)
   }
 
-  @Test func `An authority near its end gets a successor beside it, and goes a day later`() throws {
+  @Test func `An expiring CA is trusted alongside its successor and removed a day later`() throws {
     var policy = CertificatePolicy()
     policy.serverLifetime = policy.authorityLifetime
     let first = try written(nil, at: start)
-    // Kept fresh until the authority itself is due.
+    // Renew the server certificate so that it is not due before the CA.
     let last = try written(first.secretData, at: days(3500))
     let late = days(3570)
     let second = try written(last.secretData, served: last, at: late)
@@ -81,13 +81,13 @@ struct CertificatePlannerTests {
     #expect(third.key == second.key)
   }
 
-  @Test func `No certificate outlives its authority`() throws {
+  @Test func `No certificate outlives its CA`() throws {
     let first = try written(nil, at: start)
     let late = try written(first.secretData, at: days(3500))
     #expect(late.chain.first?.validity.upperBound == first.authorities.first?.validity.upperBound)
   }
 
-  @Test func `When the Secret is gone, what is served stays trusted`() throws {
+  @Test func `The CA of the served certificate stays trusted after the Secret is deleted`() throws {
     let first = try written(nil, at: start)
     let second = try written(nil, served: first, at: days(1))
     #expect(second.authorities.first != first.authorities.first)
@@ -95,7 +95,7 @@ struct CertificatePlannerTests {
     #expect(try written(nil, at: days(1)).authorities.count == 1)
   }
 
-  @Test func `Of earlier authorities only the last three are trusted`() throws {
+  @Test func `Only the last three previous CAs stay trusted`() throws {
     var served: WebhookCertificates?
     for hour in 0..<6 {
       served = try written(
@@ -111,14 +111,14 @@ struct CertificatePlannerTests {
   ]
 
   @Test(arguments: keys, garbage)
-  func `Whatever somebody does to one key, usable certificates come of it`(
+  func `Corrupting any one entry of the Secret still results in usable certificates`(
     _ key: String, _ value: String?
   ) throws {
     let first = try written(nil, at: start)
     var data = first.secretData
     data[key] = value
     if key == "ca.key" {
-      // Nothing needs it before the next renewal.
+      // The CA key is not needed until the next renewal.
       guard case .keep = try planner.plan(for: data, served: nil, now: start) else {
         Issue.record("not kept")
         return
@@ -131,7 +131,7 @@ struct CertificatePlannerTests {
     #expect(try isKept(mended, at: start))
     let keepsAuthority = key.hasPrefix("tls")
     #expect((mended.authorities.first == first.authorities.first) == keepsAuthority)
-    // What is served is trusted until it is replaced.
+    // The served certificate stays trusted until it is replaced.
     #expect(mended.authorities.contains(try #require(first.authorities.first)))
   }
 
@@ -142,7 +142,7 @@ struct CertificatePlannerTests {
     #expect(try isKept(try written(data, at: start), at: start))
   }
 
-  @Test func `A certificate of another authority is not served`() throws {
+  @Test func `A certificate from another CA is not served`() throws {
     let (first, second) = (try written(nil, at: start), try written(nil, at: start))
     var data = first.secretData
     data["tls.crt"] = second.secretData["tls.crt"]
@@ -161,7 +161,7 @@ struct CertificatePlannerTests {
     #expect(mended.chain.first?.dnsNames == [Self.name])
   }
 
-  /// Without subjectKeyIdentifier; valid from 2026-12-24 for ten years. On P-256, and with Ed25519.
+  /// One P-256 CA and one Ed25519 CA, both without a subjectKeyIdentifier and valid for ten years from 2026-12-24.
   static let foreignAuthorities = [
     """
     -----BEGIN PRIVATE KEY-----
@@ -195,7 +195,7 @@ struct CertificatePlannerTests {
   ]
 
   @Test(arguments: foreignAuthorities)
-  func `An authority that somebody else made is used, or followed by a new one`(
+  func `An external CA is either used or succeeded by a new CA`(
     pem: String
   ) throws {
     let parts = pem.split(separator: "-----BEGIN CERTIFICATE", maxSplits: 1)
@@ -209,7 +209,7 @@ struct CertificatePlannerTests {
     #expect(try isKept(made, at: days(400)))
   }
 
-  @Test func `A Secret full of authorities is not believed`() throws {
+  @Test func `A bundle with too many CAs is discarded`() throws {
     let first = try written(nil, at: start)
     var many = first
     many.authorities = Array(repeating: try #require(first.authorities.first), count: 100)

@@ -5,7 +5,7 @@ import Testing
 struct InjectionPaceTests {
   let start = ContinuousClock.now
 
-  @Test func `A few repairs come at once, a fight gets slower and slower`() {
+  @Test func `The first few repairs are immediate, and later ones back off`() {
     var pace = InjectionPace()
     var now = start
     for _ in 0..<5 {

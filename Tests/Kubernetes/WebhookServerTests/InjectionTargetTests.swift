@@ -3,7 +3,7 @@ import Testing
 
 @testable import WebhookServer
 
-/// What a webhook server writes into a CRD that it converts.
+/// Tests what a webhook server writes to a CRD whose conversion webhook it serves.
 @Suite struct InjectionTargetTests {
   private static let service = NamespacedName(namespace: "net", name: "acme-webhooks")
 
@@ -15,7 +15,7 @@ import Testing
       ] as JSONValue).decode(InjectedObject.self)
   }
 
-  @Test func `A conversion that was left behind by a move finds its server again`() throws {
+  @Test func `A conversion webhook that refers to an old Service is updated`() throws {
     let moved = try Self.definition([
       "service": ["name": "webhooks", "namespace": "metallb-system", "path": "/convert"]
     ])
@@ -23,12 +23,12 @@ import Testing
     let client = changed[path: ["spec", "conversion", "webhook", "clientConfig"]]
     #expect(
       client?["service"] == ["name": "acme-webhooks", "namespace": "net", "path": "/convert"])
-    // Nothing is left to do, so nothing is written again.
+    // The object is now up to date, so it is not written again.
     #expect(
       try changed.decode(InjectedObject.self).injecting("authority", service: Self.service) == nil)
   }
 
-  @Test func `A conversion by URL stays as it is`() throws {
+  @Test func `A conversion webhook with a URL keeps its URL`() throws {
     let url: JSONValue = ["url": "https://localhost:1/convert"]
     let changed = try #require(
       try Self.definition(url).injecting("authority", service: Self.service))

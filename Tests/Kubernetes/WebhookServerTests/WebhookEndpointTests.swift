@@ -48,7 +48,7 @@ import Timekeeping
     ]
   }
 
-  @Test func `Reviews are judged`() async throws {
+  @Test func `Admission reviews are allowed or denied by the handler`() async throws {
     try await withServer { server in
       let good = try await server.post("/judge?timeout=10s", json: Self.review("good"))
       #expect(good.status == 200)
@@ -61,7 +61,7 @@ import Timekeeping
     }
   }
 
-  @Test func `HTTP/2 is spoken only where it is asked for`() async throws {
+  @Test func `HTTP/2 is used only when it is enabled`() async throws {
     for usesHTTP2 in [false, true] {
       try await withWebhooks(
         Self.handlers, served: served, trusting: certificates.trustBundle, usesHTTP2: usesHTTP2
@@ -73,7 +73,7 @@ import Timekeeping
     }
   }
 
-  @Test func `Objects are converted, all or none`() async throws {
+  @Test func `Conversion succeeds for all objects or for none`() async throws {
     func review(_ kinds: [JSONValue]) -> JSONValue {
       [
         "apiVersion": "apiextensions.k8s.io/v1", "kind": "ConversionReview",
@@ -99,7 +99,7 @@ import Timekeeping
     }
   }
 
-  @Test func `What is no review is answered with an HTTP error`() async throws {
+  @Test func `A request that is not a review gets an HTTP error`() async throws {
     try await withServer { server in
       let garbage = Array("\u{0}\u{1} no".utf8)
       let answers = [
@@ -122,7 +122,7 @@ import Timekeeping
     }
   }
 
-  @Test func `Bodies are bounded, announced or not`() async throws {
+  @Test func `Body size is limited with or without Content-Length`() async throws {
     try await withServer { server in
       let large = try await server.post("/judge", json: Self.review("good", padding: 7 << 20))
       #expect(large.status == 200)
@@ -140,7 +140,7 @@ import Timekeeping
     }
   }
 
-  @Test func `What bodies took of the budget comes back`() async throws {
+  @Test func `A released body returns its bytes to the budget`() async throws {
     let budget = BodyBudget(bytes: 100)
     do {
       let share = BodyBudget.Share(budget)
@@ -151,7 +151,7 @@ import Timekeeping
     #expect(budget.available == 100)
   }
 
-  @Test func `A new certificate is presented to new connections, old ones stay`() async throws {
+  @Test func `New connections get a new certificate, and existing ones stay open`() async throws {
     let second = try newCertificates()
     let bundle = certificates.trustBundle
     try await withWebhooks(
@@ -159,7 +159,7 @@ import Timekeeping
     ) { server in
       #expect(try await server.post("/judge", json: Self.review("good")).status == 200)
       try served.replace(second)
-      // The connection that exists is used again: its certificate was the first one.
+      // This reuses the existing connection, which was established with the first certificate.
       #expect(try await server.post("/judge", json: Self.review("good")).status == 200)
       var configuration = HTTPClient.Configuration(
         tlsConfiguration: try .trusting(second.trustBundle))
@@ -172,7 +172,7 @@ import Timekeeping
     }
   }
 
-  @Test func `A shutdown answers what was begun`() async throws {
+  @Test func `Shutdown completes in-flight requests`() async throws {
     let (begun, release) = (Gate(), Gate())
     let handlers: [String: WebhookHandler] = [
       "/judge": .admission { _ in
@@ -192,7 +192,7 @@ import Timekeeping
     }
   }
 
-  @Test func `A shutdown goes on serving for a while`() async throws {
+  @Test func `The server keeps serving during the linger period of a shutdown`() async throws {
     struct Stop: Error {}
     let bundle = certificates.trustBundle
     await #expect(throws: Stop.self) {
@@ -202,7 +202,7 @@ import Timekeeping
         await server.group.triggerGracefulShutdown()
         let answer = try await server.post("/judge", json: Self.review("good"))
         #expect(answer.status == 200)
-        // Cancels what would go on for an hour.
+        // Throw to cancel the server, which would otherwise linger for an hour.
         throw Stop()
       }
     }

@@ -12,7 +12,7 @@ import ServiceLifecycle
 
 let quiet = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
-/// A webhook server on loopback as an API server sees it.
+/// A client that calls a webhook server on loopback as an API server would.
 struct ServedWebhooks: Sendable {
   let client: HTTPClient
   let port: Int
@@ -60,7 +60,7 @@ extension TLSConfiguration {
   }
 }
 
-/// Runs an endpoint while `body` talks to it.
+/// Runs an endpoint while `body` sends requests to it.
 func withWebhooks(
   _ handlers: [String: WebhookHandler], served: ServedCertificate, trusting bundle: String,
   usesHTTP2: Bool = false, linger: Duration = .zero, _ body: (ServedWebhooks) async throws -> Void
