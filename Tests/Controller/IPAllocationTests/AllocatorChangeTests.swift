@@ -3,7 +3,7 @@ import NetworkAddresses
 import Testing
 
 @Suite struct PoolChangeTests {
-  @Test func `Ends claims that no pool covers, and only those`() throws {
+  @Test func `Drops only the claims that no pool covers`() throws {
     var allocator = Allocator(pool("a", "10.0.0.0/30"), pool("b", "10.0.1.0/30", "2001:db8::/126"))
     try allocator.assign(request("kept"), to: addresses("10.0.0.0"))
     try allocator.assign(request("gone"), to: addresses("10.0.0.3"))
@@ -35,27 +35,27 @@ import Testing
     #expect(try allocator.give(request("new", pool: "c")) == ["10.0.1.0"])
   }
 
-  @Test func `Turning avoidBuggyIPs on ends what it avoids`() throws {
+  @Test func `Enabling avoidBuggyIPs drops claims on excluded addresses`() throws {
     var allocator = Allocator(pool("a", "10.0.0.0/24"))
     try allocator.assign(request("s"), to: addresses("10.0.0.255"))
     let lost = allocator.setPools([pool("a", "10.0.0.0/24", avoidBuggyIPs: true)])
     #expect(lost.map(\.cause) == [.avoidedAddress(addresses("10.0.0.255")[0], pool: "a")])
   }
 
-  @Test func `Turning autoAssign off, or pinning elsewhere, keeps claims`() throws {
+  @Test func `Disabling autoAssign or pinning a pool to other namespaces keeps claims`() throws {
     var allocator = Allocator(pool("a", "10.0.0.0/24"))
     try allocator.assign(request("s"), to: addresses("10.0.0.1"))
     #expect(allocator.setPools([pool("a", "10.0.0.0/24", autoAssign: false)]).isEmpty)
     try allocator.assign(request("s"), to: addresses("10.0.0.1"))
     let pinned = ServiceAllocation(namespaces: ["team"])
     #expect(allocator.setPools([pool("a", "10.0.0.0/24", allocation: pinned)]).isEmpty)
-    // The Service finds out when it is looked at next.
+    // The mismatch is detected the next time that the Service is reconciled.
     #expect(throws: AllocationError.namespaceNotServed(pool: "a", namespace: "ns")) {
       try allocator.assign(request("s"), to: addresses("10.0.0.1"))
     }
   }
 
-  @Test func `An address has one owner even where blocks overlap`() throws {
+  @Test func `An address belongs to one pool even if blocks overlap`() throws {
     var allocator = Allocator(pool("a", "10.0.0.0/30", "10.0.0.0/31"), pool("b", "10.0.0.0/30"))
     let given = try (1...4).map { try allocator.give(request("s\($0)"))[0] }
     #expect(given == ["10.0.0.0", "10.0.0.1", "10.0.0.2", "10.0.0.3"])
@@ -64,7 +64,7 @@ import Testing
 }
 
 @Suite struct AssignmentTests {
-  @Test func `Adopts what Services have and keeps its order`() throws {
+  @Test func `Adopts existing addresses and preserves their order`() throws {
     var allocator = Allocator(pool("a", "10.0.0.0/30", "2001:db8::/126"))
     let existing = addresses("2001:db8::1", "10.0.0.1")
     let assignment = try allocator.assign(request("s", .requireDual(first: .ipv4)), to: existing)
@@ -74,7 +74,7 @@ import Testing
   }
 
   @Test(arguments: [[], ["10.0.0.1", "10.0.0.2"], ["10.0.0.1", "2001:db8::1", "10.0.0.2"]])
-  func `Refuses addresses that no Service can have together`(texts: [String]) {
+  func `Rejects invalid combinations of addresses`(texts: [String]) {
     var allocator = Allocator(pool("a", "10.0.0.0/30", "2001:db8::/126"))
     let existing = texts.compactMap { IPAddress($0) }
     #expect(throws: AllocationError.familyMismatch(addresses: existing, wanted: [.ipv4])) {
@@ -82,7 +82,7 @@ import Testing
     }
   }
 
-  @Test func `A failed change leaves the earlier claim`() throws {
+  @Test func `A failed change keeps the previous claim`() throws {
     var allocator = Allocator(pool("a", "10.0.0.0/31"))
     try allocator.assign(request("a"), to: addresses("10.0.0.0"))
     try allocator.assign(request("b"), to: addresses("10.0.0.1"))
@@ -96,14 +96,14 @@ import Testing
     #expect(allocator.counters(ofPool: "a")?.ipv4.available == 0)
   }
 
-  @Test func `Allocating again may give the same address`() throws {
+  @Test func `Reallocating can return the same address`() throws {
     var allocator = Allocator(pool("a", "10.0.0.0/32"))
     #expect(try allocator.give(request("s")) == ["10.0.0.0"])
     #expect(try allocator.give(request("s")) == ["10.0.0.0"])
     #expect(allocator.counters(ofPool: "a")?.ipv4.assigned == 1)
   }
 
-  @Test func `Adds the second family behind the first, from the same pool`() throws {
+  @Test func `Appends the second family from the same pool`() throws {
     var allocator = Allocator(pool("a", "10.0.0.0/30"), pool("b", "10.0.1.0/30", "2001:db8::/128"))
     let dual = request("s", .preferDual(first: .ipv6))
     #expect(throws: AllocationError.nothingToExtend) { try allocator.extend(dual) }
@@ -122,7 +122,7 @@ import Testing
     }
   }
 
-  @Test func `Availability grows with every release and every given-up port`() throws {
+  @Test func `Availability increases whenever an address or port is released`() throws {
     var allocator = Allocator(pool("a", "10.0.0.0/31"))
     let grows = { (change: (inout Allocator) throws -> Void) in
       let before = allocator.availability
@@ -168,7 +168,7 @@ import Testing
   }
 
   @Test(arguments: Capacity.rows)
-  func `Counts what may be given out, and saturates`(row: Capacity) throws {
+  func `Counts allocatable addresses and saturates on overflow`(row: Capacity) throws {
     var allocator = Allocator()
     let blocks = row.entries.flatMap { AddressRange($0)?.blocks ?? [] }
     _ = allocator.setPools([Pool(name: "a", blocks: blocks, avoidBuggyIPs: row.avoid)])
@@ -181,7 +181,7 @@ import Testing
     #expect(allocator.counters(ofPool: "b") == nil)
   }
 
-  @Test func `Finds addresses in the middle of a full IPv6 block`() throws {
+  @Test func `Allocates from a block that spans the whole IPv6 address space`() throws {
     var allocator = Allocator(pool("a", "::/0"))
     let given = try (1...3).map { try allocator.give(request("s\($0)", .single(.ipv6)))[0] }
     #expect(given == ["::", "::1", "::2"])

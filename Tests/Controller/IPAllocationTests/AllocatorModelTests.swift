@@ -3,7 +3,7 @@ import NetworkAddresses
 import SeededRandomness
 import Testing
 
-/// Random operations on the allocator and on the reference, which must agree after each.
+/// Applies random operations to the allocator and a reference implementation, which must agree after each operation.
 @Suite struct AllocatorModelTests {
   @Test(arguments: ModelSeeds.batches)
   func `Agrees with the reference`(batch: Int) throws {
@@ -23,7 +23,7 @@ private struct World {
   var generator: SeededGenerator
   var allocator = Allocator()
   var reference = ReferenceAllocator()
-  /// Refused requests, with the availability at which they were refused.
+  /// The failed requests, with the value of `availability` when they failed.
   var refused: [ServiceKey: (request: ServiceRequest, availability: UInt64)] = [:]
 
   init(seed: UInt64) {
@@ -49,7 +49,7 @@ private struct World {
       allocator.release(request.service)
       reference.release(request.service)
     case 5...7:
-      // A restart or an edit: the Service states what it has, perhaps with other ports or labels.
+      // Simulate a restart or an edit: the Service reclaims its addresses, possibly with different ports or labels.
       var addresses = reference.claims[request.service]?.addresses ?? []
       if addresses.isEmpty || chance(0.3) { addresses = randomAddresses() }
       let expected = reference.assign(request, to: addresses)
@@ -78,8 +78,8 @@ private struct World {
     try checkInvariants()
   }
 
-  /// The addresses that the verdicts on single pools lead to: pinned pools come before others, then two families before
-  /// one, then the order of the verdicts counts.
+  /// Returns the best offer among the per-pool verdicts. Pinned pools rank first, then two families before one, then
+  /// the order of the verdicts.
   private func bestOffer(for request: ServiceRequest) -> [IPAddress]? {
     let wishes = [request.families.families] + request.families.families.map { [$0] }
     typealias Offer = (group: Int, rank: Int, addresses: [IPAddress])
@@ -116,7 +116,7 @@ private struct World {
       }
       try #require(allocator.counters(ofPool: pool.name) == expected)
     }
-    // Who was refused stays refused until something became available.
+    // A failed request keeps failing until `availability` changes.
     for (service, refusal) in refused where refusal.availability == allocator.availability {
       guard reference.claims[service] == nil else { continue }
       #expect(throws: AllocationError.self) { try allocator.check(refusal.request) }
@@ -160,7 +160,8 @@ private struct World {
     }
   }
 
-  /// Slices 10.0.0.248-10.0.1.32 and 2001:db8::-2001:db8::28 into disjoint ranges and deals them to pools.
+  /// Splits 10.0.0.248-10.0.1.32 and 2001:db8::-2001:db8::28 into disjoint ranges and distributes them among random
+  /// pools.
   mutating func randomPools() -> [Pool] {
     var pools: [Pool] = []
     for index in 0..<number(0...6) {

@@ -2,7 +2,7 @@ import IPAllocation
 import NetworkAddresses
 import Testing
 
-/// A pool from pool notation.
+/// Creates a pool from CIDR or range strings.
 func pool(
   _ name: String, _ addresses: String..., autoAssign: Bool = true, avoidBuggyIPs: Bool = false,
   allocation: ServiceAllocation? = nil
@@ -12,7 +12,7 @@ func pool(
     autoAssign: autoAssign, avoidBuggyIPs: avoidBuggyIPs, serviceAllocation: allocation)
 }
 
-/// A request of `ns/name`.
+/// Creates a request for the Service `namespace/name`.
 func request(
   _ name: String, in namespace: String = "ns", labels: [String: String] = [:],
   _ families: FamilyDemand = .single(.ipv4), ports: [UInt16] = [80], sharing: String = "",
@@ -40,7 +40,7 @@ extension Allocator {
 }
 
 @Suite struct AutomaticChoiceTests {
-  @Test func `Gives the lowest address of the blocks in the order written`() throws {
+  @Test func `Allocates the lowest address, trying blocks in configuration order`() throws {
     var allocator = Allocator(pool("a", "10.0.1.0/31", "10.0.0.4-10.0.0.6"))
     let given = try (1...5).map { try allocator.give(request("s\($0)")) }
     #expect(given == [["10.0.1.0"], ["10.0.1.1"], ["10.0.0.4"], ["10.0.0.5"], ["10.0.0.6"]])
@@ -49,7 +49,7 @@ extension Allocator {
     #expect(try allocator.give(request("s6")) == ["10.0.1.1"])
   }
 
-  @Test func `Skips .0 and .255 where told to`() throws {
+  @Test func `Skips .0 and .255 when avoidBuggyIPs is set`() throws {
     var allocator = Allocator(pool("a", "10.0.0.254-10.0.1.1", avoidBuggyIPs: true))
     #expect(try allocator.give(request("s1")) == ["10.0.0.254"])
     #expect(try allocator.give(request("s2")) == ["10.0.1.1"])
@@ -76,7 +76,7 @@ extension Allocator {
     #expect(order == ["d-first", "b-late", "c-late", "b-zero", "a-general"])
   }
 
-  @Test func `Pins pools to namespaces and labels, both at once`() throws {
+  @Test func `Pins pools to namespaces, labels or both`() throws {
     let gold = ServiceSelector([.isIn(key: "tier", values: ["gold"])])
     let allocator = Allocator(
       pool("namespace", "10.0.0.1", allocation: ServiceAllocation(namespaces: ["team"])),
@@ -106,7 +106,7 @@ extension Allocator {
     #expect(try allocator.give(request("s2", addresses: ["10.0.0.3"])) == ["10.0.0.3"])
   }
 
-  @Test func `Takes both families from one pool and writes them as asked`() throws {
+  @Test func `Allocates both families from one pool in the requested order`() throws {
     var allocator = Allocator(
       pool("a4", "10.0.0.0/30"), pool("b6", "2001:db8::/126"),
       pool("c46", "10.0.1.0/30", "2001:db8::1:0/126"))
@@ -137,7 +137,7 @@ extension Allocator {
     #expect(try allocator.allocate(request("s2", .requireDual(first: .ipv4))).pool == "general")
   }
 
-  @Test func `Says which family no pool offers`() {
+  @Test func `Reports which family no pool offers`() {
     var allocator = Allocator(pool("a", "10.0.0.0/30"))
     #expect(throws: AllocationError.familiesNotOffered([.ipv6])) {
       try allocator.allocate(request("s", .single(.ipv6)))
@@ -151,7 +151,7 @@ extension Allocator {
 }
 
 @Suite struct RequestTests {
-  @Test func `Gives requested addresses and names what is wrong with them`() throws {
+  @Test func `Allocates requested addresses and reports why invalid ones are rejected`() throws {
     var allocator = Allocator(
       pool("a", "10.0.0.0/30", "2001:db8::/126"), pool("b", "10.0.1.0/30", "2001:db8::1:0/126"))
     #expect(
@@ -182,7 +182,7 @@ extension Allocator {
     #expect(try allocator.give(request("s2", addresses: ["10.0.1.1"], pool: "b")) == ["10.0.1.1"])
   }
 
-  @Test func `Never leaves a requested pool`() throws {
+  @Test func `Never falls back from a requested pool to another pool`() throws {
     var allocator = Allocator(pool("a", "10.0.0.0/31"), pool("b", "10.0.1.0/30", "2001:db8::/126"))
     #expect(throws: AllocationError.unknownPool("z")) {
       try allocator.give(request("s", pool: "z"))
@@ -200,7 +200,7 @@ extension Allocator {
     }
   }
 
-  @Test func `Holds requests to the pool's namespaces and labels`() {
+  @Test func `Enforces the namespace and label restrictions of a pool for explicit requests`() {
     let selector = ServiceSelector([.exists(key: "public")])
     var allocator = Allocator(
       pool("a", "10.0.0.0/30", allocation: ServiceAllocation(namespaces: ["team"])),
@@ -248,7 +248,7 @@ extension Allocator {
   }
 
   @Test(arguments: Clash.rows)
-  mutating func `Names the holder and the clash`(row: Clash) throws {
+  mutating func `Reports the holder and the sharing conflict`(row: Clash) throws {
     try allocator.assign(row.holder, to: [address])
     var asking = row.asking
     asking.requestedAddresses = [address]
@@ -267,7 +267,7 @@ extension Allocator {
   }
 
   @Test(arguments: Clash.rows)
-  mutating func `Of a pool with one address the clash is named without a request for it`(
+  mutating func `A single-address pool reports the sharing conflict without an address request`(
     row: Clash
   ) throws {
     for name in ["a", nil] {
@@ -285,7 +285,7 @@ extension Allocator {
     }
   }
 
-  @Test mutating func `In a full pool the clash with the own sharing key is named`() throws {
+  @Test mutating func `A full pool reports a conflict within the same sharing key`() throws {
     try allocator.assign(request("a", sharing: "k"), to: [address])
     for name in ["b", "c", "d", "e"] { _ = try allocator.give(request(name)) }
     #expect(
@@ -297,28 +297,28 @@ extension Allocator {
     }
   }
 
-  @Test func `Says it in words`() {
+  @Test func `The error message includes the address, the holder and the conflict`() {
     let error = AllocationError.held(
       address, by: ServiceKey(namespace: "ns", name: "a"), .keyDiffers)
     for name in ["10.0.0.5", "ns/a", "sharing key"] { #expect("\(error)".contains(name)) }
     #expect(error.row.word == .addressHeld)
   }
 
-  @Test mutating func `TCP and UDP ports do not clash`() throws {
+  @Test mutating func `TCP and UDP ports do not conflict`() throws {
     try allocator.assign(request("tcp", ports: [53], sharing: "k"), to: [address])
     var udp = request("udp", sharing: "k")
     udp.ports = [ServicePort(.udp, 53)]
     #expect(try allocator.assign(udp, to: [address]).addresses == [address])
   }
 
-  @Test mutating func `Sharing does not attract, but a lower shareable address wins`() throws {
+  @Test mutating func `A shareable address is chosen only if no free address is lower`() throws {
     try allocator.assign(request("a", sharing: "k"), to: addresses("10.0.0.7"))
     // The lowest address is free.
     #expect(try allocator.give(request("b", ports: [81], sharing: "k")) == ["10.0.0.5"])
     try allocator.assign(request("c"), to: addresses("10.0.0.6"))
-    // Now .5 may be shared, and is lower than any free address.
+    // Now .5 is shareable and lower than any free address.
     #expect(try allocator.give(request("d", ports: [82], sharing: "k")) == ["10.0.0.5"])
-    // Port 81 is taken there; .7 comes before the free .8.
+    // Port 81 is in use on .5, and the shareable .7 is lower than the free .8.
     #expect(try allocator.give(request("e", ports: [81], sharing: "k")) == ["10.0.0.7"])
     #expect(try allocator.give(request("f", ports: [81], sharing: "k")) == ["10.0.0.8"])
   }
@@ -331,14 +331,14 @@ extension Allocator {
     try allocator.assign(request("c", ports: [81], sharing: "l"), to: [address])
   }
 
-  @Test mutating func `Who changes so that it no longer fits is the one refused`() throws {
+  @Test mutating func `The Service whose change causes a sharing conflict is rejected`() throws {
     try allocator.assign(request("a", sharing: "k"), to: [address])
     try allocator.assign(request("b", ports: [81], sharing: "k"), to: [address])
     let other = request("a").service
     #expect(throws: AllocationError.held(address, by: other, .requesterDoesNotShare)) {
       try allocator.assign(request("b", ports: [81]), to: [address])
     }
-    // Until it is released it keeps what it has, and the other is untouched.
+    // The Service keeps its claim until it is released, and the other Service is unaffected.
     #expect(allocator.services(on: address) == [other, request("b").service])
     allocator.release(request("b").service)
     #expect(try allocator.give(request("b", ports: [81])) == ["10.0.0.6"])

@@ -5,7 +5,7 @@ import Testing
 
 @Suite struct FreeIndexTests {
   @Test(arguments: [0, 1, 2, 62, 63, 64, 65, 127, 4_095, 4_096, 5_000] as [UInt128])
-  func `Hands out every position once, lowest first, and takes all back`(last: UInt128) {
+  func `Returns every position once, lowest first, and frees them all again`(last: UInt128) {
     var index = FreeIndex(last: last)
     for expected in 0...last {
       #expect(index.first == expected)
@@ -24,7 +24,7 @@ import Testing
       (63, 0, Array(1...63)), (63, 64, Array(64...127)), (127, 128, Array(128...254)),
       (255, 0, Array(1...254)), (511, 0, Array(1...254) + Array(257...510)),
     ] as [(UInt128, UInt8, [Int])])
-  func `Avoids the ends of each octet`(last: UInt128, octet: UInt8, expected: [Int]) {
+  func `Skips addresses that end in .0 or .255`(last: UInt128, octet: UInt8, expected: [Int]) {
     var index = FreeIndex(last: last, avoidingFromOctet: octet)
     var found: [Int] = []
     while let position = index.first {
@@ -34,7 +34,7 @@ import Testing
     #expect(found == expected)
   }
 
-  @Test func `Avoids octet ends deep in a large block`() {
+  @Test func `Skips .0 and .255 throughout a large block`() {
     var index = FreeIndex(last: (1 << 24) - 1, avoidingFromOctet: 0)
     for octet in 1...254 as ClosedRange<UInt128> {
       #expect(index.first == octet)

@@ -2,7 +2,7 @@ import IPAllocation
 import NetworkAddresses
 import Testing
 
-/// One set of pools, and what they have for a Service of `ns`.
+/// A set of pools and their expected verdicts for a Service in the namespace `ns`.
 struct VerdictCase: CustomTestStringConvertible {
   var testDescription: String
   var pools: [Pool]
@@ -51,13 +51,13 @@ struct VerdictCase: CustomTestStringConvertible {
   ]
 
   @Test(arguments: cases)
-  func `Says what each pool has`(situation: VerdictCase) {
+  func `Reports a verdict for each pool`(situation: VerdictCase) {
     var allocator = Allocator()
     _ = allocator.setPools(situation.pools)
     #expect(allocator.verdicts(for: request("new", situation.families)) == situation.expected)
   }
 
-  @Test func `Says why nothing is left`() throws {
+  @Test func `Reports why a pool has no address left`() throws {
     var allocator = Allocator(
       pool("full", "10.0.0.1-10.0.0.2"), pool("sole", "10.0.1.1"),
       pool("avoided", "10.0.2.0-10.0.2.1", avoidBuggyIPs: true),
@@ -75,7 +75,7 @@ struct VerdictCase: CustomTestStringConvertible {
       ])
   }
 
-  @Test func `Of a Service that asks for a pool only that one counts`() {
+  @Test func `Evaluates only the requested pool if the Service requests one`() {
     let allocator = Allocator(pool("a", "10.0.0.1"), pool("b", "10.0.0.2", autoAssign: false))
     #expect(
       allocator.verdicts(for: request("new", pool: "b")) == [

@@ -3,7 +3,7 @@ import NetworkAddresses
 import Testing
 
 @Suite struct QuarantineTests {
-  @Test func `A quarantined address is taken from its holders and given to nobody`() throws {
+  @Test func `A quarantined address is released from its holders and not allocated`() throws {
     var allocator = Allocator(pool("a", "10.0.0.0/30"))
     let first = try allocator.give(request("s"))
     #expect(first == ["10.0.0.0"])
@@ -18,7 +18,7 @@ import Testing
     }
     #expect(try allocator.give(request("s")) == ["10.0.0.1"])
     #expect(try allocator.give(request("t")) == ["10.0.0.2"])
-    // New pools change nothing about it.
+    // The quarantine persists across pool changes.
     _ = allocator.setPools([pool("b", "10.0.0.0/30")])
     #expect(try allocator.give(request("u")) == ["10.0.0.3"])
     let availability = allocator.availability
@@ -27,7 +27,7 @@ import Testing
     #expect(try allocator.give(request("v")) == ["10.0.0.0"])
   }
 
-  @Test func `The end of a quarantine gives nothing free that was not taken for it`() throws {
+  @Test func `Ending a quarantine does not free an excluded or unpooled address`() throws {
     var allocator = Allocator(pool("a", "10.0.0.254-10.0.0.255", avoidBuggyIPs: true))
     let avoided = addresses("10.0.0.255")[0]
     _ = allocator.quarantine(avoided)
@@ -40,14 +40,14 @@ import Testing
     #expect(throws: AllocationError.self) { try allocator.give(request("t")) }
   }
 
-  @Test func `Reserved addresses go to those who ask for them, and stay where they are`() throws {
+  @Test func `Reserved addresses are allocated only on request, and holders keep them`() throws {
     var allocator = Allocator(pool("a", "10.0.0.0/30"))
     #expect(try allocator.give(request("s")) == ["10.0.0.0"])
     allocator.reserve(Set(addresses("10.0.0.0", "10.0.0.1", "192.0.2.1")))
     #expect(allocator.assignment(of: request("s").service)?.addresses == addresses("10.0.0.0"))
     #expect(try allocator.give(request("t")) == ["10.0.0.2"])
     #expect(try allocator.give(request("u", addresses: ["10.0.0.1"])) == ["10.0.0.1"])
-    // Given back, they are kept from everybody else again, whatever the pools.
+    // Once released, they are again withheld from automatic allocation, even after a pool change.
     allocator.release(request("s").service)
     allocator.release(request("u").service)
     _ = allocator.setPools([pool("b", "10.0.0.0/30")])
@@ -59,7 +59,7 @@ import Testing
     #expect(try allocator.give(request("w")) == ["10.0.0.0"])
   }
 
-  @Test func `An address that is reserved and in quarantine is free when it is neither`() throws {
+  @Test func `An address is free only when it is neither reserved nor quarantined`() throws {
     var allocator = Allocator(pool("a", "10.0.0.1"))
     let address = addresses("10.0.0.1")[0]
     allocator.reserve([address])

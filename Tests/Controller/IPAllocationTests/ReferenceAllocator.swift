@@ -1,7 +1,7 @@
 import IPAllocation
 import NetworkAddresses
 
-/// The rules of allocation written down as plainly as possible: every question is a scan over everything.
+/// A naive implementation of the allocation rules, in which every query is a full scan.
 struct ReferenceAllocator {
   struct Claim: Equatable {
     var addresses: [IPAddress]
@@ -13,7 +13,7 @@ struct ReferenceAllocator {
   private var owners: [IPAddress: Pool] = [:]
   private(set) var claims: [ServiceKey: Claim] = [:]
 
-  /// What the pool may give out, in order of preference.
+  /// Returns the pool's allocatable addresses in order of preference.
   func addresses(of pool: Pool, _ family: AddressFamily) -> [IPAddress] {
     usable[pool.name, default: []].filter { $0.family == family }
   }
