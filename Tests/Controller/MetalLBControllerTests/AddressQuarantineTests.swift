@@ -10,7 +10,7 @@ import Testing
 
 @Suite(.timeLimit(.minutes(2)))
 struct AddressQuarantineTests {
-  /// What a speaker writes.
+  /// Reports an address conflict as a speaker would.
   private func report(
     _ address: String, of service: String, announced: Bool, _ harness: ControllerHarness
   ) async throws {
@@ -27,7 +27,7 @@ struct AddressQuarantineTests {
     _ = try await harness.client.updateStatus(object)
   }
 
-  @Test func `A Service whose address another host has gets the next one`() async throws {
+  @Test func `A Service whose address another host uses gets the next address`() async throws {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.1-203.0.113.3"])
       try await harness.running {
@@ -35,10 +35,10 @@ struct AddressQuarantineTests {
         try await harness.service("first", has: ["203.0.113.1"])
         try await report("203.0.113.1", of: "first", announced: false, harness)
         try await harness.service("first", has: ["203.0.113.2"])
-        // Nobody else gets it either.
+        // No other Service gets the quarantined address either.
         try await harness.createService("second")
         try await harness.service("second", has: ["203.0.113.3"])
-        // Only this process knows it: the commands read it there.
+        // The quarantine is held in this process's memory, so it is published in the status for CLI commands to read.
         try await harness.cluster.eventually(ConfigurationState.resource, "controller") { state in
           let quarantined = state?[path: ["status", "extensions", "quarantined"]]?[0]
           return quarantined?["address"] == "203.0.113.1"
@@ -54,7 +54,7 @@ struct AddressQuarantineTests {
   }
 
   @Test
-  func `An address that is announced all the same stays, and so does that of another Service`()
+  func `Conflict reports do not move an announced address or the address of another Service`()
     async throws
   {
     try await withHarness { harness in
@@ -65,7 +65,7 @@ struct AddressQuarantineTests {
         try await harness.createService("second")
         try await harness.service("second", has: ["203.0.113.2"])
         try await report("203.0.113.1", of: "first", announced: true, harness)
-        // It does not hold this one.
+        // The second Service does not hold this address.
         try await report("203.0.113.1", of: "second", announced: false, harness)
         try await report("203.0.113.2", of: "second", announced: false, harness)
         try await harness.service("second", has: ["203.0.113.3"])
@@ -74,8 +74,8 @@ struct AddressQuarantineTests {
     }
   }
 
-  /// The token of one speaker would otherwise be enough to move every Service.
-  @Test func `An address that a speaker announced stays, whatever another one reports`()
+  /// Otherwise, one speaker's token would be enough to move every Service.
+  @Test func `An announced address is kept regardless of later conflict reports`()
     async throws
   {
     try await withHarness { harness in
@@ -92,7 +92,7 @@ struct AddressQuarantineTests {
         try await harness.service("second", has: ["203.0.113.3"])
         try await harness.service("first", has: ["203.0.113.1"])
       }
-      // Nor is anything taken back that another process gave out.
+      // Addresses that an earlier controller process assigned are not replaced either.
       try await harness.running {
         try await report("203.0.113.3", of: "second", announced: false, harness)
         try await harness.createService("third")
@@ -104,7 +104,7 @@ struct AddressQuarantineTests {
     }
   }
 
-  @Test func `A Service for which there is no other address keeps the one that it has`()
+  @Test func `A Service keeps a conflicting address if no other address is available`()
     async throws
   {
     try await withHarness { harness in

@@ -14,7 +14,7 @@ import Timekeeping
 
 @testable import MetalLBController
 
-/// What the controller says about its configuration, and when.
+/// Tests which configuration problems the controller reports, and when.
 @Suite struct ConfigurationReconcilerTests {
   /// Counts the errors that are logged.
   private final class ErrorCount: Sendable {
@@ -67,14 +67,14 @@ import Timekeeping
       "config": "address-pools: [{name: a, protocol: layer2, addresses: [192.0.2.0/28]}]"
     ])
 
-  @Test func `A ConfigMap that goes with its installation, or comes back, is no error`() {
+  @Test func `A ConfigMap that is missing only briefly is not reported as an error`() {
     legacy.set(Self.rendered)
     let reconciler = makeReconciler()
     #expect(reconciler.reconcile() == .done)
     legacy.set(nil)
     #expect(reconciler.reconcile() == .requeue(after: .seconds(10)))
     #expect(errors.value == 0)
-    // Nothing depends on its being told: the pool stays.
+    // The pool is kept even though nothing has been reported yet.
     #expect(reconciler.current?.configuration.pools.map(\.name) == ["a"])
     legacy.set(Self.rendered)
     clock.advance(by: .seconds(1))
@@ -84,7 +84,7 @@ import Timekeeping
     #expect(errors.value == 0)
   }
 
-  @Test func `A ConfigMap that stays away is an error, once`() {
+  @Test func `A ConfigMap that stays missing is reported as an error once`() {
     legacy.set(Self.rendered)
     let reconciler = makeReconciler()
     _ = reconciler.reconcile()
@@ -98,7 +98,7 @@ import Timekeeping
     #expect(errors.value == 1)
   }
 
-  @Test func `What is wrong to stay is told at once`() {
+  @Test func `A permanent error is reported immediately`() {
     var map = Self.rendered
     map.data = ["config": "address-pools: [{name: a, protocol: layer2, addresses: [x]}]"]
     legacy.set(map)

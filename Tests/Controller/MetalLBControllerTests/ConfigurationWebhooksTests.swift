@@ -13,9 +13,9 @@ import WebhookTesting
 
 @testable import MetalLBController
 
-/// Objects that users try to store, as the API server answers them (spec/controller 4.9).
+/// Tests admission and conversion of configuration resources through a real API server.
 @Suite(.timeLimit(.minutes(3))) struct ConfigurationWebhooksTests {
-  /// A cluster with the kinds, whose admission and conversion ask the controller's webhooks.
+  /// Runs `body` in a cluster that has the CRDs installed and calls the controller's admission and conversion webhooks.
   func withWebhooks(
     namespaces: [String] = [], bgpType: String = "", converts: Bool = false,
     _ body: (ControllerHarness) async throws -> Void
@@ -124,7 +124,7 @@ import WebhookTesting
       ], "spec.keepaliveTime"),
   ]
 
-  @Test func `Every kind's bad objects are refused with upstream's words`() async throws {
+  @Test func `Invalid objects of every kind are rejected with upstream's messages`() async throws {
     try await withWebhooks { harness in
       try await Self.create(.ipAddressPool, "first", ["addresses": ["192.0.2.0/24"]], in: harness)
       try await Self.create(
@@ -142,7 +142,7 @@ import WebhookTesting
           error?.message.contains(bad.fragment) == true,
           "\(bad.testDescription): \(error?.message ?? "")")
       }
-      // What the schema of our CRDs refuses already, the webhook says as well.
+      // The webhook also rejects objects that our CRD schema would already reject.
       let handlers = ConfigurationWebhooks(client: harness.client, options: harness.options())
         .handlers
       guard case .admission(let judge) = handlers[ValidatingWebhookName.bgpAdvertisement.path]
@@ -172,7 +172,7 @@ import WebhookTesting
     (.bgpPeer, ["myASN": 64512, "peerASN": 64513, "peerAddress": "10.0.0.1"]),
   ]
 
-  @Test func `Every kind is taken in our namespace and refused in others`() async throws {
+  @Test func `Every kind is accepted only in the MetalLB namespace`() async throws {
     try await withHarness { harness in
       let elsewhere = harness.cluster.uniqueName("elsewhere")
       _ = try await harness.client.create(Namespace(metadata: ObjectMeta(name: elsewhere)))
@@ -193,18 +193,18 @@ import WebhookTesting
     }
   }
 
-  @Test func `An update is judged beside everything else`() async throws {
+  @Test func `An update is validated against the rest of the configuration`() async throws {
     try await withWebhooks { harness in
       try await Self.create(.ipAddressPool, "a", ["addresses": ["192.0.2.0/24"]], in: harness)
       try await Self.create(.ipAddressPool, "b", ["addresses": ["198.51.100.0/24"]], in: harness)
       try await Self.create(
         .bgpAdvertisement, "all-of-a", ["ipAddressPools": ["a"], "aggregationLength": 24],
         in: harness)
-      // The older pool may not take from the younger one either.
+      // An older pool may not overlap a newer one either.
       let overlap = try await Self.update(
         .ipAddressPool, "a", ["addresses": ["192.0.2.0/24", "198.51.100.7/32"]], in: harness)
       #expect(overlap?.message.contains("overlaps with already defined CIDR") == true)
-      // Nor may a pool break an advertisement that was fine.
+      // A pool update may not invalidate a valid advertisement.
       let shrunk = try await Self.update(
         .ipAddressPool, "a", ["addresses": ["192.0.2.0/28"]], in: harness)
       #expect(shrunk?.message.contains("invalid aggregation length 24: prefix 28") == true)
@@ -216,7 +216,7 @@ import WebhookTesting
     }
   }
 
-  @Test func `AddressPools and a user's ConfigMap count, the rendered ConfigMap does not`()
+  @Test func `Validation includes AddressPools and a user's ConfigMap, but not the rendered one`()
     async throws
   {
     try await withWebhooks { harness in
@@ -248,7 +248,7 @@ import WebhookTesting
     }
   }
 
-  @Test func `A BFD profile that a peer uses stays`() async throws {
+  @Test func `A BFD profile that a peer uses cannot be deleted`() async throws {
     try await withWebhooks { harness in
       let namespace = harness.cluster.namespace
       try await Self.create(.bfdProfile, "fast", ["receiveInterval": 50], in: harness)
@@ -266,7 +266,7 @@ import WebhookTesting
     }
   }
 
-  @Test func `What may still come is a warning on a change, and nothing on creation`() async throws
+  @Test func `A dangling reference causes a warning on an update but not on creation`() async throws
   {
     try await withHarness { harness in
       let handlers = ConfigurationWebhooks(client: harness.client, options: harness.options())
@@ -298,7 +298,7 @@ import WebhookTesting
     }
   }
 
-  @Test func `Who takes addresses from Services is told whose`() async throws {
+  @Test func `An update warns about the Services that would lose their addresses`() async throws {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.0/28"])
       _ = try await harness.client.create(
@@ -334,7 +334,7 @@ import WebhookTesting
     }
   }
 
-  /// What the advice of a kind says to a change.
+  /// Returns the response of a kind's advisory webhook to an update, or to a deletion if `new` is `nil`.
   private static func advice(
     _ kind: ValidatingWebhookName, _ name: String, to new: JSONValue?, in harness: ControllerHarness
   ) async throws -> AdmissionResponse {
@@ -343,14 +343,14 @@ import WebhookTesting
       .handlers
     guard case .admission(let judge)? = handlers[kind.path] else { return .denied("no handler") }
     let old = try await harness.client.get(kind.resource, name, namespace: namespace)
-    // The API server asks about each of several deletions without the name.
+    // For a collection delete, the API server sends each request without a name.
     return await judge(
       AdmissionRequest(
         uid: "u", operation: new == nil ? .delete : .update, apiVersion: "metallb.io/v1beta1",
         kind: kind.resource.kind, name: "", namespace: namespace, object: new, oldObject: old))
   }
 
-  @Test func `Who deletes what Services need is told whose`() async throws {
+  @Test func `A deletion warns about the Services that it would disrupt`() async throws {
     try await withHarness { harness in
       let namespace = harness.cluster.namespace
       try await harness.createPool("gold", ["203.0.113.0/28"])
@@ -385,7 +385,7 @@ import WebhookTesting
     }
   }
 
-  @Test func `Advice comes with the deletion, and without its server the deletion goes on`()
+  @Test func `Advisory webhooks allow deletions and fail open`()
     async throws
   {
     try await withWebhooks { harness in
@@ -398,13 +398,13 @@ import WebhookTesting
     }
     for webhook in WebhookServerNames.controller.webhooks {
       #expect(webhook.isAdvice == (webhook.failurePolicy == "Ignore"))
-      // Namespaces with such objects can be deleted when nobody serves any more.
+      // Namespaces that contain these objects can be deleted after the webhook server is gone.
       #expect(
         !webhook.operations.contains("DELETE") || webhook.isAdvice || webhook == .bfdProfile)
     }
   }
 
-  @Test func `Where no backend is named, that of the running speakers counts`() async throws {
+  @Test func `The backend of the running speakers is used if none is configured`() async throws {
     try await withHarness { harness in
       let namespace = harness.cluster.namespace
       _ = try await harness.client.create(
@@ -438,7 +438,7 @@ import WebhookTesting
     }
   }
 
-  @Test func `What FRR cannot do is refused where the MetalLB object or the process names FRR`()
+  @Test func `Settings that FRR does not support are rejected when the backend is FRR`()
     async throws
   {
     try await withWebhooks { harness in
@@ -462,7 +462,7 @@ import WebhookTesting
   }
 
   @Test(.needsClusterOfItsOwn)
-  func `Peers are converted between their versions and lose nothing`() async throws {
+  func `Peers are converted between API versions without data loss`() async throws {
     try await withWebhooks(converts: true) { harness in
       let namespace = harness.cluster.namespace
       var old = ValidatingWebhookName.bgpPeer.resource
@@ -479,7 +479,7 @@ import WebhookTesting
       _ = try await harness.client.patch(
         BGPPeer.resource, "tor", namespace: namespace,
         .merge(["spec": ["vrf": "red", "connectTime": "5s"]]))
-      // A client of the old version reads, changes what it knows and writes back.
+      // A client of the old API version reads the peer, changes a field and writes it back.
       var seen = try await harness.client.get(old, "tor", namespace: namespace)
       #expect(seen["apiVersion"] == "metallb.io/v1beta1")
       #expect(seen[path: ["spec", "vrf"]] == nil)
@@ -489,7 +489,7 @@ import WebhookTesting
       #expect(after[path: ["spec", "vrf"]] == "red")
       #expect(after[path: ["spec", "connectTime"]] == "5s")
       #expect(after[path: ["spec", "myASN"]] == 64999)
-      // The old version is judged too, as the new one.
+      // The old API version is validated by the same rules as the new one.
       let refusal = await #expect(throws: KubernetesError.self) {
         try await harness.client.create(
           [
@@ -502,7 +502,7 @@ import WebhookTesting
     }
   }
 
-  @Test func `A process for webhooks alone is ready at once and hands nothing out`() async throws {
+  @Test func `A webhook-only process is ready immediately and assigns no addresses`() async throws {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.1"])
       let reports = Mutex<[String?]>([])
@@ -516,7 +516,7 @@ import WebhookTesting
       let lease = try await harness.client.find(
         Lease.self, "metallb-controller", namespace: harness.cluster.namespace)
       #expect(lease == nil)
-      // The leader's to write: whoever hands out addresses.
+      // Only the leader, which assigns addresses, writes the ConfigurationState.
       let states = try await harness.client.list(
         ConfigurationState.self, namespace: harness.cluster.namespace)
       #expect(states.items.isEmpty)

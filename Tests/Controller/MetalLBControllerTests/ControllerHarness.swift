@@ -11,7 +11,7 @@ import Synchronization
 
 @testable import MetalLBController
 
-/// A controller against a real API, with a class of its own, so that it leaves other Services alone.
+/// Runs a controller against a real API server. It uses a unique load balancer class so that it ignores other Services.
 struct ControllerHarness: Sendable {
   let cluster: TestCluster
   let loadBalancerClass: String
@@ -27,7 +27,7 @@ struct ControllerHarness: Sendable {
     return options
   }
 
-  /// Runs a controller beside `body`, and shuts it down gracefully afterwards.
+  /// Runs a controller while `body` runs, then shuts it down gracefully.
   func running<Result: Sendable>(
     _ options: ControllerOptions? = nil, as user: APIClient? = nil,
     timing: LeaseTiming = LeaseTiming(), endpoint: (any FloatingIPCalling)? = nil,
@@ -115,7 +115,7 @@ enum HarnessError: Error {
   case gone(String)
 }
 
-/// A cluster with our CRDs.
+/// Runs `body` with a harness for a cluster that has our CRDs installed.
 func withHarness<Result: Sendable>(
   isAlone: Bool = false, _ body: (ControllerHarness) async throws -> Result
 ) async throws -> Result {

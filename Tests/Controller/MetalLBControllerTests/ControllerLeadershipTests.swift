@@ -10,9 +10,9 @@ import Timekeeping
 
 @testable import MetalLBController
 
-/// Who may write, and what happens when two did.
+/// Tests leader election and recovery from writes by two leaders.
 @Suite(.timeLimit(.minutes(3))) struct ControllerLeadershipTests {
-  /// What a leader on the other side of a partition may have written.
+  /// Writes an address to a Service's status, as a leader on the other side of a partition might.
   func give(
     _ name: String, _ address: String, in harness: ControllerHarness
   ) async throws {
@@ -23,18 +23,18 @@ import Timekeeping
   }
 
   @Test
-  func `A duplicate that somebody writes is healed at once, and the holder keeps the address`()
+  func `A duplicate address from another writer is resolved in favor of the current holder`()
     async throws
   {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.1-203.0.113.4"])
-      // The names decide between Services of one second.
+      // Names break the tie between Services that are created in the same second.
       try await harness.createService("a-older")
       try await harness.createService("b-younger")
       try await harness.running {
         try await harness.service("a-older", has: ["203.0.113.1"])
         try await harness.service("b-younger", has: ["203.0.113.2"])
-        // The younger one got what the older one has: it moves.
+        // The younger Service is given the older one's address, so it is reassigned.
         try await give("b-younger", "203.0.113.1", in: harness)
         let moved = try await harness.cluster.eventually(
           KubernetesAPI.Service.self, "b-younger", "the younger has an address of its own"
@@ -43,7 +43,7 @@ import Timekeeping
           return addresses.count == 1 && addresses != ["203.0.113.1"]
         }
         try await harness.service("a-older", has: ["203.0.113.1"])
-        // Nor does age win over a claim: who changes under the leader's eyes is the one that moves.
+        // An existing claim also wins over age: the Service that changes while the leader is running is reassigned.
         let held = try #require(moved?.ingressIPs.first)
         try await give("a-older", held, in: harness)
         try await harness.cluster.eventually(
@@ -57,7 +57,7 @@ import Timekeeping
     }
   }
 
-  @Test func `A duplicate that is there at the start is healed`() async throws {
+  @Test func `A duplicate address that exists at startup is resolved`() async throws {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.1-203.0.113.2"])
       for name in ["a-older", "b-younger"] {
@@ -71,7 +71,7 @@ import Timekeeping
     }
   }
 
-  /// A client of an account with the rights of upstream's controller: no Leases, no status of configuration objects.
+  /// Returns a client with the RBAC permissions of upstream's controller, which exclude Leases and ConfigurationStates.
   func upstreamAccount(_ harness: ControllerHarness) async throws -> APIClient {
     let read = ["get", "list", "watch"]
     let rules = [
@@ -94,7 +94,7 @@ import Timekeeping
   }
 
   @Test(.faultsOnRequest)
-  func `A leader that is cut off from its Lease stops, and its successor gives nothing out twice`()
+  func `A leader that cannot renew its Lease stops, and its successor assigns no address twice`()
     async throws
   {
     try await withHarness { harness in
@@ -105,7 +105,7 @@ import Timekeeping
       let timing = LeaseTiming(
         duration: .seconds(4), renewDeadline: .seconds(3), retryPeriod: .milliseconds(500))
       let options = harness.options { $0.podName = "first" }
-      // Goes on without leading.
+      // This replica keeps running after it loses leadership.
       let first = Task {
         try await harness.running(options, as: user, timing: timing) {
           try await TimeSource.system.sleep(for: .seconds(150))
@@ -119,7 +119,7 @@ import Timekeeping
         let cut = try harness.cluster.inject(
           .status(500), ["leases.coordination.k8s.io"],
           users: ["system:serviceaccount:\(namespace):first"])
-        // What is asked for on both sides of the change.
+        // Create Services both before and after the leader changes.
         let names = (0..<10).map { "late-\($0)" }
         for name in names.prefix(5) { try await harness.createService(name) }
         try await harness.cluster.eventually(
@@ -137,7 +137,7 @@ import Timekeeping
         try await harness.service("early", has: ["203.0.113.0"])
         #expect(cut.end().hits > 0)
       }
-      // The successor gave its lease up: the one before leads again.
+      // The successor has released its lease, so the first replica leads again.
       try await harness.createService("latest")
       let latest = try await harness.cluster.eventually(
         KubernetesAPI.Service.self, "latest", "the first one leads again", within: .seconds(60)
@@ -162,7 +162,7 @@ import Timekeeping
         metadata: ObjectMeta(name: "controller", namespace: harness.cluster.namespace), spec: spec))
   }
 
-  @Test func `Under upstream's rights, without Leases, a single replica does its work`()
+  @Test func `A single replica works with upstream RBAC permissions, which exclude Leases`()
     async throws
   {
     try await withHarness { harness in
@@ -184,14 +184,14 @@ import Timekeeping
     }
   }
 
-  @Test func `Without Leases several replicas refuse to run`() async throws {
+  @Test func `Multiple replicas exit with an error if Leases are forbidden`() async throws {
     try await withHarness { harness in
       let account = try await upstreamAccount(harness)
       try await createDeployment(2, in: harness)
       let options = harness.options { $0.deploymentName = "controller" }
       await #expect(throws: LeaderElectionError.self) {
         try await harness.running(options, as: account) {
-          // The controller ends by itself.
+          // The controller exits on its own before this sleep ends.
           try await TimeSource.system.sleep(for: .seconds(60))
         }
       }

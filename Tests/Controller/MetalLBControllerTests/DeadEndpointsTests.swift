@@ -3,9 +3,9 @@ import Testing
 
 @testable import MetalLBController
 
-/// Which Pods of dead nodes leave their Services.
+/// Tests which Pods on dead nodes are removed from their Services.
 @Suite struct DeadEndpointsTests {
-  /// An endpoint `POD@NODE`, with `!` in front if it is not ready.
+  /// Creates a slice from endpoints written as `POD@NODE`. A leading `!` marks an endpoint as not ready.
   static func slice(
     _ service: String?, _ endpoints: String..., family: String = "IPv4"
   ) -> EndpointSlice {
@@ -71,31 +71,31 @@ import Testing
       testDescription: "a host outside the cluster is a replacement"),
   ]
 
-  @Test(arguments: rows) func `Only Pods that no Service needs leave`(row: Row) {
+  @Test(arguments: rows) func `Only Pods that no Service depends on are removed`(row: Row) {
     let endpoints = DeadEndpoints(row.slices, dead: ["w1"], missed: row.missed)
     #expect(endpoints.leaving.map(\.pod.name) == row.leaving)
     #expect(endpoints.indispensable == row.indispensable)
   }
 
-  @Test func `A Pod names all its Services`() {
+  @Test func `A removed Pod lists all its Services`() {
     let endpoints = DeadEndpoints(
       [Self.slice("web", "a@w1", "b@w2"), Self.slice("all", "a@w1", "b@w2")], dead: ["w1"],
       missed: ["w1"])
     #expect(endpoints.leaving.map { Set($0.services.compactMap(\.name)) } == [["web", "all"]])
   }
 
-  @Test func `A Pod that becomes ready again shows that its kubelet lives`() {
+  @Test func `A Pod that becomes ready again shows that its kubelet is alive`() {
     var signs = KubeletSigns()
     let (before, marked) = ([Self.slice("web", "a@w1")], [Self.slice("web", "!a@w1")])
     #expect(signs.note(before, dead: ["w1"]).isEmpty)
     #expect(signs.note(marked, dead: ["w1"]).isEmpty)
-    // Another slice of the same Pod follows a moment later.
+    // Another slice with the same Pod is updated a moment later.
     #expect(signs.note(marked + [Self.slice("all", "a@w1")], dead: ["w1"]).isEmpty)
     #expect(signs.note(before, dead: ["w1"]) == ["w1"])
     #expect(signs.note(before, dead: ["w1"]).isEmpty)
   }
 
-  @Test func `A Pod that was not ready before its node died shows nothing`() {
+  @Test func `A Pod that was not ready before its node failed is not evidence of a live kubelet`() {
     var signs = KubeletSigns()
     #expect(signs.note([Self.slice("web", "!a@w1")], dead: []).isEmpty)
     #expect(signs.note([Self.slice("web", "a@w1")], dead: ["w1"]).isEmpty)

@@ -2,7 +2,7 @@ import Testing
 
 @testable import MetalLBController
 
-/// When the Pods of a node may leave their Services. Times are seconds since the start of the controller.
+/// Tests when a node is declared dead. Times are in seconds since the controller started.
 @Suite struct DeadNodeVoteTests {
   /// A cluster of nodes `a`, `b`, `c`… with a controller that sees their reports.
   struct Cluster {
@@ -20,7 +20,7 @@ import Testing
       start + .milliseconds(Int((seconds * 1000).rounded()))
     }
 
-    /// These speakers miss exactly these nodes from now on.
+    /// Sets the nodes that each of the given speakers reports as dead from now on.
     mutating func report(_ seconds: Double, _ news: [String: Set<String>]) {
       reports.merge(news) { $1 }
       verdict.update(reports, now: at(seconds))
@@ -40,7 +40,7 @@ import Testing
     func due(_ decision: DeadNodeVote.Decision) -> Duration? { decision.next.map { $0 - start } }
   }
 
-  @Test func `A node is dead when more than half of all speakers miss it for a moment`() {
+  @Test func `A node is dead once a majority of speakers has reported it for the agreement time`() {
     var cluster = Cluster("abc")
     cluster.report(1, ["a": ["c"]])
     #expect(cluster.decide(1) == .init(missed: ["c"]))
@@ -94,7 +94,7 @@ import Testing
       dead: ["a"], testDescription: "the speaker of a dead node has no vote"),
   ]
 
-  @Test(arguments: votes) func `Speakers vote`(vote: Vote) {
+  @Test(arguments: votes) func `Speaker reports determine which nodes are dead`(vote: Vote) {
     var cluster = Cluster(vote.nodes)
     cluster.report(1, vote.reports)
     let decision = cluster.decide(2)
@@ -102,21 +102,21 @@ import Testing
     #expect(decision.isWide == vote.isWide)
   }
 
-  @Test func `Nodes that are cut off together are spared, also the last one that comes back`() {
+  @Test func `Nodes that are partitioned together are spared, including the last one to recover`() {
     var cluster = Cluster("abcde")
     cluster.report(1, ["a": ["d"], "b": ["d"], "c": ["d"]])
-    // The second one is noticed a little later.
+    // The second node's failure is detected slightly later.
     cluster.report(1.6, ["a": ["d", "e"]])
     #expect(cluster.decide(2.5).isWide)
     cluster.report(9, ["a": ["e"], "b": ["e"], "c": ["e"]])
     for seconds in [9, 11, 20, 38] { #expect(cluster.dead(Double(seconds)).isEmpty) }
-    // A new failure counts again when the old one is a minute ago.
+    // A new failure counts again once a minute has passed since the previous one.
     cluster.report(40, ["a": [], "b": [], "c": []])
     cluster.report(101, ["a": ["e"], "b": ["e"], "c": ["e"]])
     #expect(cluster.dead(102) == ["e"])
   }
 
-  @Test func `A second death that leaves too few nodes stops the verdict on the first`() {
+  @Test func `A second failure that exceeds the one-third limit revokes the first decision`() {
     var cluster = Cluster("abcde")
     cluster.report(1, ["a": ["e"], "b": ["e"], "c": ["e"], "d": ["e"]])
     #expect(cluster.dead(2) == ["e"])
@@ -124,7 +124,7 @@ import Testing
     #expect(cluster.decide(4) == .init(missed: ["d", "e"], isWide: true))
   }
 
-  @Test func `A node that comes and goes is dead once a minute at most`() {
+  @Test func `A flapping node is declared dead at most once a minute`() {
     var cluster = Cluster("abc")
     cluster.report(1, ["a": ["c"], "b": ["c"]])
     #expect(cluster.dead(2) == ["c"])
@@ -141,7 +141,7 @@ import Testing
     #expect(cluster.dead(192) == ["c"])
   }
 
-  @Test func `A short agreement is none, and the next one begins anew`() {
+  @Test func `The agreement time restarts if the majority is briefly lost`() {
     var cluster = Cluster("abc")
     cluster.report(1, ["a": ["c"], "b": ["c"]])
     cluster.report(1.5, ["b": []])
@@ -150,42 +150,42 @@ import Testing
     #expect(cluster.dead(2.5) == ["c"])
   }
 
-  @Test func `Reports from before the start of the controller count for nothing`() {
+  @Test func `Reports from before the controller started are ignored`() {
     var cluster = Cluster("abc", at: ["a": ["c"], "b": ["c"]])
     for seconds in [0, 1, 10] { #expect(cluster.decide(Double(seconds)) == .init()) }
-    // One speaker says it anew, the other one may have died long ago.
+    // One speaker reports the node again, but the other speaker may have died long ago.
     cluster.report(11, ["a": []])
     cluster.report(12, ["a": ["c"]])
     #expect(cluster.dead(13).isEmpty)
   }
 
-  @Test func `A speaker that died with an accusation in its report loses its vote`() {
+  @Test func `The stale report of a dead speaker is not counted`() {
     var cluster = Cluster("abcdefg")
     cluster.report(1, ["b": ["e"]])
     cluster.report(2, ["a": ["b"], "c": ["b"], "d": ["b"], "e": ["b"], "f": ["b"], "g": ["b"]])
     #expect(cluster.dead(3) == ["b"])
-    // With the dead one, these would be four of seven.
+    // Counting the dead speaker, this would be four of seven.
     cluster.report(4, ["a": ["b", "e"], "c": ["b", "e"], "d": ["b", "e"]])
     #expect(cluster.dead(5) == ["b"])
     cluster.report(6, ["f": ["b", "e"]])
     #expect(cluster.dead(7) == ["b", "e"])
   }
 
-  @Test func `Reports that nobody renews expire`() {
+  @Test func `Reports that are not renewed expire`() {
     var cluster = Cluster("abc")
     cluster.report(1, ["a": ["c"]])
-    // The other one agrees half a minute later: the first one may be long gone.
+    // The second speaker agrees 30 seconds later, by which time the first may have died.
     cluster.report(31.5, ["b": ["c"]])
     #expect(cluster.dead(33).isEmpty)
   }
 
-  @Test func `An API server that was away brings all reports at once, and they count`() {
+  @Test func `Reports that arrive together after an API server outage are counted`() {
     var cluster = Cluster("abc")
     cluster.report(300, ["a": ["c"], "b": ["c"]])
     #expect(cluster.dead(301) == ["c"])
   }
 
-  @Test func `A node whose kubelet corrects a mark is left alone while speakers miss it`() {
+  @Test func `A node whose kubelet reverts a mark is spared while speakers keep reporting it`() {
     var cluster = Cluster("abc")
     cluster.report(1, ["a": ["c"], "b": ["c"]])
     #expect(cluster.dead(2) == ["c"])
@@ -195,14 +195,15 @@ import Testing
     #expect(cluster.dead(201).isEmpty)
   }
 
-  @Test func `Controllers that start at different times never disagree about a living node`() {
+  @Test func `Controllers that start at different times never disagree about a live node`() {
     var (first, second) = (Cluster("abc"), Cluster("abc", at: ["a": ["c"]]))
     first.report(1, ["a": ["c"]])
     for seconds in [1.5, 3] {
       #expect(first.dead(seconds).isEmpty)
       #expect(second.dead(seconds).isEmpty)
     }
-    // One of them knows of both claims, the other one holds the older claim for outdated: then one marks, and one is enough.
+    // The first controller counts both claims, but the second treats the older claim as stale. One controller marking
+    // the Pods is enough.
     first.report(4, ["b": ["c"]])
     second.report(4, ["b": ["c"]])
     #expect(first.dead(5) == ["c"])

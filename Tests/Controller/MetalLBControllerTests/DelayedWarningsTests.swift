@@ -3,7 +3,7 @@ import ConfigurationWatch
 import KubernetesAPI
 import Testing
 
-/// When users are told of likely mistakes.
+/// Tests when warnings about likely mistakes are reported.
 struct DelayedWarningsTests {
   private let start = ContinuousClock.now
 
@@ -12,7 +12,7 @@ struct DelayedWarningsTests {
       object: ConfigurationObject(reference: ObjectReference()), reason: .unknownPool, message)
   }
 
-  @Test func `A warning that stays true is given once, after a while`() {
+  @Test func `A persistent warning is reported once, after a delay`() {
     var warnings = DelayedWarnings()
     #expect(warnings.due([warning("a")], now: start) == [])
     #expect(warnings.isWaiting)
@@ -23,7 +23,7 @@ struct DelayedWarningsTests {
     #expect(!warnings.isWaiting)
   }
 
-  @Test func `What was put right in time is not mentioned, and a new mistake waits anew`() {
+  @Test func `A mistake fixed in time is not reported, and a recurrence restarts the delay`() {
     var warnings = DelayedWarnings()
     _ = warnings.due([warning("a")], now: start)
     #expect(warnings.due([], now: start + .seconds(5)) == [])

@@ -4,10 +4,10 @@ import KubernetesTesting
 import LabCluster
 import Testing
 
-/// The controller against a server that goes wrong.
+/// Tests the controller against a server with injected faults.
 @Suite(.timeLimit(.minutes(3)), .faultsOnRequest)
 struct FaultsOnRequestTests {
-  /// Everything that a Service goes through, with a fault in force for all of it.
+  /// Checks that every Service gets a unique address while the injected faults are active.
   private func assignsAll(
     _ inject: @Sendable (TestCluster) throws -> [InjectedFault]
   ) async throws {
@@ -30,13 +30,13 @@ struct FaultsOnRequestTests {
     }
   }
 
-  @Test func `A conflict on every other write keeps nobody from an address`() async throws {
+  @Test func `All Services get addresses even if every other write conflicts`() async throws {
     try await assignsAll {
       [try $0.inject(.conflict, ["services", "services/status"], .init(every: 2))]
     }
   }
 
-  @Test func `Writes whose answers are lost are not made twice`() async throws {
+  @Test func `Lost write responses do not cause duplicate assignments`() async throws {
     try await assignsAll {
       [
         try $0.inject(
@@ -46,7 +46,7 @@ struct FaultsOnRequestTests {
     }
   }
 
-  @Test func `A Service that changes before its own write is answered is looked at again`()
+  @Test func `A Service that changes while a write is in flight is reconciled again`()
     async throws
   {
     try await withHarness { harness in
@@ -59,7 +59,7 @@ struct FaultsOnRequestTests {
         var service = try await harness.cluster.eventually(
           KubernetesAPI.Service.self, "web", "web has an address", within: .seconds(20)
         ) { $0?.ingressIPs == ["203.0.113.0"] }
-        // The answer is still on its way.
+        // The response to the controller's write is still in flight.
         service?.metadata.annotations["metallb.io/loadBalancerIPs"] = "203.0.113.7"
         _ = try await harness.client.update(try #require(service))
         try await harness.service("web", has: ["203.0.113.7"])
@@ -68,7 +68,7 @@ struct FaultsOnRequestTests {
     }
   }
 
-  @Test func `Refusals, delays and cut watches only take time`() async throws {
+  @Test func `Server errors, latency and dropped watches only delay assignment`() async throws {
     try await assignsAll { cluster in
       let (status, writes) = (["services/status"], ["update", "patch"])
       return [

@@ -8,7 +8,7 @@ import Testing
 
 @testable import MetalLBController
 
-/// Remembers calls, and answers them one after the other as it was told; then it accepts.
+/// A fake endpoint that records calls and returns the scripted responses in order, then accepts all further calls.
 private final class RecordedEndpoint: FloatingIPCalling {
   private let state: Mutex<(answers: [FloatingIPAnswer], calls: [FloatingIPCall])>
   private let stream = AsyncStream<FloatingIPCall>.makeStream()
@@ -25,7 +25,7 @@ private final class RecordedEndpoint: FloatingIPCalling {
     }
   }
 
-  /// The next call that was not asked for yet. For one caller.
+  /// Waits for the next unconsumed call that matches `condition`. Only one caller may use this.
   func next(where condition: (FloatingIPCall) -> Bool = { _ in true }) async -> FloatingIPCall? {
     for await call in stream.stream where condition(call) { return call }
     return nil
@@ -69,13 +69,13 @@ private final class RecordedEndpoint: FloatingIPCalling {
       known: entry("b", 5, "Calling", after: "a"), owner: "c",
       expected: .call(entry("c", 1000, "Calling", after: "a"))),
   ])
-  func `Calls until the endpoint knows the present owner`(row: Row) {
+  func `Calls the endpoint until it accepts the current owner`(row: Row) {
     #expect(
       FloatingIPStep(row.known, address: Self.address, owner: row.owner, milliseconds: 1000)
         == row.expected)
   }
 
-  @Test func `An endpoint that knows a higher number gets one above it`() {
+  @Test func `A call that is rejected as outdated is retried with a higher number`() {
     let entry = Self.entry("a", 5, "Calling")
     #expect(entry.after(.outdated(last: 9)).number == 10)
     #expect(entry.after(.outdated(last: nil)).number == 6)
@@ -96,7 +96,7 @@ private final class RecordedEndpoint: FloatingIPCalling {
     return try await harness.client.updateStatus(object)
   }
 
-  @Test func `The endpoint is told of each owner until it accepts, and of the last one last`()
+  @Test func `The endpoint is called for each owner until it accepts, ending with the last owner`()
     async throws
   {
     try await withHarness { harness in
@@ -111,7 +111,7 @@ private final class RecordedEndpoint: FloatingIPCalling {
       try await harness.running(endpoint: endpoint) {
         try await harness.createService("web")
         try await harness.service("web", has: [Self.address])
-        // Another load balancer has the same address elsewhere.
+        // Another load balancer uses the same address on a different network.
         var foreign = try await harness.createService("foreign") {
           $0.spec?.loadBalancerClass = "example.com/other"
         }
@@ -120,7 +120,7 @@ private final class RecordedEndpoint: FloatingIPCalling {
         let first = try await announce("web", from: "node1", harness)
         let refused = await endpoint.next()
         #expect(refused?.node == "node1" && refused?.previousNode == nil)
-        // The same call again.
+        // The same call is retried.
         #expect(await endpoint.next() == refused)
         _ = try await announce("web", from: "node2", harness)
         try await client.delete(first)
@@ -140,7 +140,7 @@ private final class RecordedEndpoint: FloatingIPCalling {
 
   // MARK: The receiver in samples/
 
-  @Test func `The receiver in samples takes calls over HTTPS, and refuses late ones`() async throws
+  @Test func `The sample receiver accepts calls over HTTPS and rejects outdated ones`() async throws
   {
     let folder = FileManager.default.temporaryDirectory.appending(path: "receiver-\(UUID())")
     try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
@@ -167,7 +167,7 @@ private final class RecordedEndpoint: FloatingIPCalling {
     receiver.standardError = FileHandle.nullDevice
     try receiver.run()
     defer {
-      // It may have inherited that SIGTERM is blocked.
+      // Use SIGKILL because the process may have inherited a signal mask that blocks SIGTERM.
       kill(receiver.processIdentifier, SIGKILL)
       receiver.waitUntilExit()
     }
@@ -180,7 +180,7 @@ private final class RecordedEndpoint: FloatingIPCalling {
     var call = FloatingIPCall(
       address: Self.address, node: "a", providerID: "cloud://1", previousNode: nil, number: 5)
     #expect(await endpoint.call(call, target) == .accepted)
-    // The same once more does nothing.
+    // Repeating the call has no effect.
     #expect(await endpoint.call(call, target) == .accepted)
     (call.node, call.previousNode, call.number) = ("b", "a", 6)
     #expect(await endpoint.call(call, target) == .accepted)

@@ -9,7 +9,8 @@ import WebhookTesting
 
 @testable import MetalLBController
 
-/// From the ConfigMap era to objects under a controller and webhooks that run: no Service changes its address, at no step.
+/// Tests migration from the legacy ConfigMap to custom resources while the controller and webhooks are running. No
+/// Service may change its address at any step.
 @Suite(.timeLimit(.minutes(3))) struct LegacyRoundTripTests {
   private static let text = """
     peers:
@@ -53,7 +54,7 @@ import WebhookTesting
         data: ["config": Self.text]))
   }
 
-  /// Creates the Services, and returns the version from which on nothing may happen to their addresses.
+  /// Creates the Services and returns the resource version after which their addresses must not change.
   private func createServices(_ harness: ControllerHarness) async throws -> String? {
     try await harness.createService("any")
     try await harness.service("any", has: ["203.0.113.1"])
@@ -70,7 +71,7 @@ import WebhookTesting
     ).metadata.resourceVersion
   }
 
-  /// Checks what every version of the Services said.
+  /// Checks that every version of each Service since `version` had the expected address.
   private func checkHistory(_ harness: ControllerHarness, from version: String?) async throws {
     try await harness.createService("late")
     let changes = try await harness.client.watch(
@@ -102,7 +103,7 @@ import WebhookTesting
     return conversion
   }
 
-  /// What `metallb convert | kubectl apply` does.
+  /// Does the equivalent of `metallb convert | kubectl apply`.
   private func apply(_ conversion: LegacyConversion, _ harness: ControllerHarness) async throws {
     for object in try conversion.objects() {
       let kind = try #require(
@@ -124,7 +125,7 @@ import WebhookTesting
     }
   }
 
-  @Test func `Converted, applied, and the ConfigMap deleted: nothing moves, nor after a restart`()
+  @Test func `Addresses survive converting, applying, deleting the ConfigMap and restarting`()
     async throws
   {
     try await withWebhooks { harness in
@@ -133,12 +134,12 @@ import WebhookTesting
       let start = try await harness.running {
         let start = try await createServices(harness)
         try await apply(conversion, harness)
-        // Both together are one configuration.
+        // The ConfigMap and the converted objects form one valid configuration.
         try await check(harness, pool: "gold-pool")
         try await eventually("Valid", harness)
         try await harness.client.delete(
           ConfigMap.self, "config", namespace: harness.cluster.namespace)
-        // A decision about a Service shows that the deletion was seen.
+        // Wait for a new Service to be assigned, which shows that the controller has seen the deletion.
         try await harness.createService("after")
         try await harness.service("after", has: ["203.0.113.3"])
         try await eventually("Valid", harness)
@@ -158,7 +159,7 @@ import WebhookTesting
     }
   }
 
-  @Test func `The ConfigMap deleted first, by mistake: nothing moves, and objects take its place`()
+  @Test func `Addresses survive deleting the ConfigMap before the converted objects are applied`()
     async throws
   {
     try await withWebhooks { harness in
@@ -182,7 +183,7 @@ import WebhookTesting
     }
   }
 
-  @Test func `An object that says something else than the ConfigMap is refused and told where`()
+  @Test func `An object that contradicts the ConfigMap is rejected with the conflicting field`()
     async throws
   {
     try await withWebhooks { harness in
@@ -211,7 +212,7 @@ import WebhookTesting
     }
   }
 
-  @Test func `Who says the same as the ConfigMap is told so`() async throws {
+  @Test func `An object that duplicates a ConfigMap entry gets a warning`() async throws {
     try await withHarness { harness in
       try await createConfigMap(harness)
       let kind = ValidatingWebhookName.ipAddressPool

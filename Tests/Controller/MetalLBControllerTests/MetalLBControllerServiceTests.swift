@@ -11,7 +11,7 @@ import Testing
 
 @Suite(.timeLimit(.minutes(2)))
 struct MetalLBControllerServiceTests {
-  @Test func `A Service gets an address, a mark and an event, and others keep theirs`() async throws
+  @Test func `Every Service gets a unique address, the pool annotation and an event`() async throws
   {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.1-203.0.113.2"])
@@ -22,7 +22,7 @@ struct MetalLBControllerServiceTests {
         try await harness.createService("second")
         try await harness.service("second", has: ["203.0.113.2"])
       }
-      // The controller has shut down, so all events are sent.
+      // The controller has shut down, so all events have been sent.
       let events = try await harness.events(on: "first")
       #expect(events.map(\.reason) == ["IPAllocated"])
       #expect(events.first?.source?.component == "metallb-controller")
@@ -30,7 +30,7 @@ struct MetalLBControllerServiceTests {
     }
   }
 
-  @Test func `Long annotations of other programs stay out of memory and survive every write`()
+  @Test func `Long third-party annotations are not cached but survive every write`()
     async throws
   {
     let foreign = ["example.com/long": String(repeating: "x", count: 10_000), "short": "y"]
@@ -54,7 +54,7 @@ struct MetalLBControllerServiceTests {
     }
   }
 
-  @Test func `What Services have at the start is adopted before anything is given out`()
+  @Test func `Existing addresses are adopted at startup before any are allocated`()
     async throws
   {
     try await withHarness { harness in
@@ -71,7 +71,7 @@ struct MetalLBControllerServiceTests {
     }
   }
 
-  @Test func `Who waits is told why and served by the next deletion`() async throws {
+  @Test func `A pending Service gets the address that the next deletion frees`() async throws {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.1"])
       try await harness.running {
@@ -87,7 +87,7 @@ struct MetalLBControllerServiceTests {
     }
   }
 
-  @Test func `Pools change under live Services`() async throws {
+  @Test func `Services are reassigned when their pools change`() async throws {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.0/29"])
       try await harness.running {
@@ -110,7 +110,7 @@ struct MetalLBControllerServiceTests {
     }
   }
 
-  @Test func `The ConfigMap of the legacy era is read live`() async throws {
+  @Test func `Changes to the legacy ConfigMap take effect without a restart`() async throws {
     try await withHarness { harness in
       @Sendable func configMap(_ addresses: String) -> ConfigMap {
         ConfigMap(
@@ -136,7 +136,7 @@ struct MetalLBControllerServiceTests {
     }
   }
 
-  @Test func `A ConfigMap that a chart named after its release is read, a copy is not`()
+  @Test func `A ConfigMap named after a Helm release is read, but a backup copy is not`()
     async throws
   {
     try await withHarness { harness in
@@ -156,7 +156,7 @@ struct MetalLBControllerServiceTests {
     }
   }
 
-  @Test func `A bad pool leaves the others alone and is named in state and event`() async throws {
+  @Test func `An invalid pool is reported and does not affect other pools`() async throws {
     try await withHarness { harness in
       try await harness.createPool("bad", ["203.0.113.300"])
       try await harness.createPool("good", ["203.0.113.1"])
@@ -193,7 +193,7 @@ struct MetalLBControllerServiceTests {
     }
   }
 
-  @Test func `Peers and BGP advertisements are judged, and likely mistakes are told`() async throws
+  @Test func `BGPPeers and BGPAdvertisements are checked for errors and for mistakes`() async throws
   {
     try await withHarness { harness in
       let namespace = harness.cluster.namespace
@@ -221,7 +221,7 @@ struct MetalLBControllerServiceTests {
     }
   }
 
-  @Test func `An advertisement that selects no node is told, until a node is labelled`()
+  @Test func `An advertisement that selects no node is reported until a node is labeled`()
     async throws
   {
     try await withHarness { harness in
@@ -250,7 +250,7 @@ struct MetalLBControllerServiceTests {
     }
   }
 
-  @Test func `Pools count their addresses in status and metrics`() async throws {
+  @Test func `Pool address counts appear in the status and metrics`() async throws {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.0/29", "2001:db8::/64"])
       try await harness.running {
@@ -276,13 +276,13 @@ struct MetalLBControllerServiceTests {
     }
   }
 
-  @Test func `The secret of the gossip is created once and never changed`() async throws {
+  @Test func `The gossip Secret is created once and never changed`() async throws {
     try await withHarness { harness in
       let options = harness.options { $0.memberlistSecretName = "metallb-memberlist" }
       var first: Secret?
       for _ in 1...2 {
         let secret = try await harness.running(options) {
-          // The state is written after the start, the second time too.
+          // The ConfigurationState is written after each startup, including the second.
           try await harness.cluster.eventually(ConfigurationState.self, "controller") {
             $0?.status?.result == "Valid"
           }
@@ -303,7 +303,7 @@ struct MetalLBControllerServiceTests {
 
   private static let secretName = "metallb-memberlist"
 
-  /// The controller's Deployment, which belongs to `owner`.
+  /// Creates the controller's Deployment, owned by `owner`.
   private func createDeployment(
     of owner: ConfigMap? = nil, in harness: ControllerHarness
   ) async throws -> Deployment {
@@ -331,7 +331,7 @@ struct MetalLBControllerServiceTests {
     return try #require(secret)
   }
 
-  @Test func `The secret of the gossip outlives the Deployment and goes with its owner`()
+  @Test func `The gossip Secret outlives the Deployment and is deleted with the top-level owner`()
     async throws
   {
     try await withHarness { harness in
@@ -351,12 +351,12 @@ struct MetalLBControllerServiceTests {
           deployment.metadata.uid ?? "", owner.metadata.uid ?? "",
         ])
       #expect(made.metadata.ownerReferences.allSatisfy { $0.controller != true })
-      // By hand; the operator brings it back.
+      // Delete the Deployment manually. The operator would recreate it.
       try await client.delete(deployment)
       let left = try await secret(in: harness) { $0.metadata.ownerReferences.count == 1 }
       #expect(left.data == made.data)
       _ = try await createDeployment(of: owner, in: harness)
-      // The state that is awaited is then the second controller's.
+      // Delete the ConfigurationState so that the one awaited below comes from the second controller.
       try await client.deleteCollection(
         ConfigurationState.self, namespace: harness.cluster.namespace)
       let kept = try await harness.running(options) {
@@ -371,7 +371,7 @@ struct MetalLBControllerServiceTests {
     }
   }
 
-  @Test func `A secret that was made for the Deployment alone gets its owner too`() async throws {
+  @Test func `A Secret owned only by the Deployment gains the Deployment's owner`() async throws {
     try await withHarness { harness in
       let client = harness.client
       let owner = try await client.create(
@@ -396,7 +396,7 @@ struct MetalLBControllerServiceTests {
     }
   }
 
-  @Test func `A secret that somebody deletes is made anew at once, unless all goes`() async throws {
+  @Test func `A deleted Secret is recreated unless the Deployment is gone`() async throws {
     try await withHarness { harness in
       let client = harness.client
       let deployment = try await createDeployment(in: harness)
@@ -411,7 +411,7 @@ struct MetalLBControllerServiceTests {
         #expect(second.data != first.data)
         try await client.delete(deployment)
         try await harness.cluster.eventuallyGone(Secret.self, Self.secretName)
-        // What follows comes after the controller has seen that.
+        // Assigning a Service gives the controller time to see the deletion.
         try await harness.createPool("gold", ["203.0.113.1"])
         try await harness.createService("web")
         try await harness.service("web", has: ["203.0.113.1"])
@@ -422,7 +422,7 @@ struct MetalLBControllerServiceTests {
     }
   }
 
-  @Test func `The lease goes with the Deployment`() async throws {
+  @Test func `The Lease is owned by the Deployment`() async throws {
     try await withHarness { harness in
       let deployment = try await createDeployment(in: harness)
       let options = harness.options { $0.deploymentName = "controller" }
@@ -435,7 +435,7 @@ struct MetalLBControllerServiceTests {
     }
   }
 
-  @Test func `A second replica waits, is ready, and takes over`() async throws {
+  @Test func `A second replica is ready while on standby and takes over`() async throws {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.1-203.0.113.2"])
       let (firstLeads, noteFirstLeads) = AsyncStream.makeStream(of: Void.self)
@@ -448,7 +448,7 @@ struct MetalLBControllerServiceTests {
             noteFirstLeads.yield()
             for await _ in secondIsReady { break }
           }
-          // The first one has given the lease up.
+          // The first replica has released the lease.
           try await harness.createService("second")
         }
         group.addTask {
@@ -465,7 +465,7 @@ struct MetalLBControllerServiceTests {
     }
   }
 
-  @Test func `Many Services at once each get an address of their own`() async throws {
+  @Test func `Each of many pending Services gets a unique address`() async throws {
     try await withHarness { harness in
       let count = 200
       try await harness.createPool("gold", ["198.51.100.0/24"])

@@ -8,7 +8,7 @@ import Timekeeping
 
 @testable import MetalLBController
 
-/// Pods of a dead node, against a real API server.
+/// Tests marking the Pods of a dead node against a real API server.
 @Suite(.timeLimit(.minutes(3))) struct PodMarkerTests {
   private func createPod(_ name: String, on node: String, _ harness: ControllerHarness) async throws
     -> EndpointSlice.Endpoint
@@ -29,7 +29,7 @@ import Timekeeping
     return endpoint
   }
 
-  /// Speakers take these nodes for dead.
+  /// Makes the given speakers report these nodes as dead.
   private func report(_ nodes: [String], by speakers: [String], _ harness: ControllerHarness)
     async throws
   {
@@ -40,7 +40,7 @@ import Timekeeping
     }
   }
 
-  /// Whether a Pod is not ready any more, after a few seconds at most.
+  /// Waits up to a few seconds for a Pod to become not ready, and returns whether it did.
   private func isMarked(_ name: String, _ harness: ControllerHarness) async throws -> Bool {
     for _ in 0..<30 {
       let pod = try await harness.client.get(Pod.self, name, namespace: harness.cluster.namespace)
@@ -50,7 +50,7 @@ import Timekeeping
     return false
   }
 
-  @Test func `The Pods of a dead node are marked, and their Services are told`() async throws {
+  @Test func `The Pods of a dead node are marked, and their Services get an event`() async throws {
     try await withHarness { harness in
       let namespace = harness.cluster.namespace
       for node in ["w1", "w2", "w3"] {
@@ -73,7 +73,7 @@ import Timekeeping
             addressType: "IPv4", endpoints: endpoints))
       }
       try await harness.running(harness.options { $0.marksPodsOfDeadNodes = true }) {
-        // Reports from before the controller has read them all do not count, so they are repeated.
+        // Reports made before the controller has synced are ignored, so repeat them.
         for _ in 0..<20 {
           try await report(["w1"], by: ["w2", "w3"], harness)
           if try await isMarked("web-1", harness) { break }
