@@ -31,15 +31,15 @@ struct AssignmentPlanTests {
       services: services, before: assess(before), after: assess(after, advertised: advertised))
   }
 
-  @Test func `A change that touches nobody is silent`() {
+  @Test func `A change that affects no Service produces an empty plan`() {
     let plan = Self.plan([pool("gold", ["10.0.0.0/24"])], [pool("silver", ["10.0.0.0/23"])])
     #expect(plan.changes == [])
     #expect(!plan.isDisruptive)
   }
 
-  @Test func `Who loses, moves and gains is named with the reason, the worst first`() throws {
+  @Test func `Affected Services are listed with the reason, most disruptive first`() throws {
     let plan = Self.plan([pool("gold", ["10.0.0.0-10.0.0.5"])], [pool("gold", ["10.0.0.4/31"])])
-    // c would get an address now, so it has one before and none after.
+    // The current configuration would assign an address to c, so c has one before the change and none after.
     #expect(plan.changes.map(\.service.name) == ["c", "a"])
     #expect(plan.changes.map(\.kind) == [.loses, .changes])
     #expect(plan.changes.last?.before == ["10.0.0.0"])
@@ -52,18 +52,19 @@ struct AssignmentPlanTests {
       (plan.warnings() + plan.warnings(limit: 1)).map { "\($0)\n" }.joined(), "plan-warnings.txt")
   }
 
-  @Test func `The last pool takes all addresses with it`() {
+  @Test func `Deleting the last pool removes all addresses`() {
     let plan = Self.plan([pool("gold", ["10.0.0.0/24"])], [])
     #expect(plan.changes.map(\.kind) == [.loses, .loses, .loses])
     #expect(plan.changes.allSatisfy { $0.reason.contains("no address pools") })
   }
 
-  @Test func `Another class for MetalLB is other Services`() {
+  @Test func `Changing the load balancer class changes which Services are handled`() {
     let gold = Self.assess([pool("gold", ["10.0.0.0/24"])])
     let plan = AssignmentPlan(
       services: Self.services + [service("new") { $0.spec?.loadBalancerClass = "x.example/y" }],
       before: gold, after: gold, newLoadBalancerClass: "x.example/y")
-    // Those with an address of the new class keep it, and who is served no more keeps it in vain.
+    // A Service of the new class keeps its address. Services that are no longer handled keep theirs, but are not
+    // announced.
     #expect(plan.changes.map(\.service.name) == ["a", "b", "c", "new"])
     #expect(plan.changes.map(\.kind) == [.notAnnounced, .notAnnounced, .notAnnounced, .gains])
     #expect(plan.changes.first?.reason.contains("x.example/y") == true)
@@ -77,7 +78,7 @@ struct AssignmentPlanTests {
     #expect(same.changes == [])
   }
 
-  @Test func `A new pool serves who waits, and that disturbs nobody`() {
+  @Test func `A new pool serves pending Services without disruption`() {
     let plan = Self.plan(
       [pool("gold", ["10.0.0.0", "10.0.0.5"])],
       [pool("gold", ["10.0.0.0", "10.0.0.5"]), pool("silver", ["10.1.0.0/24"])])
@@ -87,25 +88,25 @@ struct AssignmentPlanTests {
     #expect(plan.warnings() == [])
   }
 
-  @Test func `Addresses that nobody would announce any more are named`() {
+  @Test func `Addresses that would no longer be announced are listed`() {
     let gold = pool("gold", ["10.0.0.0/24"])
     let plan = Self.plan([gold], [gold], advertised: false)
     #expect(plan.changes.map(\.kind) == [.notAnnounced, .notAnnounced, .notAnnounced])
     #expect(plan.isDisruptive)
   }
 
-  @Test func `While a pool is at fault nobody loses an address`() {
+  @Test func `No Service loses its address while a pool is invalid`() {
     let plan = Self.plan([pool("gold", ["10.0.0.0/24"])], [pool("gold", ["nonsense"])])
     #expect(!plan.changes.contains { $0.kind == .loses || $0.kind == .changes })
   }
 
-  @Test func `What the configuration would change anyway is not the change's doing`() {
+  @Test func `Reassignments that the current configuration would cause anyway are not listed`() {
     let plan = Self.plan(
       [pool("gold", ["10.1.0.0/24"])], [pool("gold", ["10.1.0.0/24", "10.2.0.0/24"])])
     #expect(plan.changes == [])
   }
 
-  @Test func `Thousands of Services are planned for`() {
+  @Test func `A plan handles thousands of Services`() {
     let services = (0..<2_000).map { index in
       service(
         "s\(index)", created: Int64(index), addresses: ["10.0.\(index / 256).\(index % 256)"],

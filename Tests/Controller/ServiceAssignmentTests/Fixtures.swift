@@ -8,7 +8,8 @@ import NetworkAddresses
 
 let testNamespace = "metallb-system"
 
-/// A load balancer Service with one cluster address, created `age` seconds after the epoch.
+/// Creates a LoadBalancer Service with a creation time of `age` seconds after the epoch. It has one cluster IP by
+/// default.
 func service(
   _ name: String = "web", created age: Int64 = 0, clusterIPs: [String] = ["10.96.0.1"],
   addresses: [String] = [], pool: String? = nil, annotations: [String: String] = [:],
@@ -55,7 +56,7 @@ func pool(
 }
 
 extension ServiceConvergence {
-  /// A convergence that knows these pools.
+  /// Creates a convergence that is configured with these pools.
   init(_ pools: IPAddressPool..., loadBalancerClass: String? = nil) {
     self.init(loadBalancerClass: loadBalancerClass)
     configure(pools)
@@ -67,7 +68,8 @@ extension ServiceConvergence {
     _ = configure(assembler.assemble(ConfigurationSources(ipAddressPools: pools)))
   }
 
-  /// Decides, and treats the decision as written. Returns the Service as it then stands in the API.
+  /// Converges the Service and confirms the decision. Returns the decision and the Service as the API server would
+  /// store it.
   mutating func settle(_ service: Service) -> (decision: ServiceDecision, service: Service) {
     let decision = converge(service)
     confirm(ServiceKey(service.namespacedName))

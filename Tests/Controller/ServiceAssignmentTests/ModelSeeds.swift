@@ -1,9 +1,9 @@
 import Foundation
 
-/// The seeds of one run: the same 500 each time. `METALLB_MODEL_SEEDS` sets how many, and
-/// `METALLB_MODEL_FIRST_SEED` the first, to repeat a failure.
+/// The seeds for model tests, which default to the same 500 in every run. To reproduce a failure, set the count with
+/// `METALLB_MODEL_SEEDS` and the first seed with `METALLB_MODEL_FIRST_SEED`.
 enum ModelSeeds {
-  /// Tests take one batch each.
+  /// The batch numbers. Each test case runs one batch.
   static let batches = 0..<10
 
   static func seeds(ofBatch batch: Int) -> Range<UInt64> {

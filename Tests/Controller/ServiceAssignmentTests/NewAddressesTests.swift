@@ -19,7 +19,7 @@ import Testing
     return addresses.exchange(address, of: service, now: start + time)
   }
 
-  @Test func `An address that was given out and not announced may be exchanged, once`() {
+  @Test func `An assigned address that has not been announced can be replaced once`() {
     var addresses = given()
     #expect(!isExchanged(NewAddresses(), after: .zero))
     #expect(isExchanged(addresses, after: .seconds(600)))
@@ -28,9 +28,9 @@ import Testing
     #expect(first && !isExchanged(addresses, after: .zero))
   }
 
-  @Test func `An address that somebody announced stays`() {
+  @Test func `An announced address cannot be replaced`() {
     var addresses = given()
-    // Another Service says nothing about it.
+    // An announcement for another Service has no effect.
     addresses.noteAnnouncement(
       of: ServiceKey(namespace: "ns", name: "other"), [address], isCertain: true, now: start)
     #expect(isExchanged(addresses, after: .seconds(1)))
@@ -38,7 +38,7 @@ import Testing
     #expect(!isExchanged(addresses, after: .seconds(1)))
   }
 
-  @Test func `Where owners are remembered, their first word comes before they have looked`() {
+  @Test func `With recorded owners, an address can be replaced while its owner is probing it`() {
     var addresses = given()
     for second in 0..<3 {
       addresses.noteAnnouncement(
@@ -48,7 +48,7 @@ import Testing
     #expect(!isExchanged(addresses, after: .seconds(5)))
   }
 
-  @Test func `No Service changes its address for ever`() {
+  @Test func `The number of replacements per Service is limited`() {
     var addresses = NewAddresses()
     let exchanges = (0..<20).count { second in
       let now = start + .seconds(second)

@@ -7,15 +7,15 @@ import Testing
 
 @testable import ServiceAssignment
 
-/// What happens over several passes: restarts, changes of pools, classes, waiting.
+/// Tests behavior across multiple passes: restarts, pool changes, load balancer classes and pending Services.
 struct ServiceConvergenceLifeTests {
   let gold = pool("gold", ["203.0.113.0/29"])
 
   func key(_ name: String) -> ServiceKey { ServiceKey(namespace: "default", name: name) }
 
-  // MARK: Start
+  // MARK: Startup
 
-  @Test func `After a start the oldest holders are adopted before anything is given out`() {
+  @Test func `At startup, existing addresses are adopted oldest first before any are allocated`() {
     var convergence = ServiceConvergence(pool("gold", ["203.0.113.0-203.0.113.1"]))
     let young = service("a", created: 3, addresses: ["203.0.113.0"], pool: "gold")
     let old = service("b", created: 2, addresses: ["203.0.113.0"], pool: "gold")
@@ -29,9 +29,9 @@ struct ServiceConvergenceLifeTests {
     #expect(convergence.settle(old).decision.update == nil)
   }
 
-  // MARK: Pools change
+  // MARK: Pool changes
 
-  @Test func `A pool that shrinks moves only those who lose their address`() {
+  @Test func `Shrinking a pool reassigns only the Services that lose their address`() {
     var convergence = ServiceConvergence(gold)
     let first = convergence.settle(service("first")).service
     let second = convergence.settle(service("second")).service
@@ -42,7 +42,7 @@ struct ServiceConvergenceLifeTests {
     #expect(moved.ingressIPs == ["203.0.113.2"])
   }
 
-  @Test func `A pool that is renamed keeps its Services and changes their mark`() {
+  @Test func `Renaming a pool keeps its addresses and updates the pool annotation`() {
     var convergence = ServiceConvergence(gold)
     let web = convergence.settle(service()).service
     convergence.configure([pool("golden", ["203.0.113.0/29"])])
@@ -52,7 +52,7 @@ struct ServiceConvergenceLifeTests {
     #expect(decision.events == [])
   }
 
-  @Test func `autoAssign turned off takes nothing away`() {
+  @Test func `Disabling autoAssign does not release addresses`() {
     var convergence = ServiceConvergence(gold)
     let web = convergence.settle(service()).service
     convergence.configure([pool("gold", ["203.0.113.0/29"], autoAssign: false)])
@@ -71,14 +71,14 @@ struct ServiceConvergenceLifeTests {
     #expect(moved.allocatedFrom == "silver")
   }
 
-  @Test func `avoidBuggyIPs turned on moves holders of such addresses`() {
+  @Test func `Enabling avoidBuggyIPs reassigns Services with excluded addresses`() {
     var convergence = ServiceConvergence(gold)
     let web = convergence.settle(service()).service
     convergence.configure([pool("gold", ["203.0.113.0/29"], avoidBuggyIPs: true)])
     #expect(convergence.settle(web).service.ingressIPs == ["203.0.113.1"])
   }
 
-  @Test func `A pool that loses a family takes both addresses of a pair`() {
+  @Test func `Removing a family from a pool releases both addresses of a dual-stack Service`() {
     var convergence = ServiceConvergence(pool("gold", ["203.0.113.0/29", "2001:db8::/125"]))
     let web = convergence.settle(dual()).service
     convergence.configure([gold])
@@ -87,7 +87,7 @@ struct ServiceConvergenceLifeTests {
     #expect(decision.reasons.contains(.clearAssignment))
   }
 
-  @Test func `A pool that gains a family completes the pair`() {
+  @Test func `Adding a family to a pool gives a dual-stack Service its second address`() {
     var convergence = ServiceConvergence(gold)
     let web = convergence.settle(dual()).service
     #expect(web.ingressIPs == ["203.0.113.0"])
@@ -95,9 +95,9 @@ struct ServiceConvergenceLifeTests {
     #expect(convergence.settle(web).service.ingressIPs == ["203.0.113.0", "2001:db8::"])
   }
 
-  // MARK: Faulty configuration
+  // MARK: Invalid configuration
 
-  @Test func `While a pool is at fault its Services keep their addresses, also after a restart`() {
+  @Test func `Services keep their addresses while their pool is invalid, even after a restart`() {
     var convergence = ServiceConvergence()
     var assembler = ConfigurationAssembler()
     let broken = pool("gold", ["203.0.113.0/29", "x"])
@@ -117,18 +117,18 @@ struct ServiceConvergenceLifeTests {
   }
 
   @Test(arguments: [["203.0.113.3", "192.0.2.7", "192.0.2.8"], ["203.0.113.3", "192.0.2.7"]])
-  func `While a pool is at fault nothing of others is taken for ours`(addresses: [String]) {
+  func `Foreign addresses are not claimed while a pool is invalid`(addresses: [String]) {
     var convergence = ServiceConvergence()
     var assembler = ConfigurationAssembler()
     let silver = pool("silver", ["198.51.100.0/29"])
     let web = service("web", addresses: addresses, pool: "gold")
-    // Which one is ours only the pool at fault would tell: all stay, and none comes.
+    // Only the invalid pool could show which address is ours, so all are kept and none is added.
     _ = convergence.configure(
       assembler.assemble(
         ConfigurationSources(ipAddressPools: [silver, pool("gold", ["203.0.113.0/29", "x"])])))
     convergence.adopt([web])
     #expect(convergence.settle(web).decision == ServiceDecision(outcome: .kept([])))
-    // Another pool at fault says nothing about an address whose pool is known.
+    // A different invalid pool does not affect an address whose pool is known.
     _ = convergence.configure(
       assembler.assemble(
         ConfigurationSources(ipAddressPools: [gold, pool("silver", ["x"])])))
@@ -139,7 +139,7 @@ struct ServiceConvergenceLifeTests {
     #expect(convergence.allocator.services(on: ip("203.0.113.3")) == [key("web")])
   }
 
-  @Test func `Without our mark the addresses of others keep nobody from one of ours`() {
+  @Test func `A Service with foreign addresses and no pool annotation gets an address from us`() {
     var convergence = ServiceConvergence()
     var assembler = ConfigurationAssembler()
     _ = convergence.configure(
@@ -149,7 +149,7 @@ struct ServiceConvergenceLifeTests {
     #expect(web.ingressIPs == ["203.0.113.0", "192.0.2.7", "192.0.2.8"])
   }
 
-  @Test func `A fault elsewhere does not hide that a pool is gone once it is mended`() {
+  @Test func `The deletion of a pool takes effect once another invalid pool is fixed`() {
     var convergence = ServiceConvergence(gold)
     var assembler = ConfigurationAssembler()
     let web = convergence.settle(service()).service
@@ -176,14 +176,14 @@ struct ServiceConvergenceLifeTests {
     #expect((decision.outcome == .ignored) == !isHandled)
   }
 
-  @Test func `A Service of another class is not touched, whatever its status says`() {
+  @Test func `A Service of another class is ignored regardless of its status`() {
     var convergence = ServiceConvergence(gold)
     let decision = convergence.converge(
       service(addresses: ["203.0.113.1"], pool: "gold") { $0.spec?.loadBalancerClass = "x" })
     #expect(decision == ServiceDecision(outcome: .ignored))
   }
 
-  @Test func `A Service that stops matching gives its address back`() {
+  @Test func `A Service that no longer matches the class releases its address`() {
     var convergence = ServiceConvergence(gold, loadBalancerClass: "x")
     var web = convergence.settle(service { $0.spec?.loadBalancerClass = "x" }).service
     web.spec?.type = "ClusterIP"
@@ -198,7 +198,7 @@ struct ServiceConvergenceLifeTests {
 
   // MARK: Waiting
 
-  @Test func `A deletion serves the oldest who waits`() {
+  @Test func `A deletion frees an address for the oldest waiting Service`() {
     var convergence = ServiceConvergence(pool("gold", ["203.0.113.1"]))
     _ = convergence.settle(service("holder"))
     for (name, age) in [("young", 3), ("old", 2), ("middle", 2)] as [(String, Int64)] {
@@ -216,7 +216,7 @@ struct ServiceConvergenceLifeTests {
     #expect(convergence.waitingCount == 2)
   }
 
-  @Test func `A Service that moves away serves who waits`() {
+  @Test func `Moving a Service to another pool frees its address for a waiting Service`() {
     var convergence = ServiceConvergence(
       pool("gold", ["203.0.113.1"]), pool("silver", ["198.51.100.1"], autoAssign: false))
     var holder = convergence.settle(service("holder")).service
@@ -227,7 +227,7 @@ struct ServiceConvergenceLifeTests {
     #expect(convergence.serveWaiters() == [key("waiter")])
   }
 
-  @Test func `A port that is given up serves who waits for it`() {
+  @Test func `A released port goes to a Service that is waiting for it`() {
     var convergence = ServiceConvergence(pool("gold", ["203.0.113.1"]))
     let shared = ["metallb.io/allow-shared-ip": "k"]
     var holder = service("holder", annotations: shared)
@@ -241,7 +241,7 @@ struct ServiceConvergenceLifeTests {
     #expect(convergence.serveWaiters() == [key("waiter")])
   }
 
-  @Test func `Who waits for a second family gets it when it comes free`() {
+  @Test func `A Service waiting for a second family gets it when an address is freed`() {
     var convergence = ServiceConvergence(pool("gold", ["203.0.113.0/29", "2001:db8::1"]))
     _ = convergence.settle(service("holder", clusterIPs: ["fd96::2"]))
     let (first, web) = convergence.settle(dual())
@@ -255,7 +255,7 @@ struct ServiceConvergenceLifeTests {
     #expect(decision.reasons == [.ipAllocated])
   }
 
-  @Test func `Of ten thousand that want one address the oldest gets it, then the next one`() throws
+  @Test func `One address requested by ten thousand Services goes to the oldest one first`() throws
   {
     var convergence = ServiceConvergence(pool("a", ["10.0.0.0/24"]))
     let services = (0..<10_000).map { index in
@@ -274,14 +274,14 @@ struct ServiceConvergenceLifeTests {
         "Failed to allocate IP for \"default/s9999\": \(conflict)"
       ])
     #expect(convergence.waitingCount == 9999)
-    // Told once: nobody is told again what has not changed.
+    // An unchanged failure is reported only once.
     #expect(services.dropFirst().allSatisfy { convergence.settle($0).decision.events.isEmpty })
     convergence.forget(ServiceKey(namespace: "default", name: "s0"))
     #expect(convergence.serveWaiters() == [ServiceKey(namespace: "default", name: "s1")])
     #expect(convergence.waitingCount == 9998)
   }
 
-  @Test func `Nobody waits who was deleted, assigned or changed its type`() {
+  @Test func `A Service stops waiting when it is deleted or changes its type`() {
     var convergence = ServiceConvergence(pool("gold", ["203.0.113.1"]))
     _ = convergence.settle(service("holder"))
     _ = convergence.settle(service("a"))
@@ -321,7 +321,7 @@ struct ServiceIntentTests {
         expected: .failure(.sameFamily(ip("203.0.113.1"), ip("203.0.113.2")))),
       Row(field: nil, annotation: "a,b,c", expected: .failure(.tooManyAddresses(["a", "b", "c"]))),
     ])
-  func `A requested address is read from field or annotation`(row: Row) {
+  func `A requested address is read from the spec field or the annotation`(row: Row) {
     var annotations: [String: String] = [:]
     annotations["metallb.io/loadBalancerIPs"] = row.annotation
     let intent = ServiceIntent(

@@ -8,11 +8,11 @@ import Testing
 
 @testable import ServiceAssignment
 
-/// Random lives of a small cluster: Services come, change and go, pools change, the controller restarts, writes fail.
-/// Whenever everything has settled, the rules hold.
+/// Simulates random histories of a small cluster in which Services are created, changed and deleted, pools change, the
+/// controller restarts and writes fail. The invariants must hold whenever the cluster has converged.
 struct ServiceConvergenceModelTests {
   @Test(arguments: ModelSeeds.batches)
-  func `Whatever happens, the rules hold`(batch: Int) {
+  func `The invariants hold after any sequence of events`(batch: Int) {
     for seed in ModelSeeds.seeds(ofBatch: batch) {
       if let failure = Self.failure(ofLife: seed) {
         Issue.record("METALLB_MODEL_FIRST_SEED=\(seed) METALLB_MODEL_SEEDS=1: \(failure)")
@@ -35,13 +35,13 @@ struct ServiceConvergenceModelTests {
 
 private struct World {
   var random: SeededGenerator
-  /// The truth of the API.
+  /// The Services as stored in the API server.
   var services: [String: Service] = [:]
   var pools: [IPAddressPool] = []
   var convergence = ServiceConvergence()
   var queue: Set<String> = []
   var age: Int64 = 0
-  /// Who had which addresses before the present step, as far as the step does not concern them.
+  /// The addresses before the current step of the Services that the step does not affect.
   var untouched: [String: [String]] = [:]
 
   static let poolChoices = [
@@ -65,7 +65,7 @@ private struct World {
 
   mutating func chance(_ percent: Int) -> Bool { Int.random(in: 0..<100, using: &random) < percent }
 
-  // MARK: What happens
+  // MARK: Random events
 
   mutating func act() {
     untouched = services.mapValues(\.ingressIPs).filter { !$0.value.isEmpty }
@@ -150,9 +150,9 @@ private struct World {
     reconfigure()
   }
 
-  // MARK: The shell
+  // MARK: The reconcile loop
 
-  /// Works on what is queued until nothing is; some writes fail. False when that takes too long.
+  /// Processes the queue until it is empty, with some writes failing. Returns `false` if it does not converge.
   mutating func settle() -> Bool {
     for _ in 0..<1000 {
       guard let name = queue.sorted().randomElement(using: &random) else { return true }
@@ -180,7 +180,7 @@ private struct World {
     convergence.confirm(key)
   }
 
-  // MARK: The rules
+  // MARK: Invariants
 
   mutating func faults() -> [String] {
     var faults: [String] = []
@@ -222,7 +222,7 @@ private struct World {
         faults.append("\(name) had \(before) and has \(now) without cause")
       }
     }
-    // Looking again changes nothing, and says at most once that the reason for a refusal is another one now.
+    // Another pass changes nothing, and reports a changed failure reason at most once.
     for (name, service) in services {
       for isSecond in [false, true] {
         let decision = convergence.converge(service)

@@ -7,20 +7,20 @@ import Testing
 
 @testable import ServiceAssignment
 
-/// The steps of one pass, in their order.
+/// Tests the steps of a single pass, in order.
 struct ServiceConvergenceTests {
   let pool4 = pool("gold", ["203.0.113.0/29"])
   let pool46 = pool("gold", ["203.0.113.0/29", "2001:db8::/125"])
 
-  // MARK: Steps 1 to 6
+  // MARK: Type, pools and cluster IPs
 
-  @Test func `Nothing is decided before a configuration came`() {
+  @Test func `Nothing is decided before the first configuration`() {
     var convergence = ServiceConvergence()
     let decision = convergence.converge(service(addresses: ["203.0.113.1"]))
     #expect(decision == ServiceDecision(outcome: .ignored))
   }
 
-  @Test func `A Service of another type gives its address back`() {
+  @Test func `A Service that changes to another type releases its address`() {
     var convergence = ServiceConvergence(pool4)
     var web = convergence.settle(service()).service
     #expect(web.ingressIPs == ["203.0.113.0"])
@@ -33,7 +33,7 @@ struct ServiceConvergenceTests {
     #expect(convergence.settle(released).decision.update == nil)
   }
 
-  @Test func `Addresses of nodes are for those who ask for them, who are told what they do`() {
+  @Test func `Node addresses are assigned only on request, with a warning event`() {
     var convergence = ServiceConvergence(pool4)
     let old = convergence.settle(service("old")).service
     #expect(old.ingressIPs == ["203.0.113.0"])
@@ -46,7 +46,7 @@ struct ServiceConvergenceTests {
     let again = convergence.converge(old)
     #expect(again.reasons == [.addressOfNode] && again.update == nil)
     #expect(again.events.first?.message.contains("worker-1") == true)
-    // Once.
+    // The event is recorded only once.
     convergence.confirm(ServiceKey(old.namespacedName))
     #expect(convergence.converge(old).events == [])
     #expect(convergence.settle(service("new")).service.ingressIPs == ["203.0.113.2"])
@@ -56,7 +56,7 @@ struct ServiceConvergenceTests {
     #expect(decision.reasons.contains(.addressOfNode))
   }
 
-  @Test func `Without any pool all addresses are taken away`() {
+  @Test func `All addresses are released if there are no pools`() {
     var convergence = ServiceConvergence()
     convergence.configure([])
     let decision = convergence.converge(service(addresses: ["203.0.113.1"], pool: "gold"))
@@ -66,7 +66,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test(arguments: [[], [""]])
-  func `Without a cluster IP the address is taken away`(clusterIPs: [String]) {
+  func `The address is released if the Service has no cluster IP`(clusterIPs: [String]) {
     var convergence = ServiceConvergence(pool4)
     let decision = convergence.converge(
       service(clusterIPs: clusterIPs, addresses: ["203.0.113.1"], pool: "gold"))
@@ -76,7 +76,7 @@ struct ServiceConvergenceTests {
       convergence.allocator.assignment(of: ServiceKey(namespace: "default", name: "web")) == nil)
   }
 
-  @Test func `RequireDualStack in a single-stack cluster fails and says so`() {
+  @Test func `RequireDualStack in a single-stack cluster fails with an event`() {
     var convergence = ServiceConvergence(pool46)
     let web = service(addresses: ["203.0.113.1"], pool: "gold") {
       $0.spec?.ipFamilyPolicy = "RequireDualStack"
@@ -88,9 +88,9 @@ struct ServiceConvergenceTests {
     #expect(decision.update?.ingressIPs == [])
   }
 
-  // MARK: Step 7
+  // MARK: Reading the status
 
-  @Test func `An emptied status starts clean`() {
+  @Test func `A Service whose status was cleared is allocated from scratch`() {
     var convergence = ServiceConvergence(pool4)
     _ = convergence.settle(service("other"))
     let web = convergence.settle(service("web")).service
@@ -114,14 +114,14 @@ struct ServiceConvergenceTests {
     arguments: [
       ["203.0.113.3", "203.0.113.2"], ["203.0.113.3", "2001:db8::1", "203.0.113.2"],
     ])
-  func `Of several addresses of a family that others left the first stays`(addresses: [String]) {
+  func `If the status has several addresses of one family, the first is kept`(addresses: [String]) {
     var convergence = ServiceConvergence(pool46)
     let (decision, web) = convergence.settle(service(addresses: addresses))
     #expect(decision.reasons == [])
     #expect(web.ingressIPs == ["203.0.113.3"])
   }
 
-  @Test func `A status that makes no sense is replaced`() {
+  @Test func `An invalid address in the status is replaced`() {
     var convergence = ServiceConvergence(pool46)
     let (decision, web) = convergence.settle(service(addresses: ["nonsense"], pool: "gold"))
     #expect(decision.reasons == [.noLBIPsIPFamily, .ipAllocated])
@@ -129,7 +129,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test(arguments: [["None"], ["10.96.0.1", "10.96.0.2"], ["10.96.0.1", "fd96::1", "10.96.0.2"]])
-  func `Cluster IPs that make no sense leave everything as it is`(clusterIPs: [String]) {
+  func `Invalid cluster IPs leave the status unchanged`(clusterIPs: [String]) {
     var convergence = ServiceConvergence(pool4)
     let decision = convergence.converge(
       service(clusterIPs: clusterIPs, addresses: ["203.0.113.1"], pool: "gold"))
@@ -138,7 +138,7 @@ struct ServiceConvergenceTests {
     #expect(decision.update == nil)
   }
 
-  @Test func `An address of the wrong family is exchanged without further ado`() {
+  @Test func `An address of the wrong family is replaced without a ClearAssignment event`() {
     var convergence = ServiceConvergence(pool46)
     let (decision, web) = convergence.settle(
       service(clusterIPs: ["fd96::1"], addresses: ["203.0.113.1"], pool: "gold"))
@@ -154,13 +154,13 @@ struct ServiceConvergenceTests {
     #expect(decision.reasons == [.additionalAssignFailed])
   }
 
-  @Test func `One address is not enough for a Service that requires two`() {
+  @Test func `A Service that requires two families gets a second address`() {
     var convergence = ServiceConvergence(pool46)
     let web = convergence.settle(
       dual(policy: "RequireDualStack", addresses: ["203.0.113.3"], pool: "gold")
     ).service
     #expect(web.ingressIPs == ["203.0.113.3", "2001:db8::"])
-    // The other pool has no such second address.
+    // Here the Service's pool has no IPv6 addresses, so the Service moves to another pool.
     var elsewhere = ServiceConvergence(pool4, pool("silver", ["198.51.100.1", "2001:db8::1"]))
     let moved = elsewhere.settle(
       dual(policy: "RequireDualStack", addresses: ["203.0.113.3"], pool: "gold")
@@ -169,7 +169,7 @@ struct ServiceConvergenceTests {
     #expect(elsewhere.allocator.services(on: ip("203.0.113.3")) == [])
   }
 
-  @Test func `Of a pair that is to be one address the other one stays`() {
+  @Test func `A Service that changes to single-stack keeps the address of the remaining family`() {
     var convergence = ServiceConvergence(pool46)
     let pair = dual(addresses: ["203.0.113.3", "2001:db8::2"], pool: "gold")
     convergence.adopt([pair])
@@ -180,7 +180,7 @@ struct ServiceConvergenceTests {
     #expect(single.ingressIPs == ["2001:db8::2"])
     #expect(decision.reasons == [])
     #expect(convergence.allocator.services(on: ip("203.0.113.3")) == [])
-    // Also where the request for addresses cannot be read.
+    // The same applies if the address request is invalid.
     var restarted = ServiceConvergence(pool46)
     restarted.adopt([pair])
     web.metadata.annotations["metallb.io/loadBalancerIPs"] = "nonsense"
@@ -190,7 +190,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test(arguments: ["198.51.100.9", "198.51.100.9,2001:db8:1::9"])
-  func `A request for what is in no pool is refused with the address`(addresses: String) throws {
+  func `A request outside all pools fails and reports the address`(addresses: String) throws {
     var convergence = ServiceConvergence(pool46)
     let wish = ["metallb.io/loadBalancerIPs": addresses]
     let web = addresses.contains(",") ? dual(annotations: wish) : service(annotations: wish)
@@ -202,9 +202,9 @@ struct ServiceConvergenceTests {
     #expect(convergence.allocator.counters(ofPool: "gold")?.ipv4.assigned == 0)
   }
 
-  // MARK: Step 8
+  // MARK: Keeping current addresses
 
-  @Test func `An address that a Service has is adopted as it is`() {
+  @Test func `An existing address is adopted unchanged`() {
     var convergence = ServiceConvergence(pool4)
     let decision = convergence.converge(service(addresses: ["203.0.113.5"], pool: "gold"))
     #expect(decision.outcome == .assigned(.init(pool: "gold", addresses: [ip("203.0.113.5")])))
@@ -220,7 +220,7 @@ struct ServiceConvergenceTests {
     #expect(convergence.converge(web).update == nil)
   }
 
-  @Test func `An address that no pool has any more is exchanged`() throws {
+  @Test func `An address that is no longer in any pool is replaced`() throws {
     var convergence = ServiceConvergence(pool4)
     let (decision, web) = convergence.settle(service(addresses: ["198.51.100.1"], pool: "old"))
     #expect(decision.reasons == [.clearAssignment, .ipAllocated])
@@ -231,7 +231,7 @@ struct ServiceConvergenceTests {
     #expect(web.allocatedFrom == "gold")
   }
 
-  @Test func `Of two that share an address the one that changes loses it`() {
+  @Test func `When a change breaks address sharing, the changed Service loses the address`() {
     var convergence = ServiceConvergence(pool4)
     let key = ["metallb.io/allow-shared-ip": "k"]
     var old = convergence.settle(service("old", created: 1, annotations: key, port: 80)).service
@@ -247,7 +247,7 @@ struct ServiceConvergenceTests {
     #expect(convergence.converge(young).update == nil)
   }
 
-  @Test func `Of two that turn out to have one address the older keeps it`() {
+  @Test func `When two Services have the same address, the older one keeps it`() {
     var convergence = ServiceConvergence(pool4)
     let young = convergence.settle(service("young", created: 2)).service
     let old = convergence.converge(
@@ -259,7 +259,7 @@ struct ServiceConvergenceTests {
     #expect(healed.ingressIPs == ["203.0.113.1"])
   }
 
-  @Test func `Who changed loses its address also when that could not be written at once`() {
+  @Test func `A changed Service loses its shared address even if the first write fails`() {
     var convergence = ServiceConvergence(pool("gold", ["203.0.113.1"]))
     let key = ["metallb.io/allow-shared-ip": "k"]
     var old = convergence.settle(service("old", created: 1, annotations: key, port: 80)).service
@@ -268,7 +268,7 @@ struct ServiceConvergenceTests {
     ).service
     old.metadata.annotations["metallb.io/allow-shared-ip"] = nil
     #expect(convergence.converge(old).update?.ingressIPs == [])
-    // The write failed.
+    // Simulate a failed write by converging again without confirming.
     let again = convergence.converge(old)
     #expect(again.update?.ingressIPs == [])
     #expect(again.evicted == [])
@@ -284,9 +284,9 @@ struct ServiceConvergenceTests {
     #expect(decision.evicted == [])
   }
 
-  // MARK: Steps 9 to 11
+  // MARK: Requested pool, requested addresses and second family
 
-  @Test func `Another requested pool moves the Service`() {
+  @Test func `Requesting a different pool moves the Service`() {
     var convergence = ServiceConvergence(pool4, pool("silver", ["198.51.100.0/29"]))
     let (decision, web) = convergence.settle(
       service(
@@ -297,7 +297,7 @@ struct ServiceConvergenceTests {
     #expect(decision.reasons == [.ipAllocated])
   }
 
-  @Test func `A request that cannot be read keeps what is there`() {
+  @Test func `An invalid address request keeps the current address`() {
     var convergence = ServiceConvergence(pool4)
     let decision = convergence.converge(
       service(
@@ -309,7 +309,7 @@ struct ServiceConvergenceTests {
     #expect(convergence.allocator.services(on: ip("203.0.113.1")).count == 1)
   }
 
-  @Test func `Another requested address moves the Service`() {
+  @Test func `Requesting a different address moves the Service`() {
     var convergence = ServiceConvergence(pool4)
     let web = convergence.settle(
       service(addresses: ["203.0.113.1"], pool: "gold") { $0.spec?.loadBalancerIP = "203.0.113.6" }
@@ -317,7 +317,7 @@ struct ServiceConvergenceTests {
     #expect(web.ingressIPs == ["203.0.113.6"])
   }
 
-  @Test func `The second family comes from the same pool, behind the first`() {
+  @Test func `The second family is appended from the same pool`() {
     var convergence = ServiceConvergence(pool46)
     let (decision, web) = convergence.settle(dual(addresses: ["203.0.113.3"], pool: "gold"))
     #expect(web.ingressIPs == ["203.0.113.3", "2001:db8::"])
@@ -333,7 +333,7 @@ struct ServiceConvergenceTests {
     for _ in 1...3 { #expect(convergence.settle(web).decision.update == nil) }
   }
 
-  @Test func `Who asks for the one address it has gets no second one and does not flap`() {
+  @Test func `A Service that requests only its current address gets no second one`() {
     var convergence = ServiceConvergence(pool46)
     let web = dual(
       addresses: ["203.0.113.3"], pool: "gold",
@@ -341,16 +341,16 @@ struct ServiceConvergenceTests {
     for _ in 1...3 { #expect(convergence.settle(web).decision.update == nil) }
   }
 
-  // MARK: Step 12
+  // MARK: Allocation
 
-  @Test func `A pair follows ipFamilies`() {
+  @Test func `Dual-stack addresses are ordered by ipFamilies`() {
     var convergence = ServiceConvergence(pool46)
     var web = dual()
     web.spec?.ipFamilies = ["IPv6", "IPv4"]
     #expect(convergence.converge(web).update?.ingressIPs == ["2001:db8::", "203.0.113.0"])
   }
 
-  @Test func `A Service that finds no address waits and is told once why`() {
+  @Test func `A Service that cannot get an address waits, and the reason is reported once`() {
     var convergence = ServiceConvergence(pool("gold", ["203.0.113.1-203.0.113.2"]))
     _ = convergence.settle(service("first"))
     _ = convergence.settle(service("other"))
@@ -369,7 +369,7 @@ struct ServiceConvergenceTests {
     #expect(convergence.settle(changed).decision.reasons == [.allocationFailed])
   }
 
-  @Test func `A refusal that was not recorded is repeated`() {
+  @Test func `A failure event is repeated until the decision is confirmed`() {
     var convergence = ServiceConvergence(pool("gold", ["203.0.113.1"]))
     _ = convergence.settle(service("first"))
     #expect(convergence.converge(service("second")).reasons == [.allocationFailed])
@@ -398,9 +398,9 @@ struct ServiceConvergenceTests {
           sharing: SharingIdentity(key: "k", backend: "a=1,b=2"), families: .single(.ipv4)))
   }
 
-  // MARK: Step 14
+  // MARK: Status and annotations
 
-  @Test func `Deprecated annotations are named in a pass that changes the Service`() {
+  @Test func `Deprecated annotations are reported in a pass that changes the Service`() {
     var convergence = ServiceConvergence(pool4)
     let (decision, web) = convergence.settle(
       service(annotations: [
@@ -410,7 +410,7 @@ struct ServiceConvergenceTests {
     #expect(convergence.settle(web).decision.events == [])
   }
 
-  @Test func `Entries of others stay, behind ours`() {
+  @Test func `Ingress entries from other controllers are kept after ours`() {
     var convergence = ServiceConvergence(pool4)
     var web = service()
     web.status = Service.Status(
@@ -434,9 +434,9 @@ struct ServiceConvergenceTests {
     #expect(released.status?.loadBalancer?.ingress?.count == 2)
   }
 
-  /// MetalLB before 0.13.9 wrote no mark, and its pool was replaced while no controller ran.
+  /// MetalLB before 0.13.9 wrote no pool annotation, and the pool was replaced while no controller was running.
   @Test(arguments: [["198.51.100.0"], ["198.51.100.0", "2001:db8:9::1"]])
-  func `An unmarked address of a pool that is gone gives way to a new one`(addresses: [String]) {
+  func `An unannotated address from a deleted pool is replaced`(addresses: [String]) {
     var convergence = ServiceConvergence(pool4)
     let first = convergence.settle(service(addresses: addresses))
     #expect(first.service.ingressIPs == ["203.0.113.0"])
@@ -444,7 +444,7 @@ struct ServiceConvergenceTests {
     #expect(convergence.settle(first.service).decision.update == nil)
   }
 
-  @Test func `An unmarked address stays as long as there is no other one`() {
+  @Test func `An unannotated address is kept until a replacement is available`() {
     var convergence = ServiceConvergence(pool("gold", ["203.0.113.0/29"], autoAssign: false))
     let old = service(addresses: ["198.51.100.0"])
     let first = convergence.settle(old)
@@ -459,14 +459,14 @@ struct ServiceConvergenceTests {
       $0.metadata.finalizers = ["service.kubernetes.io/load-balancer-cleanup"]
     }, service(addresses: ["192.0.2.7", "192.0.2.8"]),
   ])
-  func `Addresses that another load balancer gave stay`(web: Service) {
+  func `Addresses assigned by another load balancer are kept`(web: Service) {
     var convergence = ServiceConvergence(pool4)
     let first = convergence.settle(web)
     #expect(first.service.ingressIPs == ["203.0.113.0"] + web.ingressIPs)
     #expect(first.decision.reasons == [.ipAllocated, .foreignIngress])
   }
 
-  @Test func `What the API server adds to our entries stays`() {
+  @Test func `Fields that the API server adds to our entries are preserved`() {
     var convergence = ServiceConvergence(pool4)
     let web = service(addresses: ["203.0.113.1"], pool: "gold") {
       $0.status?.loadBalancer?.ingress?[0].ipMode = "VIP"
@@ -474,7 +474,7 @@ struct ServiceConvergenceTests {
     #expect(convergence.settle(web).decision.update == nil)
   }
 
-  @Test func `A missing mark is written`() {
+  @Test func `A missing pool annotation is written`() {
     var convergence = ServiceConvergence(pool4)
     let web = convergence.settle(service(addresses: ["203.0.113.1"])).service
     #expect(web.allocatedFrom == "gold")
@@ -489,7 +489,7 @@ struct ServiceConvergenceTests {
     ("metallb.io/adress-pool", "metallb.io/address-pool"),
     ("metallb.io/allow-shraed-ip", "metallb.io/allow-shared-ip"),
   ])
-  func `An annotation that means nothing is told once`(key: String, suggestion: String?) {
+  func `An unrecognized annotation is reported once`(key: String, suggestion: String?) {
     var convergence = ServiceConvergence(pool4)
     let web = service(annotations: [key: "gold"])
     let (decision, written) = convergence.settle(web)
@@ -497,7 +497,7 @@ struct ServiceConvergenceTests {
     let keys = decision.events.last?.message.split(separator: " ").filter { $0.contains("/") }
     #expect(keys?.map(String.init) == [key, suggestion].compactMap(\.self))
     #expect(convergence.settle(written).decision.reasons == [])
-    // Also of a Service that has all it needs.
+    // The warning is also reported for a Service that needs no update.
     var changed = written
     changed.metadata.labels["metallb.io/address-pool"] = "gold"
     let later = convergence.settle(changed).decision
@@ -510,7 +510,7 @@ struct ServiceConvergenceTests {
 
   private static let several = "metallb.io/addresses"
 
-  @Test func `A Service gets as many addresses as it asks for, and keeps them`() {
+  @Test func `A Service gets and keeps the number of addresses that it requests`() {
     var convergence = ServiceConvergence(pool4)
     var web = convergence.settle(service(annotations: [Self.several: "3"])).service
     #expect(web.ingressIPs == ["203.0.113.0", "203.0.113.1", "203.0.113.2"])
@@ -520,7 +520,7 @@ struct ServiceConvergenceTests {
     next.adopt([web])
     #expect(next.settle(service("other")).service.ingressIPs == ["203.0.113.3"])
     #expect(next.settle(web).decision.update == nil)
-    // The first ones stay when it wants fewer.
+    // When the count is reduced, the first addresses are kept.
     web.metadata.annotations[Self.several] = "2"
     web = next.settle(web).service
     #expect(web.ingressIPs == ["203.0.113.0", "203.0.113.1"])
@@ -528,7 +528,7 @@ struct ServiceConvergenceTests {
     #expect(next.settle(web).service.ingressIPs == ["203.0.113.0"])
   }
 
-  @Test func `It gets so many of each family`() {
+  @Test func `The address count applies to each family`() {
     var convergence = ServiceConvergence(pool46)
     let web = service(clusterIPs: ["10.96.0.1", "fd00::1"], annotations: [Self.several: "2"]) {
       $0.spec?.ipFamilyPolicy = "RequireDualStack"
@@ -538,7 +538,7 @@ struct ServiceConvergenceTests {
         == ["203.0.113.0", "2001:db8::", "203.0.113.1", "2001:db8::1"])
   }
 
-  @Test func `Where the pool has fewer it gets those, and the rest when there are more`() {
+  @Test func `A Service gets the available addresses first and the rest when they are freed`() {
     var convergence = ServiceConvergence(pool("gold", ["203.0.113.0/31"]))
     let rival = convergence.settle(service("rival")).service
     let (decision, web) = convergence.settle(service(annotations: [Self.several: "2"]))
@@ -554,7 +554,7 @@ struct ServiceConvergenceTests {
     ["metallb.io/addresses": "2", "metallb.io/allow-shared-ip": "key"],
     ["metallb.io/addresses": "2", "metallb.io/loadBalancerIPs": "203.0.113.5"],
   ])
-  func `A number that cannot be takes nothing away, and is told`(annotations: [String: String]) {
+  func `An invalid count is reported and releases no addresses`(annotations: [String: String]) {
     var convergence = ServiceConvergence(pool4)
     var web = convergence.settle(service(annotations: [Self.several: "2"])).service
     web.metadata.annotations.merge(annotations) { $1 }
