@@ -84,7 +84,7 @@ package struct TLSLimits: Sendable, Hashable {
     list.split(separator: ",").map { String($0.filter { $0 != " " }) }.filter { !$0.isEmpty }
   }
 
-  /// The suites of TLS 1.2 that have forward secrecy and an AEAD.
+  /// The supported TLS 1.2 cipher suites, all of which have forward secrecy.
   private static let suites: [String: NIOTLSCipher] = [
     "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256": .TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,
     "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384": .TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,

@@ -283,8 +283,8 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
     return wait
   }
 
-  /// Reports readiness once every target trusts the served certificate. Readiness is not revoked for later problems,
-  /// because they get repaired and removing the server from the Service in the meantime would not help.
+  /// Reports readiness once every target trusts the served certificate. Only missing RBAC permissions revoke it. Other
+  /// problems get repaired, and removing the server from the Service in the meantime would not help.
   private func report(_ waiting: [InjectionTarget], isServed: Bool) {
     if let complaint = complaint() { return readiness(complaint) }
     let isNews = state.withLock { state in
