@@ -1,4 +1,4 @@
-/// A value without an effect, or with a limited one.
+/// A problem with a Helm value: it is invalid, has no effect, or has only a limited effect.
 package struct ChartProblem: Error, Sendable, Hashable {
   package enum Reason: String, Sendable, Hashable, CaseIterable {
     /// No known version of the chart or the pack has such a value.
@@ -9,12 +9,12 @@ package struct ChartProblem: Error, Sendable, Hashable {
     case assumed
     /// The value is invalid.
     case invalid
-    /// It excludes another value.
+    /// The value is mutually exclusive with another value.
     case contradiction
   }
 
   package var reason: Reason
-  /// `speaker.frr.resources`; empty for the file as a whole.
+  /// The path of the value, such as `speaker.frr.resources`. Empty for a problem with the whole file.
   package var path: String
   package var message: String
 
@@ -24,7 +24,7 @@ package struct ChartProblem: Error, Sendable, Hashable {
     self.message = message
   }
 
-  /// Whether it has to be fixed. The others are only notes.
+  /// Whether the problem must be fixed. Other problems are only informational.
   package var isError: Bool {
     switch reason {
     case .unknown, .withoutEffect, .assumed: false

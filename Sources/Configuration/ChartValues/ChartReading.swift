@@ -9,7 +9,7 @@ struct ChartReading {
   var problems: [ChartProblem] = []
   /// Repository and tag by component.
   var images: [ImageOwner: ImageParts] = [:]
-  /// Of controller and speaker; the object has one for both.
+  /// The log levels of the controller and the speaker. The MetalLB resource has a single level for both.
   var logLevels: [String: String] = [:]
   var monitors: Set<String> = []
   var isFRREnabled: Bool?
@@ -20,13 +20,13 @@ struct ChartReading {
   var hasPrometheusRules = false
   var ignoresExclusionLabel = false
   var healthPorts: [String: Int] = [:]
-  /// Addresses and options of the pack's manifest flavour, in the words of the ConfigMap.
+  /// The addresses and options of the pack's manifest flavor, under the keys that the legacy ConfigMap uses.
   var packPool: [String: JSONValue] = [:]
 
   enum ImageOwner: Hashable, CaseIterable {
     case controller, speaker, frr, frrK8s
 
-    /// The image of the newest chart that we know.
+    /// The default image in the latest supported version of the chart.
     var ofChart: (repository: String, tag: String) {
       switch self {
       case .controller: ("quay.io/metallb/controller", "v0.16.1")
@@ -36,7 +36,7 @@ struct ChartReading {
       }
     }
 
-    /// Whether this product has an image of its own for it.
+    /// Whether this project provides its own image for the component.
     var isReplaced: Bool {
       switch self {
       case .controller, .speaker: true
@@ -44,7 +44,7 @@ struct ChartReading {
       }
     }
 
-    /// Whether the chart's default values have a tag. For others, the tag is the version of the chart.
+    /// Whether the chart's default values specify a tag. Other images use the chart's version as their tag.
     var hasTagOfChart: Bool { self == .frr }
   }
 
@@ -69,8 +69,9 @@ struct ChartReading {
     return spec
   }
 
-  /// Without a value, the operator chooses, and keeps the backend of a cluster that it takes over. The chart uses the
-  /// native backend when its default, frr-k8s, is turned off; `speaker.frr` is off by default.
+  /// The BGP backend. If it is nil, the operator chooses, and keeps the backend of a cluster that it takes over.
+  ///
+  /// The chart uses the native backend when its default, frr-k8s, is disabled. `speaker.frr` is disabled by default.
   private var backend: String? {
     if isFRRK8sExternal { return "frr-k8s-external" }
     if isFRREnabled == true { return "frr" }
@@ -124,7 +125,7 @@ struct ChartReading {
     }
   }
 
-  /// Repositories without a tag: the chart would add its own version, which the values do not contain.
+  /// Problems for repositories without a tag. The chart would use its own version, which is not part of the values.
   private var assumedTags: [ChartProblem] {
     ImageOwner.allCases.compactMap { owner in
       guard let parts = images[owner], let repository = parts.repository, parts.tag == nil,
@@ -137,7 +138,7 @@ struct ChartReading {
     }
   }
 
-  /// The values that the chart refuses to render, and those that one MetalLB object cannot express.
+  /// Returns problems for values that the chart rejects or that a single MetalLB resource cannot express.
   func contradictions() -> [ChartProblem] {
     var problems = assumedTags + releasesAlone
     func refuse(_ path: String, _ message: String) {

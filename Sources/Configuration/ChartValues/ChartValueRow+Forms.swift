@@ -1,9 +1,9 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// Forms that many values have.
+/// Factories for common kinds of rows.
 extension ChartValueRow {
-  /// A text that becomes a variable of the operator.
+  /// A string value that sets an environment variable of the operator.
   static func variable(_ path: String, _ name: String) -> ChartValueRow {
     .init(
       path,

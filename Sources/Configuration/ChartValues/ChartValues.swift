@@ -2,15 +2,16 @@ package import KubernetesAPI
 import KubernetesYAML
 package import MetalLBAPI
 
-/// A file of Helm values in the operator's terms: a `MetalLB` object, objects of configuration, and options of the
-/// operator's own installation.
+/// A Helm values file, translated into a `MetalLB` resource, configuration resources, and installation options for the
+/// operator.
 ///
-/// Three shapes of files are read, told apart by their first keys: values of upstream's chart, also under the key
-/// `metallb` of a chart around it; and both flavours of a vendor's pack, `manifests.metallb` (a list of addresses)
-/// and `charts.metallb-full` (objects by name, with chart values beside them).
+/// Three layouts are supported, distinguished by their top-level keys:
+/// - Values of the upstream chart, either at the top level or under the `metallb` key of a parent chart.
+/// - The manifest flavor of a vendor's pack, `manifests.metallb`, which has a list of addresses.
+/// - The chart flavor of that pack, `charts.metallb-full`, which has resources by name alongside chart values.
 ///
-/// Every value is either read, or known to have no counterpart, or unknown. ``problems`` lists the last two kinds by
-/// path, except for the chart's own defaults. A null counts as absent, as in Helm.
+/// Each value is either translated, known to have no equivalent, or unknown. ``problems`` lists the last two groups by
+/// path, except for the chart's own defaults. As in Helm, a null value is treated as absent.
 package struct ChartValues: Sendable, Hashable {
   package var metalLB: MetalLB
   /// IPAddressPools, L2Advertisements and other objects in the values, ready to be applied.
@@ -28,7 +29,7 @@ package struct ChartValues: Sendable, Hashable {
     package var speakerImage: String?
     package var frrImage: String?
     package var frrK8sImage: String?
-    /// Variables of the operator's container (`METRICS_PORT` …).
+    /// Environment variables of the operator's container, such as `METRICS_PORT`.
     package var environment: [String: String] = [:]
     /// Whether traffic in the namespace needs a policy that allows it; `nil` leaves it to the installation.
     package var hasDenyPolicy: Bool?
@@ -36,9 +37,11 @@ package struct ChartValues: Sendable, Hashable {
     package init() {}
   }
 
-  /// - Parameter namespace: the namespace of the objects, unless the file names another one.
-  /// - Throws: `YAMLReadingError`, or `ChartProblem` for a file without values, or with some of them elsewhere. Other faults
-  ///   are in ``problems``.
+  /// Parses a values file.
+  ///
+  /// - Parameter namespace: The namespace of the resources, unless the file specifies another.
+  /// - Throws: `YAMLReadingError`, or `ChartProblem` if the file has no values or refers to external values. All other
+  ///   errors are listed in ``problems``.
   package init(yaml text: String, namespace: String) throws {
     let file = try ValuesFile(yaml: text)
     metalLB = MetalLB(

@@ -2,7 +2,7 @@ package import KubernetesAPI
 
 /// A value of upstream's chart, and whether it has an effect here.
 package struct DocumentedValue: Sendable {
-  /// `speaker.frr.enabled`; values below it belong to it.
+  /// The path of the value, such as `speaker.frr.enabled`. It also covers all nested values.
   package var path: String
   /// The chart's default of a value without an effect, and the reason. Nil for a value with an effect.
   package var ignored: (standard: JSONValue, reason: String)?

@@ -11,7 +11,7 @@ extension JSONValue {
     return .object(members)
   }
 
-  /// The value that `helm --set` makes from a text.
+  /// Parses a string into a value in the same way as `helm --set`.
   static func scalar(_ text: String) -> JSONValue {
     switch text {
     case "true": .bool(true)

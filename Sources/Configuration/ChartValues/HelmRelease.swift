@@ -1,13 +1,13 @@
 import KubernetesAPI
 import KubernetesYAML
 
-/// A release of a chart, described by an object of another tool.
+/// A Helm release that is described by a resource of a deployment tool such as Flux or Argo CD.
 struct HelmRelease {
   private(set) var name: String
   private(set) var values: JSONValue = .object([:])
   private(set) var namespace: String?
   private(set) var problems: [ChartProblem] = []
-  /// The ConfigMaps and Secrets that were read for it: `ConfigMap values`.
+  /// The ConfigMaps and Secrets that values were read from, in the form `ConfigMap values`.
   private(set) var sources: Set<String> = []
   /// The chart's name or location.
   private var chart = ""
@@ -23,7 +23,7 @@ struct HelmRelease {
     case configMap = "ConfigMap"
     case secret = "Secret"
 
-    /// The API group of the object; nil when the kind is enough.
+    /// The API groups that the kind can belong to, or `v1` for the core group.
     var groups: [String] {
       switch self {
       case .helmRelease: ["helm.toolkit.fluxcd.io", "helm.fluxcd.io"]
@@ -45,16 +45,17 @@ struct HelmRelease {
 
   var isOfMetalLB: Bool { "\(name) \(chart)".lowercased().contains("metallb") }
 
-  /// Whether an object is a release by itself.
+  /// Returns whether the object describes a release on its own.
   static func isKnown(_ document: JSONValue) -> Bool {
     guard let kind = Kind(document) else { return false }
     return kind != .configMap && kind != .secret
   }
 
-  /// Nil for an object that describes no release. ConfigMaps and Secrets count only if no other object does.
+  /// Reads a release, or returns nil if the object does not describe one. A ConfigMap or Secret is used only if no
+  /// other object in the file describes a release.
   ///
-  /// - Parameter documents: all documents of the file, which may contain referenced objects.
-  /// - Throws: `ChartProblem` for values that are elsewhere.
+  /// - Parameter documents: All documents in the file, which may include referenced objects.
+  /// - Throws: `ChartProblem` if the release refers to values outside the file.
   init?(_ document: JSONValue, in documents: [JSONValue]) throws {
     guard let kind = Kind(document) else { return nil }
     self.init(kind, document[path: ["metadata", "name"]]?.stringValue ?? "", documents)
@@ -72,7 +73,7 @@ struct HelmRelease {
     }
   }
 
-  /// Files of tools whose configuration has no kind. Nil for values alone.
+  /// Reads the configuration file of a tool that does not use a `kind` field. Returns nil for a plain values file.
   init?(withoutKind document: JSONValue) throws {
     if document["helmCharts"]?.arrayValue != nil {
       self.init(.kustomization, "", [])
@@ -95,7 +96,7 @@ struct HelmRelease {
     (self.kind, self.name, self.documents) = (kind, name, documents)
   }
 
-  /// Whether both belong to one release: K3s has a separate object for changes by users.
+  /// Returns whether both objects belong to the same release. K3s stores user overrides in a separate object.
   func isPart(of other: HelmRelease) -> Bool {
     name == other.name && [kind, other.kind].contains(.helmChartConfig)
   }
@@ -181,7 +182,7 @@ struct HelmRelease {
     let helm = source["helm"] ?? .null
     let place = spec["sources"] == nil ? "spec.source.helm" : "spec.sources[].helm"
     try refuse(helm, ["valueFiles", "fileParameters"], at: place)
-    // Argo CD reads the text only without an object.
+    // Argo CD reads the `values` string only if `valuesObject` is not set.
     if let object = helm["valuesObject"], !object.isNull {
       merge(object)
     } else if let text = helm["values"]?.stringValue {
@@ -215,7 +216,7 @@ struct HelmRelease {
 
   private mutating func merge(_ other: JSONValue) { values = values.merging(other) }
 
-  /// Refuses values in other files, which would be missing here.
+  /// Rejects references to values in other files, because those values are not available.
   private func refuse(_ parent: JSONValue?, _ keys: [String], at place: String) throws(ChartProblem)
   {
     for key in keys {

@@ -39,7 +39,7 @@ enum UpstreamChart {
     .init(
       "configInline",
       .read { reading, value, _ throws(ValueFault) in try reading.addConfigMap(value) }),
-    // Written by Helm for charts around this one.
+    // Helm adds these values when the chart is a subchart.
     .init("global", .none(default: [:], "global values are not used")),
     .init("enabled", .none(default: true, "this value applies only to a parent chart")),
   ]
@@ -136,7 +136,7 @@ enum UpstreamChart {
     .init(
       "networkpolicies.apiPort",
       .read { reading, value, _ throws(ValueFault) in
-        // The chart's default is no fact about this cluster; the operator detects the port.
+        // The chart's default may be wrong for this cluster, so the operator detects the port instead.
         let port = try value.port()
         if port != 6443 { reading.options.environment["KUBERNETES_API_PORT"] = String(port) }
       }),

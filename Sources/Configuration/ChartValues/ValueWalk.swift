@@ -2,7 +2,7 @@ import KubernetesAPI
 
 /// One documented value of a chart, with its path and its effect.
 struct ChartValueRow: Sendable {
-  /// Throws the message for users.
+  /// A function that reads a value, and throws an error with a user-facing message if the value is invalid.
   typealias Reader =
     @Sendable (inout ChartReading, JSONValue, _ path: String) throws(ValueFault) -> Void
 
@@ -12,7 +12,7 @@ struct ChartValueRow: Sendable {
     case none(default: JSONValue, String)
   }
 
-  /// `["speaker", "frr", "enabled"]`; a value below it belongs to it.
+  /// The path of the value, such as `["speaker", "frr", "enabled"]`. It also covers all nested values.
   var path: [String]
   var effect: Effect
 
@@ -22,21 +22,21 @@ struct ChartValueRow: Sendable {
   }
 }
 
-/// A value with an invalid form.
+/// An error for a malformed value.
 struct ValueFault: Error {
   var message: String
 
   init(_ message: String) { self.message = message }
 }
 
-/// Reads a tree of values with the table of known ones.
+/// Walks a tree of values and looks up each value in a table of known values.
 struct ValueWalk {
   private let rows: [[String]: ChartValueRow.Effect]
-  /// All prefixes of known paths, which are no unknown values.
+  /// All prefixes of known paths. These are not reported as unknown values.
   private let branches: Set<[String]>
-  /// Groups of values without an effect unless their member `enabled` is true.
+  /// Groups of values that have no effect unless their `enabled` member is true.
   private let switches: Set<[String]>
-  /// Subcharts, with the text for all values that have no row.
+  /// The subcharts, each with the message to report for values that have no row.
   private let subcharts: [String: String]
 
   init(
@@ -97,7 +97,7 @@ struct ValueWalk {
 }
 
 extension JSONValue {
-  /// Whether it is one of the empty values of charts.
+  /// Whether the value is null or an empty string, list or map.
   var isEmptyValue: Bool {
     switch self {
     case .null: true
@@ -108,7 +108,7 @@ extension JSONValue {
     }
   }
 
-  /// Whether there is nothing but empty values in it.
+  /// Whether the value is empty, or is a map that contains only empty values.
   var isHollow: Bool {
     guard let members = objectValue else { return isEmptyValue }
     return members.allSatisfy { $0.value.isHollow }
@@ -153,7 +153,7 @@ extension JSONValue {
     }
   }
 
-  /// A list, or a text with commas.
+  /// Reads a list of strings, or a comma-separated string.
   func texts() throws(ValueFault) -> [String] {
     if let text = stringValue {
       return text.split(separator: ",").map { String($0.filter { $0 != " " }) }

@@ -12,7 +12,7 @@ import KubernetesYAML
 /// | Fleet | none, the key `helm` | `helm.values` |
 /// | none | `ConfigMap`, `Secret` | the key `values.yaml` |
 ///
-/// An object of any other kind is refused, as its values would have no effect.
+/// An object of any other kind is rejected, because its values would have no effect.
 struct ValuesFile {
   private(set) var values: JSONValue = .null
   /// MetalLB's own objects in the same file.
@@ -73,7 +73,7 @@ struct ValuesFile {
     (values, namespace, problems) = (release.values, release.namespace, release.problems)
   }
 
-  /// The release of MetalLB. A file for a whole cluster has releases of other charts, too.
+  /// Selects the MetalLB release. A file for a whole cluster also contains releases of other charts.
   private static func choose(
     _ releases: [HelmRelease], _ documents: [JSONValue]
   ) throws(ChartProblem) -> HelmRelease {
@@ -106,7 +106,7 @@ struct ValuesFile {
     )
   }
 
-  /// Keeps another object of the file, or reports it.
+  /// Keeps another object from the same file if it configures MetalLB, and reports it otherwise.
   private mutating func takeNeighbor(_ document: JSONValue, _ release: HelmRelease) {
     let kind = document["kind"]?.stringValue ?? ""
     let group = (document["apiVersion"]?.stringValue ?? "").prefix { $0 != "/" }
@@ -129,7 +129,7 @@ extension ChartValues {
 }
 
 extension JSONValue {
-  /// Whether it is an object of Kubernetes. Values of charts have no such keys.
+  /// Whether the value is a Kubernetes object. Chart values have no `kind` and `apiVersion` keys.
   fileprivate var isObject: Bool {
     self["kind"]?.stringValue != nil && self["apiVersion"]?.stringValue != nil
   }

@@ -4,7 +4,7 @@ import MetalLBAPI
 
 /// The vendor's pack, which contains the chart and the manifests.
 extension ChartReading {
-  /// Reads a whole file of any of the known shapes.
+  /// Reads a whole file in any of the supported layouts.
   mutating func read(_ document: JSONValue) {
     let known = problems.count
     defer { refuseStrangers(document, known) }
@@ -29,7 +29,7 @@ extension ChartReading {
     UpstreamChart.walk.walk(rest, prefix: [], into: &self)
   }
 
-  /// Refuses a file without any known key, which belongs to another chart or tool.
+  /// Rejects a file that has no known key, because it belongs to another chart or tool.
   private mutating func refuseStrangers(_ document: JSONValue, _ known: Int) {
     let keys = document.objectValue?.keys ?? []
     let unknown = Set(problems[known...].filter { $0.reason == .unknown }.map(\.path))
@@ -163,7 +163,7 @@ extension ChartReading {
       }),
   ])
 
-  /// The manifest flavour has one pool for layer 2, in the ConfigMap that the pack's documentation names.
+  /// Adds the single layer 2 pool of the manifest flavor to the ConfigMap that the pack's documentation specifies.
   private mutating func addPackPool() {
     guard packPool["addresses"] != nil else { return }
     var pool: JSONValue = ["name": "default", "protocol": "layer2"]
@@ -191,7 +191,7 @@ extension ChartReading {
       }),
   ])
 
-  /// `"metallb-system": "a=b,c=d"`. Templates of the vendor's platform cannot be evaluated here.
+  /// Reads labels in the form `"metallb-system": "a=b,c=d"`. Templates of the vendor's platform cannot be evaluated.
   private mutating func addNamespaceLabels(_ value: JSONValue, _ path: String) throws(ValueFault) {
     guard let members = value.objectValue else {
       throw ValueFault("expected a map from namespace names to label lists")
@@ -214,7 +214,7 @@ extension ChartReading {
     }
   }
 
-  /// Puts configuration of the ConfigMap era into the ConfigMap, which controller and speakers read.
+  /// Stores legacy configuration in the ConfigMap that the controller and the speakers read.
   mutating func addConfigMap(_ value: JSONValue) throws(ValueFault) {
     guard !value.isEmptyValue else { return }
     guard value.objectValue != nil, let text = try? value.yamlText() else {

@@ -5,29 +5,29 @@ import NetworkAddresses
 
 /// Decides which `AddressPool` objects become entries of the ConfigMap `config`.
 ///
-/// Working objects have priority: first the unchanged entries of the ConfigMap, then the IPAddressPools, and then new
-/// or changed objects, the oldest first. An object with a fault or a conflict is left out and reported. Its previous
-/// entry in the ConfigMap stays, unless that conflicts, too. So neither a bad edit nor a restart of the operator
-/// removes addresses.
+/// Pools that already work take priority: first the unchanged entries of the ConfigMap, then the IPAddressPools, and
+/// then new or changed objects, oldest first. An invalid or conflicting object is excluded and reported. Its previous
+/// entry stays in the ConfigMap unless that entry also conflicts. As a result, neither a bad edit nor a restart of the
+/// operator removes addresses.
 package struct AddressPoolAdmission: Sendable {
   package struct Verdict: Sendable, Hashable {
     package var pool: AddressPool
     /// `nil` for a valid pool.
     package var fault: ConfigurationFault?
-    /// The entry of the ConfigMap: the present object, or its last valid version.
+    /// The ConfigMap entry for the current object, or for its last valid version.
     package var entry: LegacyPool?
   }
 
-  /// By the name of the pool.
+  /// The verdicts, sorted by pool name.
   package private(set) var verdicts: [Verdict] = []
   private var space = AddressSpace()
   /// The source object of each accepted pool.
   private var owners: [String: ConfigurationObject] = [:]
 
   /// - Parameters:
-  ///   - pools: of one namespace.
-  ///   - ipAddressPools: of the same namespace.
-  ///   - rendered: the present entries of the ConfigMap.
+  ///   - pools: The AddressPools of one namespace.
+  ///   - ipAddressPools: The IPAddressPools of the same namespace.
+  ///   - rendered: The current entries of the ConfigMap.
   package init(
     pools: [AddressPool], ipAddressPools: [IPAddressPool], rendered: [LegacyPool]
   ) {
@@ -37,7 +37,7 @@ package struct AddressPoolAdmission: Sendable {
     var verdicts: [Verdict] = []
     for candidate in candidates where candidate.isSettled { verdicts.append(decide(candidate)) }
     for pool in ipAddressPools.sorted(by: { $0.metadata.outranks($1.metadata) }) {
-      // The controller reports faults of these pools.
+      // The controller reports errors in these pools.
       guard let parsed = try? ParsedPool(pool), conflict(of: parsed) == nil else { continue }
       take(parsed, from: ConfigurationObject(pool))
     }
@@ -48,7 +48,7 @@ package struct AddressPoolAdmission: Sendable {
   /// The ConfigMap's document: all entries, sorted by name.
   package var document: LegacyDocument { LegacyDocument(pools: verdicts.compactMap(\.entry)) }
 
-  /// The likely mistakes in a valid pool.
+  /// Returns warnings about likely mistakes in a valid pool.
   package static func doubts(about pool: AddressPool) -> [String] {
     guard let version = try? Version(pool) else { return [] }
     return version.parsed.doubtfulAddresses.map { "spec.addresses[\($0.index)]: \($0.message)" }
@@ -146,7 +146,7 @@ package struct AddressPoolAdmission: Sendable {
 }
 
 extension LegacyPool {
-  /// The pool in a normal form, which is equal for equal texts of the ConfigMap.
+  /// The pool in a normal form, so that pools that render to the same ConfigMap text are equal.
   fileprivate var normalized: LegacyPool {
     guard case .listed(let entries) = advertisements else { return self }
     var pool = self

@@ -1,19 +1,19 @@
 import Algorithms
 import NetworkAddresses
 
-/// The addresses that are in use by pools. Finding an overlap takes a binary search.
+/// The addresses that pools use. Overlaps are found by binary search.
 struct AddressSpace: Sendable {
   struct Claim: Sendable, Hashable {
     var range: AddressRange
-    /// The text in its object.
+    /// The range as written in the source object.
     var notation: String
     var pool: String
   }
 
-  /// Without overlaps, sorted by address.
+  /// The claims, sorted by address. They do not overlap.
   private var claims: [Claim] = []
 
-  /// A claim that has an address in common with the range.
+  /// Returns a claim that overlaps the range, if there is one.
   func overlap(with range: AddressRange) -> Claim? {
     let next = index(after: range.last)
     guard next > 0, claims[next - 1].range.overlaps(range) else { return nil }

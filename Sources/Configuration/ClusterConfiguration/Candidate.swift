@@ -4,7 +4,7 @@ import KubernetesAPI
 struct CandidateKey: Sendable, Hashable {
   enum Kind: Sendable, Hashable {
     case legacyPool, legacyPeer, legacyBFDProfile
-    /// All names of the ConfigMap together.
+    /// All community names in the ConfigMap, treated as a single source.
     case legacyCommunities
     case addressPool, ipAddressPool, l2Advertisement, bgpAdvertisement, bgpPeer, bfdProfile
     case community
@@ -12,16 +12,16 @@ struct CandidateKey: Sendable, Hashable {
 
   var kind: Kind
   var name: String
-  /// Nil for entries of the ConfigMap, which their name identifies.
+  /// The UID of the object. Nil for ConfigMap entries, which are identified by name.
   var uid: String?
 }
 
-/// The present version of an object or entry, before it is compared with others.
+/// The current version of an object or entry, before it is checked for conflicts.
 struct Candidate<Version: Sendable>: Sendable {
   var key: CandidateKey
   var object: ConfigurationObject
   var version: Result<Version, ConfigurationFault>
-  /// Whether the fault was already reported, with the whole document.
+  /// Whether the error was already reported for the whole document.
   var isReported = false
 
   init(
@@ -34,7 +34,7 @@ struct Candidate<Version: Sendable>: Sendable {
     self.isReported = isReported
   }
 
-  /// An object of the API.
+  /// Creates a candidate from an API object.
   init<R: KubernetesResource>(
     _ object: R, _ kind: CandidateKey.Kind, _ parse: (R) throws(ConfigurationFault) -> Version
   ) {
@@ -51,7 +51,7 @@ struct Candidate<Version: Sendable>: Sendable {
 /// The last accepted versions of one kind.
 struct Ledger<Version: Sendable & Hashable>: Sendable {
   private(set) var lastValid: [CandidateKey: Version] = [:]
-  /// Entries of a ConfigMap that a user deleted or the operator took over, until an object replaces them.
+  /// Entries of a ConfigMap that a user deleted or the operator adopted. They are kept until an object replaces them.
   private(set) var departed: [Departed] = []
 
   struct Departed: Sendable {
@@ -60,13 +60,13 @@ struct Ledger<Version: Sendable & Hashable>: Sendable {
     var version: Version
   }
 
-  /// Offers the candidates one after the other, in rank order. The last valid version replaces one with a fault.
-  /// Departed entries come last.
+  /// Offers each candidate in rank order, followed by the departed entries. An invalid candidate falls back to its last
+  /// valid version.
   ///
   /// - Parameters:
-  ///   - concernsPools: whether addresses may be missing when one is left out.
-  ///   - offer: accepts the version, or returns its conflict with accepted ones.
-  /// - Returns: the candidates that were not accepted in their present version.
+  ///   - concernsPools: Whether excluding a candidate can cause addresses to be missing.
+  ///   - offer: Accepts a version, or returns its conflict with an accepted version.
+  /// - Returns: A problem for each candidate whose current version was not accepted.
   mutating func accept(
     _ candidates: [Candidate<Version>], concernsPools: Bool = false,
     offer: (Version, ConfigurationObject) -> ConfigurationFault?
@@ -105,9 +105,9 @@ struct Ledger<Version: Sendable & Hashable>: Sendable {
     return problems
   }
 
-  /// Moves the entries of a deleted or adopted ConfigMap to the departed ones.
+  /// Marks the entries of a deleted or adopted ConfigMap as departed.
   ///
-  /// - Parameter present: the entries of another ConfigMap with its name.
+  /// - Parameter present: The entries of the ConfigMap that now has the same name.
   mutating func depart(
     _ kind: CandidateKey.Kind, except present: Set<String> = [],
     _ object: (CandidateKey, Version) -> ConfigurationObject

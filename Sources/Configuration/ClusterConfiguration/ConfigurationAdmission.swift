@@ -1,21 +1,21 @@
 package import KubernetesAPI
 
-/// Decides whether a change of the configuration is allowed, together with the rest of the configuration.
+/// Decides whether to admit a configuration change, taking the rest of the configuration into account.
 ///
-/// A change is refused when it leads to a fault in the object itself, or to a new fault in another one. A missing
-/// reference is only a warning, because objects are created in any order. For a new object, admission leaves out
-/// warnings that later objects may resolve: they are reported if they last.
+/// A change is denied if the object itself is invalid or if it causes a new error in another object. A missing
+/// reference is only a warning, because objects can be created in any order. For a new object, warnings that later
+/// objects may resolve are omitted. They are reported later if they persist.
 package struct ConfigurationAdmission: Sendable {
-  /// Why the change is refused: one line with object, field and fix. Nil when it is allowed.
+  /// Why the change is denied, as one line with the object, the field and the fix. Nil if the change is allowed.
   package var denial: String?
   /// The new warnings.
   package var warnings: [String]
 
   /// - Parameters:
-  ///   - before: the present sources.
-  ///   - after: the sources after the change.
-  ///   - object: the created or changed object; nil for a deletion.
-  ///   - isNew: whether it is created.
+  ///   - before: The current sources.
+  ///   - after: The sources after the change.
+  ///   - object: The created or updated object, or nil for a deletion.
+  ///   - isNew: Whether the object is being created.
   package init(
     before: ConfigurationSources, after: ConfigurationSources, object: ConfigurationObject?,
     isNew: Bool = false
@@ -40,7 +40,7 @@ package struct ConfigurationAdmission: Sendable {
     }.map(\.description)
   }
 
-  /// One fault of one object, without its text.
+  /// Identifies an error by its object and reason, ignoring the message.
   private struct Fault: Hashable {
     var object: ConfigurationObject
     var reason: ConfigurationFault.Reason
@@ -78,10 +78,10 @@ extension ConfigurationSources {
 }
 
 extension ConfigurationObject {
-  /// Any object of the configuration.
+  /// Creates a reference to any configuration object.
   package init(describing object: some KubernetesResource) { self.init(object) }
 
-  /// Whether both are parts of the same object of the API.
+  /// Returns whether both values refer to the same API object.
   fileprivate func isSame(as other: Self) -> Bool {
     (reference.kind, reference.namespace, reference.name)
       == (other.reference.kind, other.reference.namespace, other.reference.name)

@@ -7,7 +7,7 @@ extension ConfigurationAssembler {
     of sources: ConfigurationSources, to pools: inout [String: AcceptedPool],
     _ nodes: inout NodeSelection, _ assessment: inout ConfigurationAssessment
   ) {
-    // They never conflict, so their order only decides which of two equal ones is kept.
+    // L2Advertisements never conflict, so the order only decides which of two equal advertisements is kept.
     let candidates = sources.l2Advertisements.sorted { $0.namespacedName < $1.namespacedName }
       .map { advertisement in
         Candidate(advertisement, .l2Advertisement) { (advertisement) throws(ConfigurationFault) in
@@ -22,7 +22,7 @@ extension ConfigurationAssembler {
       for name in selected {
         guard let pool = pools[name] else { continue }
         if let index = pool.configured.l2Advertisements.firstIndex(where: configured.isRedundant) {
-          // The object is kept, as the entry may be deleted.
+          // Prefer the object, because the ConfigMap entry may be deleted.
           guard pool.isAnnouncedByEntry(pool.configured.l2Advertisements[index].source) else {
             continue
           }
@@ -106,7 +106,8 @@ extension ConfigurationAssembler {
     assessment.warnings += warnings
   }
 
-  /// The speakers compare advertisements with service selectors, for each Service.
+  /// Checks for conflicting route attributes. Advertisements with Service selectors are skipped, because the speakers
+  /// compare those for each Service.
   private static func attributeConflict(
     of advertisement: ConfiguredBGPAdvertisement, on pool: ConfiguredPool,
     _ nodes: inout NodeSelection
@@ -115,7 +116,7 @@ extension ConfigurationAssembler {
     let families = pool.families
     for other in pool.bgpAdvertisements where other.serviceSelectors.isEmpty {
       let isCompatible = advertisement.hasCompatibleAttributes(with: other, families: families) {
-        // Without the nodes, the selectors may choose different ones.
+        // If the nodes are unknown, assume that the selectors may match different nodes.
         nodes.meet(advertisement.nodeSelectors, other.nodeSelectors) != true
       }
       if !isCompatible,
@@ -146,9 +147,9 @@ extension ConfigurationAssembler {
 }
 
 extension PoolSelection {
-  /// The names of the pools that the selection is for.
+  /// Returns the names of the selected pools.
   fileprivate func pools(of pools: [String: AcceptedPool]) -> [String] {
-    // Names alone do not need a search of all pools.
+    // A selection by name alone does not need to search all pools.
     let candidates = !names.isEmpty && selectors.isEmpty ? names : Array(pools.keys)
     return candidates.filter { name in
       guard let pool = pools[name], pool.isSelectable else { return false }

@@ -123,7 +123,7 @@ extension ConfigurationAssembler {
         }
         return .duplicatePeer(peer.name, of: other)
       }
-      // A departed entry gives way to any object about the same router.
+      // A departed entry is superseded by any object for the same router.
       if object.isConfigMap,
         let other = accepted.first(where: {
           !$0.source.isConfigMap && $0.endpoint == peer.endpoint && $0.vrf == peer.vrf
@@ -140,7 +140,7 @@ extension ConfigurationAssembler {
       } else {
         switch rules.judge(peer, &nodes) {
         case .refused(let fault):
-          // The different field is the reason why the object does not replace the entry.
+          // Report the differing field, because it is why the object does not replace the entry.
           let entry = accepted.first {
             $0.source.isConfigMap && $0.endpoint == peer.endpoint && $0.vrf == peer.vrf
           }
@@ -175,7 +175,7 @@ extension ConfigurationFault {
   }
 }
 
-/// The accepted names for communities so far, in rank order.
+/// The community names that have been accepted so far, in rank order.
 struct AcceptedCommunities {
   private(set) var values: [String: BGPCommunity] = [:]
   private(set) var owners: [String: ConfigurationObject] = [:]
@@ -185,7 +185,7 @@ struct AcceptedCommunities {
     _ names: CommunityNames, _ object: ConfigurationObject
   ) -> ConfigurationFault? {
     if object.isConfigMap {
-      // A departed entry gives way to names of other objects.
+      // Names defined by other objects supersede those of a departed entry.
       let rest = names.names.filter { owners[$0] == nil }
       guard !rest.isEmpty else {
         return CommunityNames.duplicate(
@@ -214,7 +214,7 @@ struct AcceptedCommunities {
 }
 
 extension Array where Element: KubernetesResource {
-  /// In rank order.
+  /// The objects, sorted by rank.
   var ranked: [Element] { sorted { $0.metadata.outranks($1.metadata) } }
 }
 

@@ -38,8 +38,8 @@ extension ConfigurationAssembler {
     }
   }
 
-  /// A pool whose entry departed keeps the announcement of the entry until an advertisement selects it, as the
-  /// advertisement may arrive later than the pool.
+  /// Keeps announcing a pool as its departed entry did until an advertisement selects the pool, because the
+  /// advertisement may be created after the pool.
   mutating func announceDepartedPools(
     _ pools: inout [String: AcceptedPool], communities: [String: BGPCommunity],
     _ assessment: inout ConfigurationAssessment
@@ -56,7 +56,7 @@ extension ConfigurationAssembler {
 
 /// An accepted pool.
 struct AcceptedPool {
-  /// The addresses; of several equal sources, those of the lowest rank.
+  /// The pool's addresses. If several sources are equal, this is the version of the lowest-ranked source.
   var version: PoolVersion
   var configured: ConfiguredPool
   /// The ConfigMap entry that announces the pool, and its source. Nil if only advertisements announce it.
@@ -64,10 +64,10 @@ struct AcceptedPool {
   /// Whether the entry `legacy` has departed, and an IPAddressPool has replaced it.
   var isDeparted = false
 
-  /// Whether advertisements may select it. A legacy pool names its own protocol.
+  /// Whether advertisements can select the pool. A legacy pool specifies its own protocol instead.
   var isSelectable: Bool { version.legacy == nil }
 
-  /// Whether an entry of the ConfigMap announces it, which an equal advertisement replaces.
+  /// Returns whether the source is the ConfigMap entry that announces the pool. An equal advertisement replaces it.
   func isAnnouncedByEntry(_ source: ConfigurationObject) -> Bool { legacy?.source == source }
 
   fileprivate mutating func announceItself(
@@ -85,13 +85,13 @@ struct AcceptedPool {
   }
 }
 
-/// The pools taken so far, in rank order.
+/// The pools that have been accepted so far, in rank order.
 private struct AcceptedPools {
-  /// By the names of their objects.
+  /// The pools, keyed by object name.
   private(set) var pools: [String: AcceptedPool] = [:]
   private(set) var warnings: [ConfigurationWarning] = []
   private var space = AddressSpace()
-  /// The keys of `pools`, by the names that are in force.
+  /// Maps the effective name of each pool to its key in `pools`.
   private var keys: [String: String] = [:]
   private var namespaces: NamespaceSelection
   private let communities: [String: BGPCommunity]
@@ -132,7 +132,7 @@ private struct AcceptedPools {
     return nil
   }
 
-  /// Adds a departed entry of the ConfigMap, in the last rank.
+  /// Adds a departed ConfigMap entry, which has the lowest rank.
   private mutating func remember(
     _ version: PoolVersion, _ object: ConfigurationObject, for other: AcceptedPool
   ) -> ConfigurationFault? {

@@ -3,7 +3,7 @@ import LegacyConfiguration
 import MetalLBAPI
 
 extension ConfigurationAssembler {
-  /// The entries that only the ConfigMap has, with the obstacle to replacing each of them.
+  /// Returns the entries that exist only in the ConfigMap, each with what prevents an object from replacing it.
   func unclaimed(
     _ legacy: LegacySource, pools: [String: AcceptedPool], peers: [ConfiguredPeer],
     profiles: [String: ConfiguredBFDProfile], communities: AcceptedCommunities,

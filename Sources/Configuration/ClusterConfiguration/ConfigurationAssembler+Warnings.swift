@@ -49,7 +49,7 @@ extension AcceptedPool {
     }
   }
 
-  /// A family of the pool's addresses that is announced neither over a session nor on a link.
+  /// Returns a warning if an address family of the pool is announced neither over BGP nor on layer 2.
   fileprivate func familyWarning(_ peers: [ConfiguredPeer]) -> ConfigurationWarning? {
     guard configured.l2Advertisements.isEmpty else { return nil }
     let told = peers.filter { peer in
@@ -63,7 +63,8 @@ extension AcceptedPool {
     )
   }
 
-  /// Advertisements for the same Services with different rules for owners. Each pair of objects is reported once for each pool.
+  /// Warnings about advertisements that apply to the same Services but have different ownership settings. Each pair of
+  /// objects is reported once per pool.
   fileprivate var ownershipWarnings: [ConfigurationWarning] {
     var warnings: [ConfigurationWarning] = []
     let advertisements = configured.l2Advertisements
@@ -105,7 +106,8 @@ extension AcceptedPool {
 }
 
 extension ConfiguredL2Advertisement {
-  /// Whether both may be for one Service. Different selectors count as selecting different Services.
+  /// Returns whether both advertisements can apply to the same Service. Different selectors are assumed to select
+  /// different Services.
   fileprivate func meets(_ other: Self) -> Bool {
     serviceSelectors.isEmpty || other.serviceSelectors.isEmpty
       || serviceSelectors == other.serviceSelectors
@@ -113,9 +115,9 @@ extension ConfiguredL2Advertisement {
 }
 
 extension PoolSelection {
-  /// Names of missing pools, and selectors that match no pool.
+  /// Returns warnings for pool names that do not exist and selectors that match no pool.
   ///
-  /// - Parameter stored: names of all IPAddressPools, including those with faults.
+  /// - Parameter stored: The names of all IPAddressPools, including invalid ones.
   func warnings(
     _ object: ConfigurationObject, selected: [String], _ pools: [String: AcceptedPool],
     stored: Set<String>
@@ -149,7 +151,7 @@ extension PoolSelection {
 }
 
 extension NodeSelection {
-  /// Node selectors of an advertisement or a peer that match no node.
+  /// Returns a warning if the node selectors of an advertisement or peer match no node.
   mutating func warnings(
     _ object: ConfigurationObject, _ selectors: [LabelSelector],
     consequence: String = "the advertisement has no effect"
@@ -166,13 +168,13 @@ extension NodeSelection {
 }
 
 extension ValidatedConfiguration {
-  /// Advertisements with interfaces that are missing or unusable on a selected node.
+  /// Returns warnings for advertisements that list interfaces that are missing or unusable on a selected node.
   ///
   /// - Parameters:
-  ///   - node: its name, for the message.
-  ///   - labels: of the node.
-  ///   - interfaces: all interfaces of the node that are not excluded.
-  ///   - unusable: the unusable ones, with the reason.
+  ///   - node: The name of the node, used in the message.
+  ///   - labels: The labels of the node.
+  ///   - interfaces: All interfaces of the node that are not excluded.
+  ///   - unusable: The unusable interfaces, each with the reason.
   package func unknownInterfaces(
     node: String, labels: [String: String], interfaces: Set<String>,
     unusable: [String: String] = [:]

@@ -2,19 +2,20 @@ import KubernetesAPI
 import LegacyConfiguration
 import MetalLBAPI
 
-/// Turns sources into one configuration, again after each change.
+/// Combines all sources into one configuration. It runs again after every change.
 ///
-/// Conflicts are decided by rank: entries of the ConfigMap in their order, then the older object, then by name. The
-/// lower rank is left out and reported. An object that is equal to an entry (`EntryDifference`) is no conflict, so that
-/// a ConfigMap can be deleted once objects replace all of it. An object with a fault or a lost conflict keeps its last
-/// accepted version, unless that conflicts, too. This value remembers these versions: a new assembler knows only the
-/// present ones.
+/// Conflicts are resolved by rank: ConfigMap entries come first, in the order written, followed by objects from oldest
+/// to newest and then by name. The lower-ranked source is excluded and reported. An object that is equal to an entry
+/// (see `EntryDifference`) does not conflict with it, so a ConfigMap can be deleted once objects replace all of its
+/// entries. An object that is invalid or loses a conflict keeps its last accepted version, unless that version also
+/// conflicts. Accepted versions are stored in this value, so a new assembler has only the current versions.
 ///
-/// The deletion of a user's ConfigMap removes nothing at first. Its entries stay in force, in the last rank, until
-/// objects replace them: the objects may arrive later than the deletion. So a deletion by mistake does no harm as long
-/// as this process runs. To remove all entries, a user writes `{}` into the ConfigMap.
+/// Deleting a user's ConfigMap does not remove anything immediately. Its entries stay in effect with the lowest rank
+/// until objects replace them, because those objects may be created after the deletion. An accidental deletion is
+/// therefore harmless as long as this process keeps running. To remove all entries, write `{}` into the ConfigMap.
 ///
-/// Referenced kinds come first: BFD profiles, names of communities, peers, pools, advertisements.
+/// Kinds are processed before the kinds that refer to them: BFD profiles, community names, peers, pools,
+/// advertisements.
 package struct ConfigurationAssembler: Sendable {
   var profiles = Ledger<ConfiguredBFDProfile>()
   var communities = Ledger<CommunityNames>()
@@ -22,11 +23,11 @@ package struct ConfigurationAssembler: Sendable {
   var pools = Ledger<PoolVersion>()
   var l2Advertisements = Ledger<ParsedL2Advertisement>()
   var bgpAdvertisements = Ledger<ParsedBGPAdvertisement>()
-  /// The ConfigMap that the operator rendered last, to notice its deletion.
+  /// The ConfigMap that the operator last rendered, kept to detect its deletion.
   private var rendered: ConfigMap?
-  /// The ConfigMap of a user, while it exists.
+  /// The user-written ConfigMap, while it exists.
   private var users: ConfigMap?
-  /// The deleted ConfigMap of a user, as long as some of its entries are in force.
+  /// The deleted user-written ConfigMap, while any of its entries are still in effect.
   private var departed: ConfigMap?
 
   package init() {}
@@ -92,7 +93,7 @@ package struct ConfigurationAssembler: Sendable {
     }
   }
 
-  /// Reports the entries of a deleted ConfigMap that stay in force.
+  /// Returns a problem that lists the entries of a deleted ConfigMap that are still in effect.
   private mutating func departureProblems() -> [ConfigurationProblem] {
     guard let configMap = departed else { return [] }
     let objects =

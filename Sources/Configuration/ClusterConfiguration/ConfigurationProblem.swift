@@ -2,9 +2,9 @@ package import KubernetesAPI
 
 /// A source of configuration: an object, or an entry of the ConfigMap `config`.
 package struct ConfigurationObject: Sendable, Hashable {
-  /// The object in the API, which gets events.
+  /// The API object on which events are recorded.
   package var reference: ObjectReference
-  /// The part of a ConfigMap: `pool "gold"`.
+  /// The entry within a ConfigMap, such as `pool "gold"`.
   package var entry: String?
 
   package init(reference: ObjectReference, entry: String? = nil) {
@@ -14,13 +14,13 @@ package struct ConfigurationObject: Sendable, Hashable {
 }
 
 extension ConfigurationObject {
-  /// Whether it is an entry of the ConfigMap, and no object of its own.
+  /// Whether the source is a ConfigMap entry rather than a separate object.
   var isConfigMap: Bool { reference.kind == "ConfigMap" }
 }
 
 extension ConfigurationObject: CustomStringConvertible {
-  /// `IPAddressPool metallb-system/gold`, `ConfigMap metallb-system/config, pool "gold"`; for a text outside of any object,
-  /// the entry alone.
+  /// A description such as `IPAddressPool metallb-system/gold` or `ConfigMap metallb-system/config, pool "gold"`. A
+  /// document that is not part of any object is described by the entry alone.
   package var description: String {
     if let entry, (reference.name ?? "").isEmpty { return entry }
     let name = NamespacedName(namespace: reference.namespace ?? "", name: reference.name ?? "")
@@ -29,9 +29,9 @@ extension ConfigurationObject: CustomStringConvertible {
   }
 }
 
-/// A fault of one object, seen alone or beside the others.
+/// An error in one object, either on its own or in combination with other objects.
 package struct ConfigurationFault: Error, Hashable {
-  /// The closed list of reasons, used in events, conditions and metrics.
+  /// The fixed set of reasons used in events, conditions and metrics.
   package enum Reason: String, Sendable, Hashable, CaseIterable {
     case missingName = "MissingName"
     case noAddresses = "NoAddresses"
@@ -47,7 +47,7 @@ package struct ConfigurationFault: Error, Hashable {
     case duplicateEntry = "DuplicateEntry"
     case invalidAggregationLength = "InvalidAggregationLength"
     case conflictingLocalPref = "ConflictingLocalPref"
-    /// Two advertisements set different values of another attribute that a route has only once.
+    /// Two advertisements set different values for a single-valued route attribute other than LOCAL_PREF.
     case conflictingAttribute = "ConflictingAttribute"
     case invalidCommunity = "InvalidCommunity"
     case unknownCommunity = "UnknownCommunity"
@@ -63,21 +63,22 @@ package struct ConfigurationFault: Error, Hashable {
     case unknownBFDProfile = "UnknownBFDProfile"
     /// BFD echo for a peer that gets IPv6 routes, which FRR does not support.
     case echoWithIPv6 = "EchoWithIPv6"
-    /// Two peers that one node cannot have together, or not with this backend.
+    /// Two peers cannot coexist on one node, either in general or with this backend.
     case conflictingPeers = "ConflictingPeers"
-    /// FRR, or frr-k8s, refuses the resulting configuration.
+    /// FRR or frr-k8s rejects the resulting configuration.
     case refusedByFRR = "RefusedByFRR"
-    /// A value under `spec.extensions`.
+    /// A value under `spec.extensions` is invalid.
     case invalidExtension = "InvalidExtension"
-    /// The BGP advertisements of an AddressPool.
+    /// The BGP advertisements of an AddressPool are invalid.
     case invalidAdvertisement = "InvalidAdvertisement"
-    /// The ConfigMap's text: no YAML, an unknown key, a wrong type…
+    /// The ConfigMap's document is malformed: for example, it is not YAML, or has an unknown key or a wrong type.
     case invalidDocument = "InvalidDocument"
     /// The ConfigMap was deleted, with entries that no object replaces.
     case configMapGone = "ConfigMapGone"
   }
 
-  /// Whether it is about a missing referenced object, which may follow, as objects are created in any order.
+  /// Whether the error is a reference to a missing object. The object may still appear, because objects can be created
+  /// in any order.
   package var isMissingReference: Bool {
     switch reason {
     case .unknownCommunity, .unknownBFDProfile, .secretNotFound: true
@@ -85,14 +86,14 @@ package struct ConfigurationFault: Error, Hashable {
     }
   }
 
-  /// Whether it normally ends by itself: the operator restores the ConfigMap at once, objects replace it soon, or the
-  /// whole installation is being removed.
+  /// Whether the error is normally transient: the operator restores the ConfigMap immediately, objects soon replace it,
+  /// or the whole installation is being removed.
   package var isPassing: Bool { reason == .configMapGone }
 
   package var reason: Reason
-  /// `spec.addresses[1]`, or the place in the ConfigMap's text.
+  /// The field, such as `spec.addresses[1]`, or the location in the ConfigMap's document.
   package var field: String
-  /// The fault and its fix.
+  /// What is wrong and how to fix it.
   package var message: String
 
   package init(_ reason: Reason, field: String, _ message: String) {
@@ -106,24 +107,24 @@ extension ConfigurationFault: CustomStringConvertible {
   package var description: String { field.isEmpty ? message : "\(field): \(message)" }
 }
 
-/// An object that is not in force in its present version.
+/// An object whose current version is not fully in effect.
 package struct ConfigurationProblem: Sendable, Hashable {
-  /// The part of the object that stays in force.
+  /// The part of the object that stays in effect.
   package enum Consequence: Sendable, Hashable {
     /// The last version of the object that was valid.
     case lastValidVersion
-    /// Nothing: there is no such version, or it conflicts with a higher rank, too.
+    /// Nothing, because there is no valid version or that version also conflicts with a higher-ranked source.
     case excluded
     /// All of the object, except for this pool.
     case exceptPool(String)
-    /// All of the peer, except for nodes on which another one has the session.
+    /// The peer applies everywhere except on nodes where another peer already defines the session.
     case exceptSharedNodes
   }
 
   package var object: ConfigurationObject
   package var fault: ConfigurationFault
   package var consequence: Consequence
-  /// Whether it may cause missing addresses in the configuration.
+  /// Whether the problem can cause addresses to be missing from the configuration.
   package var concernsPools: Bool
 
   package init(
@@ -156,15 +157,15 @@ package struct ConfigurationWarning: Sendable, Hashable {
   package enum Reason: String, Sendable, Hashable, CaseIterable {
     /// An advertisement names a pool that does not exist.
     case unknownPool = "UnknownPool"
-    /// An advertisement names a pool of the ConfigMap era, which names its own protocol.
+    /// An advertisement names a legacy pool, which specifies its own protocol.
     case selfAnnouncedPool = "SelfAnnouncedPool"
     /// An advertisement names a peer that does not exist.
     case unknownPeer = "UnknownPeer"
     /// There is no peer for the advertisement.
     case noPeer = "NoPeer"
-    /// No peer gets one of the two families.
+    /// One of the pool's address families is not advertised to any peer.
     case familyNotCarried = "FamilyNotCarried"
-    /// An advertisement names an interface that a node lacks, besides others that it has.
+    /// A node has some, but not all, of the interfaces that an advertisement lists.
     case unknownInterface = "UnknownInterface"
     /// An advertisement selects a node that has none of the interfaces that it names.
     case noInterface = "NoInterface"
@@ -176,20 +177,20 @@ package struct ConfigurationWarning: Sendable, Hashable {
     case poolNotAdvertised = "PoolNotAdvertised"
     /// An entry of the ConfigMap, or an AddressPool, repeats an object.
     case saidTwice = "SaidTwice"
-    /// Addresses that clients cannot reach, or a prefix that is written with the address of a host.
+    /// The pool has addresses that clients cannot reach, or a prefix with host bits set.
     case doubtfulAddresses = "DoubtfulAddresses"
     /// The pool has addresses of nodes, Pods, or Services inside the cluster.
     case occupiedAddresses = "OccupiedAddresses"
-    /// Two advertisements of a pool have different rules for owners, or different hooks.
+    /// Two advertisements of a pool have different ownership settings or different hooks.
     case differentOwnership = "DifferentOwnership"
-    /// Another program on a node uses a port that a peer needs.
+    /// Another process on a node uses a port that a peer needs.
     case portTaken = "PortTaken"
-    /// Nodes do not answer for the addresses, and there is no hook that moves them.
+    /// Nodes do not answer ARP or NDP for the addresses, and no hook moves the addresses.
     case nothingMovesAddresses = "NothingMovesAddresses"
-    /// A node cannot have, or must not have, the rules with which addresses behave like a host.
+    /// The host rules, which make addresses behave like a host, cannot or must not be installed on a node.
     case noHostRules = "NoHostRules"
 
-    /// Whether other objects, which are normally created next, resolve it.
+    /// Whether the warning is typically resolved by objects that are created next.
     var awaitsOthers: Bool {
       switch self {
       case .unknownPool, .unknownPeer, .noPeer, .familyNotCarried, .noPoolSelected, .noNodeSelected,

@@ -1,35 +1,37 @@
 package import KubernetesAPI
 package import MetalLBAPI
 
-/// All present objects that configure a cluster: those of MetalLB's own namespace, and all Namespaces.
+/// All objects that currently configure a cluster: those in MetalLB's namespace, and all Namespaces.
 package struct ConfigurationSources: Sendable {
   package var ipAddressPools: [IPAddressPool]
   package var l2Advertisements: [L2Advertisement]
   package var bgpAdvertisements: [BGPAdvertisement]
-  /// Nil without the right to read them: then no peer counts as unknown.
+  /// The peers, or nil without permission to read them. In that case, no peer name is reported as unknown.
   package var bgpPeers: [BGPPeer]?
   package var bfdProfiles: [BFDProfile]
   package var communities: [Community]
-  /// The ConfigMap of the legacy era, rendered by the operator or written by a user.
+  /// The legacy ConfigMap, either rendered by the operator or written by a user.
   package var legacy: ConfigMap?
-  /// Only for the operator, which renders them into the ConfigMap; empty elsewhere. They rank like its entries.
+  /// The AddressPools, which rank like ConfigMap entries. Only the operator, which renders them into the ConfigMap,
+  /// needs them.
   package var addressPools: [AddressPool]
   /// For pools that select namespaces. Only the controller needs them.
   package var namespaces: [Namespace]
-  /// The Secrets of MetalLB's namespace, by name. Nil for components without a need for passwords: then they are neither
-  /// resolved nor reported as missing.
+  /// The Secrets in MetalLB's namespace, by name. Nil for components that do not need passwords, in which case
+  /// passwords are neither resolved nor reported as missing.
   package var secrets: [String: Secret]?
-  /// The labels of all nodes. Nil when unknown: then checks that depend on nodes pass.
+  /// The labels of all nodes. If nil, the nodes are unknown and checks that depend on them pass.
   package var nodes: [[String: String]]?
-  /// Empty when unknown, or when another component reports them.
+  /// The addresses that pools should not contain. Empty if they are unknown or another component reports them.
   package var occupied = OccupiedAddresses()
-  /// The BGP implementation, which decides what is possible.
+  /// The BGP implementation, which determines what is supported.
   package var backend: Backend
 
   package enum Backend: Sendable, Hashable {
-    /// Our own engine, without limits of its own.
+    /// The built-in BGP engine, which adds no restrictions.
     case native
-    /// FRR, beside the speaker or as frr-k8s: one router for each VRF of a node, and one session for each address.
+    /// FRR, as a sidecar of the speaker or through frr-k8s. It allows one router per VRF on a node and one session per
+    /// address.
     case frr
   }
 
@@ -58,7 +60,7 @@ package struct ConfigurationSources: Sendable {
 /// The result of assembling all sources.
 package struct ConfigurationAssessment: Sendable, Hashable {
   package var configuration: ValidatedConfiguration
-  /// In rank order.
+  /// The problems, in rank order.
   package var problems: [ConfigurationProblem]
   package var warnings: [ConfigurationWarning]
   /// The entries of a user's ConfigMap that no object repeats.
@@ -75,6 +77,7 @@ package struct ConfigurationAssessment: Sendable, Hashable {
 
   package var isValid: Bool { problems.isEmpty }
 
-  /// Whether addresses may be missing because of a fault: then a missing address was not necessarily removed by a user.
+  /// Whether addresses may be missing because of an error. If so, a missing address was not necessarily removed by a
+  /// user.
   package var mayMissAddresses: Bool { problems.contains { $0.concernsPools } }
 }

@@ -1,28 +1,28 @@
 package import KubernetesAPI
 package import NetworkAddresses
 
-/// The BGP announcement of a pool's addresses. The pools are those that it is attached to.
+/// How the addresses of a pool are announced over BGP. It applies to the pools that it is attached to.
 package struct ConfiguredBGPAdvertisement: Sendable, Hashable {
   /// The source of the advertisement.
   package var source: ConfigurationObject
-  /// 1 to 32: the length of the prefix that is announced for an IPv4 address.
+  /// The length of the prefix that is announced for an IPv4 address, from 1 to 32.
   package var aggregationLength: Int
-  /// 1 to 128.
+  /// The length of the prefix that is announced for an IPv6 address, from 1 to 128.
   package var aggregationLengthV6: Int
   package var attributes: RouteAttributes
-  /// Sorted, each once.
+  /// The communities, sorted and without duplicates.
   package var communities: [BGPCommunity]
-  /// Sorted, each once.
+  /// The extended communities, sorted and without duplicates.
   package var extendedCommunities: [BGPExtendedCommunity] = []
-  /// Selectors of nodes, of which one must match; empty for all nodes.
+  /// A node must match at least one of these selectors. An empty list selects all nodes.
   package var nodeSelectors: [LabelSelector]
-  /// Names of peers, sorted, each once; all peers when empty.
+  /// The peer names, sorted and without duplicates. An empty list selects all peers.
   package var peers: [String]
-  /// Selectors of Services, of which one must match; empty for all Services.
+  /// A Service must match at least one of these selectors. An empty list selects all Services.
   package var serviceSelectors: [LabelSelector]
   /// The largest number of nodes that announce a Service; nil for no limit.
   package var maxNextHops: Int?
-  /// States in which a node is being drained, and leaves its Services to other nodes.
+  /// The states in which a node is considered to be draining and hands its Services over to other nodes.
   package var drainTriggers: Set<DrainTrigger> = []
 
   package init(
@@ -58,10 +58,10 @@ package struct ConfiguredBGPAdvertisement: Sendable, Hashable {
 
   package func selectsPeer(_ name: String) -> Bool { peers.isEmpty || peers.contains(name) }
 
-  /// Whether two advertisements of one pool have the same attributes, or may differ in them: they announce different
-  /// prefixes in every family of the pool, or to different peers, or from different nodes.
+  /// Returns whether two advertisements of one pool can coexist. They can if their attributes are equal, or if they
+  /// announce different prefixes in every family of the pool, to different peers, or from different nodes.
   ///
-  /// - Parameter nodesAreDisjoint: called last, as it is expensive.
+  /// - Parameter nodesAreDisjoint: Called last, because it is expensive.
   package func hasCompatibleAttributes(
     with other: Self, families: Set<AddressFamily>, nodesAreDisjoint: () -> Bool
   ) -> Bool {

@@ -1,22 +1,22 @@
 package import KubernetesAPI
 package import MetalLBAPI
 
-/// The ARP and NDP announcement of a pool's addresses. The pools are those that it is attached to.
+/// How the addresses of a pool are announced with ARP and NDP. It applies to the pools that it is attached to.
 package struct ConfiguredL2Advertisement: Sendable, Hashable {
   /// The source of the advertisement.
   package var source: ConfigurationObject
-  /// Selectors of nodes, of which one must match; empty for all nodes.
+  /// A node must match at least one of these selectors. An empty list selects all nodes.
   package var nodeSelectors: [LabelSelector]
   /// Names of the host interfaces to announce on, sorted; all of them when empty.
   package var interfaces: [String]
-  /// Selectors of Services, of which one must match; empty for all Services.
+  /// A Service must match at least one of these selectors. An empty list selects all Services.
   package var serviceSelectors: [LabelSelector]
   package var preferredNodes: [PreferredNodes]
   /// Whether an address is probed for other hosts on the link before its first announcement.
   package var detectsDuplicates = true
   /// The interval between gratuitous announcements. Nil for none.
   package var refreshInterval: Duration?
-  /// States in which a node is being drained, and leaves its addresses to other nodes.
+  /// The states in which a node is considered to be draining and hands its addresses over to other nodes.
   package var drainTriggers: Set<DrainTrigger> = []
   /// Whether addresses are distributed evenly and stay with their nodes, instead of following upstream's order.
   package var isBalanced = false
@@ -29,7 +29,7 @@ package struct ConfiguredL2Advertisement: Sendable, Hashable {
   /// The endpoint to call whenever an address moves to another node.
   package var hook: L2Advertisement.FloatingIPHook?
 
-  /// Nodes with a preference.
+  /// A weighted preference for the nodes that match a selector.
   package struct PreferredNodes: Sendable, Hashable {
     /// 1 to 100.
     package var weight: Int
@@ -67,7 +67,8 @@ package struct ConfiguredL2Advertisement: Sendable, Hashable {
     return preferredNodes.reduce(0) { $0 + ($1.selector.matches(labels) ? $1.weight : 0) }
   }
 
-  /// Whether the two are equal. Those with preferences never are, as their weights add up.
+  /// Returns whether the two advertisements are equivalent. Advertisements with preferences never are, because their
+  /// weights add up.
   func isRedundant(to other: Self) -> Bool {
     preferredNodes.isEmpty && other.preferredNodes.isEmpty && nodeSelectors == other.nodeSelectors
       && interfaces == other.interfaces && serviceSelectors == other.serviceSelectors

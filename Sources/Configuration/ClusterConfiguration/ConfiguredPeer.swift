@@ -1,11 +1,11 @@
 package import KubernetesAPI
 package import NetworkAddresses
 
-/// A router for BGP sessions, for all backends. References are resolved.
+/// A BGP peer with all references resolved, independent of the backend.
 package struct ConfiguredPeer: Sendable, Hashable {
   package enum PeerASN: Sendable, Hashable {
     case number(UInt32)
-    /// Our own AS.
+    /// The peer is in the local AS.
     case `internal`
     /// Any other AS.
     case external
@@ -38,20 +38,22 @@ package struct ConfiguredPeer: Sendable, Hashable {
   /// The Secret, in MetalLB's namespace, that the password comes from.
   package var passwordSecret: String?
   package var bfdProfile: ConfiguredBFDProfile?
-  /// `enableGracefulRestart` (RFC 4724); nil leaves the choice to the backend. ``restartTime`` is the native engine's.
+  /// The value of `enableGracefulRestart` (RFC 4724), or nil for the backend's default. The native engine uses
+  /// ``restartTime``.
   package var gracefulRestart: Bool?
   package var ebgpMultiHop: Bool
-  /// Whether both address families travel over the session.
+  /// Whether the session carries both address families.
   package var dualStackAddressFamily: Bool
-  /// The largest distance of the peer in hops, 1 to 254 (RFC 5082); nil accepts any.
+  /// The maximum number of hops to the peer, from 1 to 254 (RFC 5082). Nil means no limit.
   package var ttlSecurityHops: Int?
-  /// Whether the peer may connect, too. Only the native engine listens.
+  /// Whether the peer may also initiate the connection. Only the native engine listens.
   package var acceptsConnections: Bool
-  /// The node selectors of higher-ranked peers with the same router, which have the session on those nodes.
+  /// The node selectors of higher-ranked peers for the same router. On those nodes, the other peer defines the session.
   var yielded: [[LabelSelector]] = []
 
-  /// The restart time that the native engine offers (RFC 4724 §3); nil switches graceful restart off. It is short, because
-  /// until its end routers send traffic to a dead node.
+  /// The restart time that the native engine advertises (RFC 4724
+  /// 3), or nil if graceful restart is disabled. It is short because routers keep sending traffic to a dead node until
+  /// it expires.
   package var restartTime: Duration? { gracefulRestart == false ? nil : .seconds(15) }
 
   /// Timers in whole seconds; nil leaves the choice to the backend.
@@ -69,7 +71,7 @@ package struct ConfiguredPeer: Sendable, Hashable {
     }
   }
 
-  /// The families whose routes travel over the session, in order.
+  /// The address families that the session carries, in order.
   package var families: [AddressFamily] {
     guard case .address(let address) = endpoint, !dualStackAddressFamily else {
       return AddressFamily.allCases
@@ -83,7 +85,7 @@ package struct ConfiguredPeer: Sendable, Hashable {
 }
 
 extension [LabelSelector] {
-  /// Whether one of them matches; true without any.
+  /// Returns whether any selector matches, or true if the list is empty.
   fileprivate func select(_ labels: [String: String]) -> Bool {
     isEmpty || contains { $0.matches(labels) }
   }
@@ -102,6 +104,6 @@ package struct ConfiguredBFDProfile: Sendable, Hashable {
   package var echoInterval: UInt32?
   package var echoMode: Bool
   package var passiveMode: Bool
-  /// For sessions over several hops.
+  /// The minimum TTL for multihop sessions.
   package var minimumTTL: UInt32?
 }

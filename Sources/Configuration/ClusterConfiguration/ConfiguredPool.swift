@@ -6,22 +6,22 @@ package struct ConfiguredPool: Sendable, Hashable {
   package var name: String
   /// The object that configures the pool.
   package var source: ConfigurationObject
-  /// As written, in that order. They overlap neither each other nor those of another pool.
+  /// The ranges, in the order written. They overlap neither each other nor the ranges of another pool.
   package var ranges: [AddressRange]
-  /// Whether Services without a request get addresses of this pool.
+  /// Whether the pool is used for Services that do not request a specific pool or address.
   package var autoAssign: Bool
   /// Whether IPv4 addresses that end in `.0` or `.255` are excluded.
   package var avoidBuggyIPs: Bool
   /// Which Services the pool is for; nil for a general pool.
   package var serviceAllocation: ServiceAllocation?
-  /// The advertisements on layer 2. Empty: none.
+  /// The layer 2 advertisements. If empty, the pool is not announced on layer 2.
   package var l2Advertisements: [ConfiguredL2Advertisement]
-  /// The advertisements over BGP. Empty: none.
+  /// The BGP advertisements. If empty, the pool is not announced over BGP.
   package var bgpAdvertisements: [ConfiguredBGPAdvertisement]
 
   /// Which Services a pool is pinned to.
   package struct ServiceAllocation: Sendable, Hashable {
-    /// Lower comes first; 0 comes last.
+    /// The priority. Lower values are preferred, except that 0 comes last.
     package var priority: Int
     /// The namespaces that the pool serves; nil for all. An empty set serves none: selectors that match no
     /// namespace do not open a pool to every namespace.

@@ -1,7 +1,7 @@
 package import KubernetesAPI
 package import MetalLBAPI
 
-/// A kind of objects that configure MetalLB, and their place among all sources.
+/// A kind of object that configures MetalLB, and where ``ConfigurationSources`` stores its objects.
 package struct ConfiguringKind<Object: KubernetesResource>: AnyConfiguringKind {
   package let objects: any WritableKeyPath<ConfigurationSources, [Object]> & Sendable
 
@@ -10,7 +10,7 @@ package struct ConfiguringKind<Object: KubernetesResource>: AnyConfiguringKind {
   }
 }
 
-/// A ``ConfiguringKind`` of any kind of objects.
+/// A type-erased ``ConfiguringKind``.
 package protocol AnyConfiguringKind: Sendable {
   associatedtype Object: KubernetesResource
 
@@ -30,7 +30,7 @@ extension ConfigurationSources {
     ConfiguringKind(\.bfdProfiles), ConfiguringKind(\.communities),
   ]
 
-  /// ``bgpPeers``, or none without the right to read them.
+  /// The value of ``bgpPeers``, or an empty list without permission to read peers.
   package var knownPeers: [BGPPeer] {
     get { bgpPeers ?? [] }
     set { bgpPeers = newValue }

@@ -6,7 +6,7 @@ package enum DrainTrigger: String, Sendable, Hashable, CaseIterable {
   case cordoned = "Cordoned"
   /// The taint `node.kubernetes.io/out-of-service`.
   case outOfService = "OutOfService"
-  // Node conditions of Kubernetes 1.37 (KEP-5683), each named as its type.
+  // Node conditions of Kubernetes 1.37 (KEP-5683). Each raw value is the condition's type.
   case maintenancePlanned = "MaintenancePlanned"
   case drainInProgress = "DrainInProgress"
   case drained = "Drained"
@@ -21,7 +21,7 @@ package enum DrainTrigger: String, Sendable, Hashable, CaseIterable {
 
   package static let outOfServiceTaint = "node.kubernetes.io/out-of-service"
 
-  /// The present states of the Node.
+  /// Returns the triggers that currently apply to the Node.
   package static func present(on node: Node) -> Set<DrainTrigger> {
     var present = conditions.filter { node.condition($0.rawValue) == "True" }
     if node.spec?.unschedulable == true { present.insert(.cordoned) }
@@ -31,7 +31,7 @@ package enum DrainTrigger: String, Sendable, Hashable, CaseIterable {
     return present
   }
 
-  /// Reads `drainOn`. The schema allows no other words; those of a newer version are ignored.
+  /// Parses `drainOn`. The schema allows no other values, and values added by a newer version are ignored.
   static func triggers(_ words: [String]?) -> Set<DrainTrigger> {
     Set((words ?? []).compactMap(DrainTrigger.init))
   }

@@ -1,8 +1,10 @@
 import KubernetesAPI
 import NetworkAddresses
 
-/// A field in which an object differs from an entry of the ConfigMap. Without a difference, both count as one, and
-/// either can be deleted. Only this type decides that.
+/// A field in which an object differs from a ConfigMap entry.
+///
+/// If there is no difference, the two are treated as the same definition and either can be deleted. This type is the
+/// only place where that comparison is made.
 struct EntryDifference: Sendable, Hashable {
   /// The field of the object: `spec.addresses`.
   var field: String
@@ -28,7 +30,7 @@ struct EntryDifference: Sendable, Hashable {
     }
   }
 
-  /// - Parameter owner: of the entry.
+  /// - Parameter owner: The source that contains the entry.
   func fault(
     _ reason: ConfigurationFault.Reason = .duplicateName, owner: ConfigurationObject
   ) -> ConfigurationFault {
@@ -103,7 +105,7 @@ extension ConfiguredBFDProfile {
 }
 
 extension ConfiguredPeer {
-  /// Names do not count: entries have none.
+  /// Compares the peer with an entry. Names are ignored, because entries have none.
   func difference(from entry: ConfiguredPeer) -> EntryDifference? {
     var comparison = EntryComparison()
     comparison.check("peerAddress", endpoint == entry.endpoint, .text(entry.endpoint.text))
@@ -134,13 +136,14 @@ extension ConfiguredPeer {
     return comparison.difference
   }
 
-  /// An entry without timers has these; an object without timers has those of its backend.
+  /// Returns whether this peer sets no timers, and so uses the backend's defaults, while the entry has the default
+  /// timers of the ConfigMap.
   private func leavesTimers(to entry: ConfiguredPeer) -> Bool {
     timers.hold == nil && timers.keepalive == nil && entry.timers.hold == .seconds(90)
       && entry.timers.keepalive == .seconds(30)
   }
 
-  /// The password in a Secret that is not read counts as the same.
+  /// Compares passwords. A password in a Secret that has not been read is assumed to match.
   private func hasPassword(of entry: ConfiguredPeer) -> Bool {
     if password == nil, passwordSecret != nil { return entry.password != nil }
     return password == entry.password

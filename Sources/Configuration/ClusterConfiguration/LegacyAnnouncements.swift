@@ -1,11 +1,11 @@
 import LegacyConfiguration
 import NetworkAddresses
 
-/// The announcements of a pool that names its protocol itself: an entry of the ConfigMap, or an AddressPool.
+/// The announcements of a pool that specifies its own protocol: a ConfigMap entry or an AddressPool.
 struct LegacyAnnouncements {
   private(set) var l2: [ConfiguredL2Advertisement] = []
   private(set) var bgp: [ConfiguredBGPAdvertisement] = []
-  /// The faults of advertisements that are left out. The addresses are still assigned.
+  /// The errors of advertisements that were excluded. The pool's addresses are still assigned.
   private(set) var faults: [ConfigurationFault] = []
 
   /// - Parameters:
@@ -47,7 +47,7 @@ struct LegacyAnnouncements {
 }
 
 extension ConfiguredBGPAdvertisement {
-  /// - Throws: for a bad length or an unknown community.
+  /// - Throws: An error for an invalid aggregation length or an unknown community.
   fileprivate init(
     _ entry: LegacyAdvertisement, field: String, of pool: ParsedPool, source: ConfigurationObject,
     communities: [String: BGPCommunity]

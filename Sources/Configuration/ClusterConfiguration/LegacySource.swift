@@ -2,7 +2,7 @@ import KubernetesAPI
 import LegacyConfiguration
 import MetalLBAPI
 
-/// The present ConfigMap `config`, or the last one that the operator rendered.
+/// The current ConfigMap `config`, or the last one that the operator rendered.
 struct LegacySource {
   var configMap: ConfigMap
   var document: LegacyDocument
@@ -26,8 +26,8 @@ struct LegacySource {
       problems = reading.problems
       rendered = configMap.isRendered ? configMap : nil
     } else if let rendered {
-      // The operator never deletes the ConfigMap, but writes an empty document. So another client deleted it, and it
-      // will be restored, or the whole installation is being removed.
+      // The operator never deletes the ConfigMap; it writes an empty document instead. So either another client deleted
+      // it and it will be restored, or the whole installation is being removed.
       self.configMap = rendered
       document = LegacyDocument()
       problems = [.missingConfigMap]
@@ -46,13 +46,13 @@ struct LegacySource {
     ConfigurationObject(configMap, entry: entry)
   }
 
-  /// Candidates for unreadable entries: those with a fault of their own, and, when the whole document has a fault, its
-  /// previous entries, which count as present.
+  /// Returns candidates for entries that cannot be read. These are the invalid entries and, if the whole document is
+  /// invalid, its previous entries, which are treated as still present.
   ///
   /// - Parameters:
-  ///   - kind: the kind of the entries.
-  ///   - known: the accepted entries so far.
-  ///   - present: the entries that can be read.
+  ///   - kind: The kind of the entries.
+  ///   - known: The entries that have been accepted so far.
+  ///   - present: The entries that can be read.
   func faulty<Version: Hashable>(
     _ kind: CandidateKey.Kind, known: Ledger<Version>, present: [Candidate<Version>]
   ) -> [Candidate<Version>] {
@@ -92,7 +92,7 @@ struct LegacySource {
       ? ConfigurationFault(.configMapGone, field: "", problem.message) : ConfigurationFault(problem)
   }
 
-  /// Faults of the document itself.
+  /// Returns the errors that apply to the whole document.
   func documentProblems(hidesEntries: Bool) -> [ConfigurationProblem] {
     problems.filter { $0.entry == .document }.map {
       ConfigurationProblem(
@@ -103,7 +103,7 @@ struct LegacySource {
 }
 
 extension String {
-  /// The name of an object's field in the ConfigMap: `spec.peerAddress` is `peer-address`.
+  /// The ConfigMap key for an object's field. For example, `spec.peerAddress` becomes `peer-address`.
   var legacyKeys: String {
     var text = ""
     var previous: Character = " "

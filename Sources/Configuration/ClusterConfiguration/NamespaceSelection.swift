@@ -9,7 +9,7 @@ struct NamespaceSelection {
     self.namespaces = namespaces.map { ($0.metadata.name, $0.metadata.labels) }
   }
 
-  /// The names of those that one of the selectors matches.
+  /// Returns the names of the Namespaces that match at least one selector.
   mutating func names(_ selectors: [LabelSelector]) -> Set<String> {
     if let known = selected[selectors] { return known }
     var names: Set<String> = []

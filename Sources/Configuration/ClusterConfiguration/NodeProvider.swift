@@ -1,6 +1,6 @@
 package import KubernetesAPI
 
-/// The provider of a cluster's machines. MetalLB's table of cloud compatibility says what works where.
+/// The provider of a cluster's machines. Support for each provider follows MetalLB's cloud compatibility table.
 package enum NodeProvider: String, Sendable, Hashable, CaseIterable {
   case aws = "AWS"
   case azure = "Azure"
@@ -13,7 +13,7 @@ package enum NodeProvider: String, Sendable, Hashable, CaseIterable {
   case proxmox = "Proxmox"
   case vmware = "VMware"
   case vultr = "Vultr"
-  /// Machines of one's own, or a cluster in containers on one.
+  /// On-premises machines, or a cluster that runs in containers on such a machine.
   case onPremises = "on-premises hardware"
   /// A provider that is not in the table.
   case unlisted = "an unrecognized provider"
@@ -21,9 +21,9 @@ package enum NodeProvider: String, Sendable, Hashable, CaseIterable {
   /// Whether addresses can be announced there.
   package enum Support: Sendable, Hashable {
     case works
-    /// Works under a condition, which the text names.
+    /// Announcements work under the condition that the message describes.
     case worksIf(String)
-    /// Does not work. The text has the reason and an alternative.
+    /// Announcements do not work. The message gives the reason and an alternative.
     case fails(String)
     case unknown(String)
   }
@@ -60,8 +60,8 @@ package enum NodeProvider: String, Sendable, Hashable, CaseIterable {
     "the provider's network does not accept BGP routes and resolves only provider-assigned addresses, so neither layer 2 nor BGP mode works: use \(alternative) instead"
   }
 
-  /// Reads `spec.providerID`, whose scheme names the provider; without one, labels that only one provider sets decide.
-  /// A node with neither is on premises.
+  /// Detects the provider from the scheme of `spec.providerID` or, if that is empty, from provider-specific labels. A
+  /// node with neither is considered on premises.
   package init(_ node: Node) {
     let labels = node.metadata.labels.keys
     // Managed clusters of OVH run on its OpenStack.

@@ -8,8 +8,10 @@ struct NodeSelection {
 
   init(nodes: [[String: String]]?) { self.nodes = nodes }
 
-  /// Whether both lists match a common node. True without any node, as one may join. Nil when nodes are unknown and the
-  /// lists alone do not decide.
+  /// Returns whether some node matches both lists.
+  ///
+  /// The result is true if the cluster has no nodes, because a matching node may join. It is nil if the nodes are
+  /// unknown and the selectors alone are inconclusive.
   mutating func meet(_ left: [LabelSelector], _ right: [LabelSelector]) -> Bool? {
     guard let nodes else {
       return left.isEmpty || right.isEmpty || left == right ? true : nil
@@ -17,7 +19,8 @@ struct NodeSelection {
     return nodes.isEmpty || !indices(left).isDisjoint(with: indices(right))
   }
 
-  /// Whether the first list matches every node of the second. Without any node, the lists alone decide.
+  /// Returns whether the first list matches every node that the second list matches. If there are no nodes, only the
+  /// selectors are compared.
   mutating func covers(_ left: [LabelSelector], _ right: [LabelSelector]) -> Bool {
     if left.isEmpty || left == right { return true }
     guard nodes?.isEmpty == false else { return false }
@@ -30,7 +33,7 @@ struct NodeSelection {
     return indices(selectors).isEmpty
   }
 
-  /// The chosen nodes; all of them for no selectors.
+  /// Returns the indices of the selected nodes. An empty list selects all nodes.
   private mutating func indices(_ selectors: [LabelSelector]) -> Set<Int> {
     if let known = selected[selectors] { return known }
     let found = Set(

@@ -1,9 +1,11 @@
 package import KubernetesAPI
 package import NetworkAddresses
 
-/// The addresses of single Nodes. Another host that answers for one of them would cut that Node off.
+/// The addresses that belong to exactly one Node. If another host answered for such an address, that Node would become
+/// unreachable.
 ///
-/// An address that several Nodes report does not count: some clouds report addresses that kube-proxy has on each node.
+/// Addresses that several Nodes report are ignored, because some clouds report addresses that kube-proxy adds to every
+/// node.
 package struct NodeAddresses: Sendable, Hashable {
   /// The name of the Node with each address.
   package private(set) var nodes: [IPAddress: String] = [:]
@@ -26,8 +28,8 @@ package struct NodeAddresses: Sendable, Hashable {
   package subscript(address: IPAddress) -> String? { nodes[address] }
 }
 
-/// The addresses of a cluster that pools should not contain. Such pools lead only to a warning, as some small clusters need
-/// them.
+/// The cluster addresses that pools should not contain. An overlap is only a warning, because some small clusters rely
+/// on it.
 package struct OccupiedAddresses: Sendable, Hashable {
   package var nodes = NodeAddresses()
   /// The Pod networks of all Nodes.

@@ -1,7 +1,7 @@
 import KubernetesAPI
 import NetworkAddresses
 
-/// The peers that one node cannot have together, in rank order.
+/// Detects peers that cannot coexist on one node. Peers are checked in rank order.
 ///
 /// | | native | FRR |
 /// |---|---|---|
@@ -15,9 +15,11 @@ struct PeerRules {
   enum Verdict {
     /// The peer has no node left, or the backend does not support it.
     case refused(ConfigurationFault)
+    /// The peer is accepted.
+    ///
     /// - Parameters:
-    ///   - yielded: the selectors of peers that have the session on their nodes.
-    ///   - fault: the fault on these nodes, if there are any.
+    ///   - yielded: The selectors of other peers that define the session on the nodes they select.
+    ///   - fault: The error that applies to those nodes, if there are any.
     case taken(yielded: [[LabelSelector]], ConfigurationFault?)
   }
 
@@ -28,7 +30,7 @@ struct PeerRules {
 
   private let backend: ConfigurationSources.Backend
   private var peers: [ConfiguredPeer] = []
-  /// All router IDs so far, and all local AS numbers of each VRF: mostly there is only one.
+  /// All router IDs and the local ASNs of each VRF seen so far. There is usually only one of each.
   private var routerIDs: Set<IPv4Address?> = []
   private var localASNs: [String: Set<UInt32>] = [:]
   private var sessions: [Router: [ConfiguredPeer]] = [:]
@@ -115,7 +117,7 @@ struct PeerRules {
     return nil
   }
 
-  /// Unknown nodes count as shared.
+  /// Returns whether the peers share a node. If the nodes are unknown, they are assumed to.
   private func meet(
     _ left: ConfiguredPeer, _ right: ConfiguredPeer, _ nodes: inout NodeSelection
   ) -> Bool {

@@ -2,12 +2,12 @@ import KubernetesAPI
 import LegacyConfiguration
 import MetalLBAPI
 
-/// One version of a pool, valid when seen alone.
+/// One version of a pool that is valid on its own.
 struct PoolVersion: Sendable, Hashable {
   var pool: ParsedPool
-  /// The legacy form, which names its own protocol; nil for a pool that advertisements select.
+  /// The legacy form, which specifies its own protocol. Nil for a pool that advertisements select.
   var legacy: LegacyPool?
-  /// The name of the pool as an object: that of an entry in the ConfigMap may be invalid for objects.
+  /// The pool's name as an object. The name of a ConfigMap entry may not be a valid object name.
   var objectName: String
 }
 
@@ -83,8 +83,8 @@ extension ConfigurationFault {
 }
 
 extension ObjectMeta {
-  /// Whether an object with this metadata outranks another of its kind: the older one, then by name. An object that is
-  /// not stored yet comes last.
+  /// Returns whether this object outranks another of the same kind. The older object wins, and ties are broken by name.
+  /// An object that has not been stored yet ranks last.
   func outranks(_ other: ObjectMeta) -> Bool {
     switch (creationTimestamp, other.creationTimestamp) {
     case (let own?, let others?) where own != others: own < others

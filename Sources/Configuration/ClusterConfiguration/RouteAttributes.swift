@@ -1,6 +1,7 @@
-/// The path attributes that a route has only once. They must be equal in two advertisements of one prefix to one peer.
+/// The single-valued path attributes of a route. They must be equal in two advertisements of the same prefix to the
+/// same peer.
 package struct RouteAttributes: Sendable, Hashable {
-  /// LOCAL_PREF, of iBGP sessions; nil sets none.
+  /// The LOCAL_PREF for iBGP sessions, or nil to set none.
   package var localPref: UInt32?
   /// MULTI_EXIT_DISC; nil sends none.
   package var med: UInt32?

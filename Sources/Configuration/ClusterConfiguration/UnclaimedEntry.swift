@@ -2,7 +2,7 @@
 package struct UnclaimedEntry: Sendable, Hashable {
   /// `pool "gold"`, `peer 192.0.2.1 (AS 64513)`
   package var entry: String
-  /// The object for the entry with its different field, if there is one, or the fault of the entry.
+  /// Why no object replaces the entry: the corresponding object and its differing field, or the error in the entry.
   package var obstacle: String?
 }
 

@@ -10,7 +10,7 @@ package import NetworkAddresses
 /// ```
 ///
 /// A `ConfigurationAssembler` turns ``ConfigurationSources`` into a ``ConfigurationAssessment``: this value, and the
-/// faults of all rejected objects. A faulty object never affects others. Controller, speakers, operator and webhooks use
+/// faults of all rejected objects. An invalid object never affects others. Controller, speakers, operator and webhooks use
 /// the same rules. Node selectors are kept as selectors, so that a new node does not change the configuration. Nodes are
 /// only used to find out whether two objects select the same one.
 ///
@@ -20,10 +20,10 @@ package struct ValidatedConfiguration: Sendable, Hashable {
   package let pools: [ConfiguredPool]
   /// Sorted by name.
   package let peers: [ConfiguredPeer]
-  /// First addresses of all ranges in ascending order, with the pool that each belongs to.
+  /// All ranges, sorted by first address, each with the index of its pool.
   private let ranges: [(range: AddressRange, pool: Int)]
 
-  /// - Parameter pools: with unique names and without overlaps, in any order.
+  /// - Parameter pools: The pools, in any order. They must have unique names and must not overlap.
   package init(pools: [ConfiguredPool] = [], peers: [ConfiguredPeer] = []) {
     self.peers = peers.sorted { $0.name < $1.name }
     let sorted = pools.sorted { $0.name < $1.name }
@@ -38,14 +38,14 @@ package struct ValidatedConfiguration: Sendable, Hashable {
     return index < pools.count && pools[index].name == name ? pools[index] : nil
   }
 
-  /// The pool that holds the address. Takes a binary search.
+  /// Returns the pool that contains the address, using binary search.
   package func pool(containing address: IPAddress) -> ConfiguredPool? {
     let next = ranges.partitioningIndex { $0.range.first > address }
     guard next > 0, ranges[next - 1].range.contains(address) else { return nil }
     return pools[ranges[next - 1].pool]
   }
 
-  /// A pool that has an address in common with the range.
+  /// Returns a pool that overlaps the range.
   func pool(overlapping range: AddressRange) -> ConfiguredPool? {
     let next = ranges.partitioningIndex { $0.range.first > range.last }
     guard next > 0, ranges[next - 1].range.overlaps(range) else { return nil }

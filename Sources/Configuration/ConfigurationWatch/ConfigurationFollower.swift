@@ -2,18 +2,19 @@ package import ClusterConfiguration
 import Synchronization
 package import Timekeeping
 
-/// The configuration in force in one process: assembles the sources after each change, and returns new problems.
+/// Maintains the effective configuration of a process. It reassembles the sources after each change and returns new
+/// problems.
 ///
-/// Sources are assembled outside the lock that guards ``current``, so that decisions never wait for a large configuration.
+/// Sources are assembled outside the lock that guards ``current``, so readers never wait for a large configuration.
 package final class ConfigurationFollower: Sendable {
   /// The result of one assembly of the sources.
   package struct Step: Sendable {
     package var assessment: ConfigurationAssessment
-    /// Whether a new configuration is in force.
+    /// Whether the effective configuration changed.
     package var isNew: Bool
     /// Problems that have not been reported yet.
     package var problems: [ConfigurationProblem]
-    /// Whether a problem may have to be reported later: then call ``step()`` again after ``DelayedProblems/delay``.
+    /// Whether a problem may need to be reported later. If so, call ``step()`` again after ``DelayedProblems/delay``.
     package var isWaiting: Bool
   }
 
@@ -45,7 +46,7 @@ package final class ConfigurationFollower: Sendable {
     }
   }
 
-  /// - Parameter sources: reads the present sources.
+  /// - Parameter sources: Returns the current sources.
   package init(time: TimeSource, sources: @escaping @Sendable () -> ConfigurationSources) {
     self.time = time
     self.sources = sources
@@ -55,7 +56,7 @@ package final class ConfigurationFollower: Sendable {
   package var current: ConfigurationAssessment? { assessment.withLock { $0 } }
 
   package func step() -> Step {
-    // Held for the whole step: the later of two steps must have the later sources.
+    // Hold the lock for the whole step, so that a later step never uses older sources.
     assembly.withLock { assembly in
       let new = assembly.assembler.assemble(sources())
       let old = assessment.withLock { current in

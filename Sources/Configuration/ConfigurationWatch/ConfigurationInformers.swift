@@ -16,9 +16,10 @@ package struct ConfigurationInformers: Sendable {
     package var namespaces = false
     /// Secrets of MetalLB's namespace, for passwords.
     package var secrets = false
-    /// Whether advertisements are required. Speakers have to wait for them; the controller only needs them for warnings.
+    /// Whether advertisements are required. Speakers must wait for them, but the controller needs them only for
+    /// warnings.
     package var requiresAdvertisements = false
-    /// ``ConfigurationInformers/frrExtras``.
+    /// Whether to read ``ConfigurationInformers/frrExtras``.
     package var frrExtras = false
 
     package init() {}
@@ -37,7 +38,7 @@ package struct ConfigurationInformers: Sendable {
   private let namespace: String
   private let time: TimeSource
 
-  /// - Parameter namespace: MetalLB's own.
+  /// - Parameter namespace: MetalLB's namespace.
   package init(
     client: APIClient, namespace: String, configMapName: String, extent: Extent = Extent(),
     time: TimeSource, logger: Logger
@@ -46,7 +47,7 @@ package struct ConfigurationInformers: Sendable {
     self.namespace = namespace
     self.time = time
     self.configMapName = configMapName
-    // Pools are always required: a missing answer must never count as no pools.
+    // Pools are always required, so that a failed request is never mistaken for an empty list.
     var required: Set = [IPAddressPool.resource]
     if extent.requiresAdvertisements { required.insert(L2Advertisement.resource) }
     current = CurrentObjects(
@@ -86,8 +87,8 @@ package struct ConfigurationInformers: Sendable {
     try await confirmConfigMaps()
   }
 
-  /// Checks again that unreadable ConfigMaps are really forbidden. They count as absent, which would remove all their
-  /// pools if a role only came into force late.
+  /// Confirms that access to ConfigMaps is really forbidden. Unreadable ConfigMaps are treated as absent, which would
+  /// remove all their pools if an RBAC role merely took effect late.
   private func confirmConfigMaps() async throws {
     while configMaps.unavailable != nil {
       do {
@@ -103,7 +104,7 @@ package struct ConfigurationInformers: Sendable {
   package func onChange(_ handler: @escaping @Sendable () -> Void) {
     current.onSpecificationChange(handler)
     configMaps.onChange { change in
-      // Other ConfigMaps may change all the time, as locks of leader elections.
+      // Other ConfigMaps, such as leader election locks, may change constantly.
       if change.old?.data != nil || change.new?.data != nil || change.key.name == configMapName {
         handler()
       }
@@ -124,9 +125,9 @@ package struct ConfigurationInformers: Sendable {
     return configMaps.store[name]?.data?["extras"] ?? ""
   }
 
-  /// The present sources, from the stores.
+  /// Returns the current sources from the caches.
   ///
-  /// - Parameter nodes: the labels of all nodes, if known.
+  /// - Parameter nodes: The labels of all nodes, if known.
   package func sources(
     nodes: [[String: String]]? = nil, backend: ConfigurationSources.Backend = .native
   ) -> ConfigurationSources {

@@ -8,15 +8,16 @@ extension ConfigurationSources {
   /// Called with a kind that could not be read.
   package typealias Omission = @Sendable (ResourceKind, KubernetesError) -> Void
 
-  /// Reads the present configuration of the cluster. Missing and forbidden kinds count as empty, except for pools, without
-  /// which a check would mean nothing.
+  /// Reads the cluster's current configuration. Missing and forbidden kinds are treated as empty, except for pools,
+  /// without which a check would be meaningless.
   ///
   /// - Parameters:
-  ///   - namespace: MetalLB's own.
-  ///   - bgpType: the BGP backend, if no MetalLB object names one; empty for that of the running speakers.
-  ///   - readsNodes: whether nodes are read, too.
-  ///   - onOmission: called with each kind that is forbidden, fails or times out. With it, all of these count as empty,
-  ///     including pools.
+  ///   - namespace: MetalLB's namespace.
+  ///   - bgpType: The BGP backend to use if no MetalLB resource specifies one. If empty, the backend of the running
+  ///     speakers is used.
+  ///   - readsNodes: Whether to also read nodes.
+  ///   - onOmission: Called for each kind whose request is forbidden, fails or times out. If set, all such kinds are
+  ///     treated as empty, including pools.
   package init(
     reading client: APIClient, namespace: String,
     configMapName: String = LegacyDocument.configMapName, bgpType: String = "",
@@ -58,10 +59,10 @@ extension ConfigurationSources {
 }
 
 extension ConfigurationSources.Backend {
-  /// The backend that a MetalLB object names, else that of this process, else that of the running speakers, which an
-  /// operator keeps when it takes over a cluster.
+  /// Uses the backend of the MetalLB resource, then that of this process, and finally that of the running speakers,
+  /// which the operator keeps when it takes over a cluster.
   ///
-  /// - Parameter isLenient: whether unreadable speakers count as absent, for any reason.
+  /// - Parameter isLenient: Whether to treat the speakers as absent if they cannot be read for any reason.
   fileprivate init(
     _ metalLB: MetalLB?, bgpType: String, reading client: APIClient, _ namespace: String,
     isLenient: Bool
@@ -81,9 +82,9 @@ extension ConfigurationSources.Backend {
     self.init(metalLB, bgpType: type)
   }
 
-  /// The backend that a MetalLB object names, else that of this process.
+  /// Uses the backend of the MetalLB resource, or otherwise that of this process.
   ///
-  /// - Parameter bgpType: the value of `METALLB_BGP_TYPE`.
+  /// - Parameter bgpType: The value of `METALLB_BGP_TYPE`.
   package init(_ metalLB: MetalLB?, bgpType: String) {
     let named = metalLB?.spec?.bgpBackend ?? ""
     let backend = named.isEmpty ? bgpType : named
@@ -92,7 +93,8 @@ extension ConfigurationSources.Backend {
 }
 
 extension APIClient {
-  /// `nil` for an unknown or forbidden kind; with `onOmission` also after other errors.
+  /// Lists objects, or returns `nil` if the kind is unknown or forbidden. If `onOmission` is set, other errors that are
+  /// specific to this request also return `nil`.
   package func listIfReadable<R: KubernetesResource>(
     _ type: R.Type, _ namespace: String?, fieldSelector: String? = nil,
     onOmission: ConfigurationSources.Omission? = nil
@@ -110,11 +112,12 @@ extension APIClient {
     }
   }
 
-  /// All ConfigMaps of the namespace, as charts use other names; only the one with this name if the others are forbidden.
+  /// Lists all ConfigMaps in the namespace, because charts use other names. If that is forbidden, lists only the
+  /// ConfigMap with the given name.
   fileprivate func configMaps(
     named name: String, _ namespace: String, onOmission: ConfigurationSources.Omission?
   ) async throws -> [ConfigMap]? {
-    // After any error of the list, the single ConfigMap may still be readable.
+    // Even if listing fails, the single ConfigMap may still be readable.
     let ignored: ConfigurationSources.Omission = { _, _ in }
     if let all = try await listIfReadable(
       ConfigMap.self, namespace, onOmission: onOmission == nil ? nil : ignored)

@@ -6,9 +6,10 @@ extension ConfigurationState.Status {
   /// The API's limit for the message of a condition.
   private static let messageLimit = 32_768
 
-  /// The status for an assessment. Nil before the first one. A condition whose status stays keeps its time.
+  /// Creates the status for an assessment, which is nil before the first assessment. A condition keeps its transition
+  /// time while its status is unchanged.
   ///
-  /// - Parameter reconciler: the part of the component after which the conditions are named.
+  /// - Parameter reconciler: The name of the reconciler, used as the prefix of the condition types.
   init(
     _ assessment: ConfigurationAssessment?, by reconciler: String, previous: Self?, now: Timestamp
   ) {
@@ -29,7 +30,7 @@ extension ConfigurationState.Status {
     validity.keepTime(of: previous)
     warnings.keepTime(of: previous)
     var conditions = [validity, warnings]
-    /// A condition that exists only while there is something to say.
+    /// Adds a condition that is present only while there are messages to report.
     func add(_ type: String, _ reason: String, _ messages: [String]) {
       guard !messages.isEmpty else { return }
       var condition = Condition(
@@ -49,13 +50,13 @@ extension ConfigurationState.Status {
       errorSummary: assessment.isValid ? nil : validity.message, conditions: conditions)
   }
 
-  /// One message a line, as many as fit.
+  /// Joins as many messages as fit, one per line.
   private static func joined(_ messages: [String]) -> String {
     var text = ""
     var length = 0
     for (index, message) in messages.enumerated() {
       length += message.count + 1
-      // Room for the last line.
+      // Leave room for the last line.
       guard length <= messageLimit - 40 else {
         return text + (text.isEmpty ? "" : "\n") + "… and \(messages.count - index) more"
       }

@@ -7,15 +7,17 @@ package import MetalLBAPI
 import Synchronization
 package import Timekeeping
 
-/// Keeps the `ConfigurationState` object of one component: whether it accepts the present configuration, and which objects it
-/// rejects. It writes after each change of that, and after another client has changed or deleted the object.
+/// Maintains a component's `ConfigurationState` object, which shows whether the component accepts the current
+/// configuration and which objects it rejects.
+///
+/// The object is written whenever that state changes, and after another client modifies or deletes it.
 package final class ConfigurationStateWriter: Sendable {
   /// The component that the object is about.
   package struct Component: Sendable {
     /// The name of the object: `controller`, `speaker-NODE`.
     package var name: String
     package var labels: [String: String]
-    /// Upstream's name of the validating part: the field manager, and the prefix of the conditions' types.
+    /// Upstream's name for the validating reconciler. It is the field manager and the prefix of the condition types.
     package var reconciler: String
 
     package static let controller = Component(
@@ -48,13 +50,13 @@ package final class ConfigurationStateWriter: Sendable {
 
   private struct State {
     var assessment: ConfigurationAssessment?
-    /// Whether the server forbids such objects, as in upstream's installations.
+    /// Whether RBAC forbids writing these objects, as it does in upstream installations.
     var isForbidden = false
   }
 
   /// - Parameters:
-  ///   - namespace: MetalLB's own.
-  ///   - owner: the Pod that this process runs in, with which the object is deleted.
+  ///   - namespace: MetalLB's namespace.
+  ///   - owner: Returns a reference to this process's Pod, so that the object is deleted with the Pod.
   package init(
     _ component: Component, namespace: String, states: Store<ConfigurationState>,
     client: APIClient, time: TimeSource, logger: Logger,

@@ -8,7 +8,7 @@ package import Timekeeping
 
 /// Watches the objects of all current kinds (``ConfigurationSources/currentKinds``) in one namespace.
 package struct CurrentObjects: Sendable {
-  /// One kind.
+  /// The watch for one kind.
   private struct Watch: Sendable {
     var informer: any AnyInformer
     var onSpecificationChange: @Sendable (@escaping @Sendable () -> Void) -> Void
@@ -56,7 +56,7 @@ package struct CurrentObjects: Sendable {
     for watch in watches { watch.onSpecificationChange(handler) }
   }
 
-  /// Adds the present objects of the stores to the sources.
+  /// Adds the cached objects to the sources.
   package func fill(_ sources: inout ConfigurationSources) {
     for watch in watches { watch.fill(&sources) }
   }

@@ -1,22 +1,22 @@
 package import ClusterConfiguration
 
-/// Warnings: objects that belong together are rarely created in one moment.
+/// Delays warnings, because related objects are rarely created at the same time.
 package typealias DelayedWarnings = DelayedReports<ConfigurationWarning>
 
-/// Problems that normally end by themselves (`ConfigurationFault.isPassing`).
+/// Delays problems that are normally transient (see `ConfigurationFault.isPassing`).
 package typealias DelayedProblems = DelayedReports<ConfigurationProblem>
 
 /// Delays reports about conditions that may not last: each is reported once, if it is still true after ``delay``.
 package struct DelayedReports<News: Hashable & Sendable>: Sendable {
   package static var delay: Duration { .seconds(10) }
 
-  /// The time at which each present condition was first seen; nil once it was reported.
+  /// When each current condition was first seen, or nil once it has been reported.
   private var seen: [News: ContinuousClock.Instant?] = [:]
 
   package init() {}
 
-  /// - Parameter news: all present conditions.
-  /// - Returns: those to report now.
+  /// - Parameter news: All current conditions.
+  /// - Returns: The conditions to report now.
   package mutating func due(_ news: [News], now: ContinuousClock.Instant) -> [News] {
     var present: [News: ContinuousClock.Instant?] = [:]
     var due: [News] = []
@@ -33,6 +33,6 @@ package struct DelayedReports<News: Hashable & Sendable>: Sendable {
     return due
   }
 
-  /// Whether some conditions have not been reported yet: then call ``due(_:now:)`` again after ``delay``.
+  /// Whether any condition has not been reported yet. If so, call ``due(_:now:)`` again after ``delay``.
   package var isWaiting: Bool { seen.values.contains { $0 != nil } }
 }

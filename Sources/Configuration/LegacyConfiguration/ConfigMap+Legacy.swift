@@ -7,13 +7,13 @@ extension ConfigMap {
   /// Whether the operator rendered it, from AddressPools.
   package var isRendered: Bool { metadata.labels[LegacyDocument.renderedByLabel] != nil }
 
-  /// Whether its text is a document of some generation.
+  /// Whether the ConfigMap contains a legacy document in any version of the format.
   package var holdsLegacyDocument: Bool { legacyText.map(LegacyDocument.isDocument) ?? false }
 
-  /// Whether it is a ConfigMap with a document from a Helm chart of the ConfigMap era.
+  /// Whether this ConfigMap comes from a legacy Helm chart and contains a configuration document.
   ///
-  /// Those charts passed its name to controller and speakers by a flag: `RELEASE-metallb`, or `metallb-config`. Copies
-  /// with other names do not count.
+  /// Those charts passed its name, `RELEASE-metallb` or `metallb-config`, to the controller and the speakers in a flag.
+  /// Copies with other names are ignored unless they have the chart's label.
   package var isOfLegacyChart: Bool {
     let name = metadata.name
     let isNamed = name == "metallb" || name.hasSuffix("-metallb") || name == "metallb-config"
@@ -25,8 +25,8 @@ extension ConfigMap {
 }
 
 extension Sequence<ConfigMap> {
-  /// The ConfigMap that configures MetalLB, out of those in its namespace: the one with this name, or else the oldest
-  /// one of a chart.
+  /// Returns the ConfigMap that configures MetalLB: the one with the given name, or otherwise the oldest one from a
+  /// legacy chart.
   package func legacyConfiguration(named name: String) -> ConfigMap? {
     if let named = first(where: { $0.metadata.name == name }) { return named }
     return filter(\.isOfLegacyChart).min {

@@ -3,10 +3,10 @@ import KubernetesYAML
 package import MetalLBAPI
 import NetworkAddresses
 
-/// Converts a document of the ConfigMap era, and `AddressPool` objects, to the current kinds.
+/// Converts a legacy ConfigMap document and `AddressPool` objects to the current kinds.
 ///
-/// Objects have the names and the order that upstream's converter gives them: peers `peer1`, `peer2`, …, advertisements
-/// counted over all pools, pools with their own names, if those are valid for objects.
+/// Names and order match those of upstream's converter. Peers are named `peer1`, `peer2` and so on, advertisements are
+/// numbered across all pools, and pools keep their names if those are valid object names.
 package struct LegacyConversion: Sendable {
   package struct Options: Sendable, Hashable {
     /// The namespace of all objects.
@@ -27,15 +27,15 @@ package struct LegacyConversion: Sendable {
   package private(set) var communities: [Community] = []
   /// The new names of renamed pools. Services that request them by name have to be changed.
   package private(set) var renamedPools: [String: String] = [:]
-  /// The changes, and points to check.
+  /// Notes about what was changed and what the user should check.
   package private(set) var notes: [String] = []
 
   private let options: Options
 
   /// - Parameters:
-  ///   - document: a document of any generation. Peers keep the numbers of their entries.
-  ///   - addressPools: additional objects.
-  /// - Throws: for a name without a letter, and for an AddressPool that a document cannot express.
+  ///   - document: A document in any version of the format. Peers are numbered by their position in it.
+  ///   - addressPools: Additional objects to convert.
+  /// - Throws: An error for a name without a letter, or for an AddressPool that a document cannot express.
   package init(
     _ document: LegacyDocument, addressPools: [AddressPool] = [], options: Options = Options()
   ) throws(LegacyProblem) {
@@ -113,7 +113,7 @@ package struct LegacyConversion: Sendable {
   private mutating func add(_ pool: LegacyPool, name: String) {
     var object = pool.ipAddressPool(namespace: options.namespace)
     object.metadata.name = name
-    // Upstream takes no single addresses.
+    // Upstream does not accept single addresses.
     object.spec.addresses = object.spec.addresses.map { entry in
       IPAddress(entry).map { "\(entry)/\($0.family.bitWidth)" } ?? entry
     }
@@ -152,7 +152,7 @@ package struct LegacyConversion: Sendable {
 }
 
 extension LegacyDocument {
-  /// The names of the objects for entries of one kind, by the names of the entries.
+  /// Maps the names of entries of one kind to their object names.
   package static func objectNames(_ names: [String]) -> [String: String] {
     var result = ObjectNames("entry")
     // Duplicate entries, and those without a possible name, have no object.
@@ -164,19 +164,21 @@ extension LegacyDocument {
   package static func objectName(_ name: String) -> String? { objectNames([name])[name] }
 }
 
-/// Assigns valid names of objects to entries of one kind.
+/// Assigns valid object names to entries of one kind.
 private struct ObjectNames {
   let kind: String
-  /// New names by old ones.
+  /// Maps old names to new names.
   private(set) var names: [String: String] = [:]
   private(set) var notes: [String] = []
   private var taken: Set<String> = []
 
   init(_ kind: String) { self.kind = kind }
 
-  /// A valid name stays unchanged: at most 63 characters in lower case, a letter first, a letter or digit last, and
-  /// between them also `-` and `.`.
-  /// - Throws: for a name without a letter, and for a duplicate one.
+  /// Returns the object name for an entry.
+  ///
+  /// A valid name is left unchanged. It has at most 63 lowercase characters, starts with a letter, ends with a letter
+  /// or digit, and may contain `-` and `.` in between.
+  /// - Throws: An error for a name without a letter or a duplicate name.
   mutating func name(
     for old: String, entry: LegacyProblem.Entry
   ) throws(LegacyProblem) -> String {

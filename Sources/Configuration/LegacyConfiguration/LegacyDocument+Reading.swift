@@ -1,13 +1,13 @@
 import KubernetesYAML
 import MetalLBAPI
 
-/// The contents of a text, and the entries that cannot be used.
+/// The result of reading a document, including the entries that cannot be used.
 package struct LegacyReading: Sendable, Hashable {
   /// All entries that could be read.
   package var document: LegacyDocument
-  /// One problem for each unreadable entry, and for each fault of the document itself.
+  /// One problem for each unreadable entry and for each error in the document itself.
   package var problems: [LegacyProblem]
-  /// Keys that were skipped; none where they are problems.
+  /// The unknown keys that were skipped. Empty if unknown keys are treated as problems.
   package var skippedKeys: [LegacyProblem]
 
   package init(
@@ -20,9 +20,9 @@ package struct LegacyReading: Sendable, Hashable {
 }
 
 extension LegacyDocument {
-  /// Reads a document of any generation. An entry with a fault is left out and reported, the others are kept.
+  /// Reads a document in any version of the format. Invalid entries are excluded and reported, and the rest are kept.
   ///
-  /// - Parameter skipsUnknownKeys: whether to leave out only keys that no generation has, instead of the whole entries.
+  /// - Parameter skipsUnknownKeys: Whether to skip only an unknown key instead of the whole entry that contains it.
   package static func read(_ text: String, skipsUnknownKeys: Bool = false) -> LegacyReading {
     let unknown = skipsUnknownKeys ? UnknownKeys() : nil
     var reader = LegacyReader(unknown: unknown)
@@ -35,8 +35,8 @@ extension LegacyDocument {
       document: reader.document, problems: reader.problems, skippedKeys: unknown?.problems ?? [])
   }
 
-  /// Reads a document without faults.
-  /// - Throws: the first fault.
+  /// Reads a document that must be entirely valid.
+  /// - Throws: The first error.
   package init(parsing text: String) throws(LegacyProblem) {
     let reading = Self.read(text)
     if let problem = reading.problems.first { throw problem }
@@ -49,7 +49,7 @@ extension LegacyDocument {
     "peers", "address-pools", "communities", "bgp-communities", "bfd-profiles",
   ]
 
-  /// Whether a text has a key of some generation at its top.
+  /// Returns whether the text has a top-level key from any version of the format.
   package static func isDocument(_ text: String) -> Bool {
     guard let root = try? LegacyReader.compose(text), case .mapping(let mapping) = root.content
     else { return false }
@@ -57,7 +57,7 @@ extension LegacyDocument {
   }
 }
 
-/// Collects entries and faults.
+/// Collects entries and errors.
 private struct LegacyReader {
   let unknown: UnknownKeys?
   var document = LegacyDocument()

@@ -18,9 +18,9 @@ extension LegacyDocument {
     return document
   }
 
-  /// The document as YAML in the layout of 0.12: fixed order of keys, absent keys for default values, `{}` for nothing.
-  /// Items keep the order they have here.
-  /// - Throws: for text that YAML cannot hold.
+  /// Returns the document as YAML in the 0.12 format. Keys have a fixed order, default values are omitted, and an empty
+  /// document is `{}`. Items keep their order.
+  /// - Throws: An error for a string that YAML cannot represent.
   package func yamlText() throws -> String {
     var members = Members()
     members.add("peers", peers.map(\.yaml))

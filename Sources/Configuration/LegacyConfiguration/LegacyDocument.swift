@@ -1,19 +1,19 @@
 package import KubernetesAPI
 package import MetalLBAPI
 
-/// The configuration of the ConfigMap era: the YAML under the data key `config` of the ConfigMap `config`.
+/// The legacy configuration: the YAML document under the data key `config` of the ConfigMap `config`.
 ///
-/// Data flows both ways. The operator builds a document from `AddressPool` objects and writes ``yamlText()``, always in
-/// the layout of the last generation (0.12). Controller, speaker and converter ``read(_:)`` documents of every
-/// generation, 0.1 to 0.12, into the same values: only the reader knows older spellings (`cidr`, `advertisements`,
-/// `communities`, the protocols `arp` and `ndp`, `arp-network`). ``LegacyPool`` converts itself to the current kinds,
-/// so all other code has a single model.
+/// The operator builds a document from `AddressPool` objects and writes it with ``yamlText()``, always in the last
+/// version of the format (0.12). The controller, the speaker and the converter use ``read(_:)``, which parses every
+/// version from 0.1 to 0.12 into the same values. Only the reader handles older spellings (`cidr`, `advertisements`,
+/// `communities`, the protocols `arp` and `ndp`, and `arp-network`). ``LegacyPool`` converts to the current kinds, so
+/// all other code works with a single model.
 ///
-/// The reader checks the shape: keys, types, and whether the current model can express it. `ClusterConfiguration`
-/// checks the meaning of addresses and communities, once for all sources.
+/// The reader checks keys, types, and whether the current model can express the document. `ClusterConfiguration`
+/// validates addresses and communities, in the same way for all sources.
 package struct LegacyDocument: Sendable, Hashable {
   package var peers: [LegacyPeer]
-  /// Names for communities, in the order written. Read for users' files; the operator never writes any.
+  /// The community names, in the order written. They occur only in users' files; the operator never writes any.
   package var communities: [LegacyCommunity]
   package var pools: [LegacyPool]
   package var bfdProfiles: [BFDProfileEntry]
@@ -28,7 +28,7 @@ package struct LegacyDocument: Sendable, Hashable {
     self.bfdProfiles = bfdProfiles
   }
 
-  /// The ConfigMap's name, unless a flag says otherwise.
+  /// The default name of the ConfigMap, which a flag can override.
   package static let configMapName = "config"
   /// The ConfigMap's data key that holds the document.
   package static let dataKey = "config"
@@ -48,9 +48,9 @@ package struct LegacyCommunity: Sendable, Hashable {
   }
 }
 
-/// One entry of `peers`: a router to hold a BGP session with.
+/// One entry of `peers`: a router to establish a BGP session with.
 package struct LegacyPeer: Sendable, Hashable {
-  /// Its place in the list, from 0: entries have no names.
+  /// The zero-based position in the list. Entries have no names.
   package var index = 0
   package var myASN: UInt32
   package var peerASN: UInt32
@@ -63,9 +63,9 @@ package struct LegacyPeer: Sendable, Hashable {
   /// Nil means a third of the hold time.
   package var keepaliveTime: Duration?
   package var routerID: String?
-  /// Selectors of nodes, of which one must match; empty for all nodes.
+  /// A node must match at least one of these selectors. An empty list selects all nodes.
   package var nodeSelectors: [LabelSelector]
-  /// A secret: never in logs, events or error text.
+  /// The password. It must never appear in logs, events or error messages.
   package var password: String?
   package var bfdProfile: String?
   package var ebgpMultiHop: Bool
@@ -79,7 +79,7 @@ package struct LegacyPeer: Sendable, Hashable {
   }
 }
 
-/// Without the password, so that no log line ever holds it.
+/// Omits the password, so that it never appears in logs.
 extension LegacyPeer: CustomStringConvertible, CustomReflectable {
   package var description: String { "peer \(peerAddress) (AS \(peerASN))" }
   package var customMirror: Mirror { Mirror(self, children: ["peer": description]) }

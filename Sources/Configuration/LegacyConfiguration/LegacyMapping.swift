@@ -1,14 +1,13 @@
 import KubernetesAPI
 import KubernetesYAML
 
-/// One mapping of a document while it is read: typed access to its keys, and an error for each key that was not read,
-/// with its line and path.
+/// Provides typed access to one mapping of a document, and reports each key that was not read with its line and path.
 ///
-/// Every `read…` method returns nil when the key is absent, null or an empty text, as programs write unset values
-/// (`hold-time: ""`), and throws ``LegacyProblem`` for a wrong type.
+/// Every `read…` method returns nil if the key is absent, null or an empty string, because tools write unset values
+/// that way (`hold-time: ""`). It throws ``LegacyProblem`` if the value has the wrong type.
 struct LegacyMapping {
   let entry: LegacyProblem.Entry
-  /// The place of the mapping in the document: `address-pools[0]`.
+  /// The path of the mapping in the document, such as `address-pools[0]`.
   let path: String
   let line: Int?
   private let members: [String: YAMLNode]
@@ -82,7 +81,7 @@ struct LegacyMapping {
 
   mutating func readBool(_ key: String) throws(LegacyProblem) -> Bool? {
     guard let node = read(key) else { return nil }
-    // Booleans of YAML 1.1, which all generations accepted.
+    // YAML 1.1 booleans, which all versions accepted.
     switch try string(node, place(key)).lowercased() {
     case "true", "yes", "on", "y": return true
     case "false", "no", "off", "n": return false
@@ -127,7 +126,7 @@ struct LegacyMapping {
     return strings
   }
 
-  /// A mapping from text to text, in the order written.
+  /// Reads a string-to-string mapping, in the order written.
   mutating func readPairs(_ key: String) throws(LegacyProblem) -> [(key: String, value: String)]? {
     guard let node = read(key) else { return nil }
     var mapping = try LegacyMapping(node, entry: entry, path: place(key))
@@ -175,20 +174,20 @@ struct LegacyMapping {
     return text
   }
 
-  /// The error has the type of the value, but never its text, which could be a password.
+  /// Creates an error that includes the value's type but never its text, which could be a password.
   private func wrongType(_ node: YAMLNode, _ place: String, _ expected: String) -> LegacyProblem {
     LegacyProblem(
       .wrongType, entry: entry, path: place, line: node.line,
       message: "expected \(expected), found \(node.kindName)")
   }
 
-  /// `autoAssign`, `auto_assign` and `auto-assign` are the same word.
+  /// Normalizes a key so that `autoAssign`, `auto_assign` and `auto-assign` compare equal.
   private static func bare(_ key: String) -> String {
     key.lowercased().filter { $0 != "-" && $0 != "_" }
   }
 }
 
-/// Keys that no generation has, gathered while a document is read.
+/// Collects the keys that no version of the format defines while a document is read.
 final class UnknownKeys {
   var problems: [LegacyProblem] = []
 }

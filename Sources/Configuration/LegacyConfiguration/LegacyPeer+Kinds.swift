@@ -2,11 +2,11 @@ import KubernetesAPI
 package import MetalLBAPI
 
 extension LegacyPeer {
-  /// The hold time of an entry that names none.
+  /// The hold time of an entry that does not specify one.
   private static let defaultHoldTime = Duration.seconds(90)
 
-  /// The entry as the current kind. The hold time is always there, in whole seconds; the keepalive time where the entry
-  /// has one.
+  /// Converts the entry to a BGPPeer. The hold time is always set, in whole seconds. The keepalive time is set only if
+  /// the entry has one.
   package func bgpPeer(name: String, namespace: String) -> BGPPeer {
     var spec = BGPPeer.Spec(myASN: myASN, peerASN: peerASN, peerAddress: peerAddress)
     spec.sourceAddress = sourceAddress
@@ -23,7 +23,7 @@ extension LegacyPeer {
 }
 
 extension LegacyAdvertisement {
-  /// The entry as the current kind, for one pool.
+  /// Converts the entry to a BGPAdvertisement for one pool.
   package func bgpAdvertisement(
     name: String, pool: String, namespace: String
   ) -> BGPAdvertisement {

@@ -1,17 +1,18 @@
 package import NetworkAddresses
 
 extension LegacyPool {
-  /// One entry of `bgp-advertisements` with the attributes that routers really got.
+  /// One entry of `bgp-advertisements`, with the attributes that routers actually received.
   package struct HeardAdvertisement: Sendable, Hashable {
-    /// Its place in the list, from 0.
+    /// The zero-based position in the list.
     package var index: Int
     package var advertisement: LegacyAdvertisement
   }
 
-  /// The entries of `bgp-advertisements` with the attributes that routers really got.
+  /// The entries of `bgp-advertisements`, with the attributes that routers actually received.
   ///
-  /// A router gets one route for a prefix. When several entries announced the same prefixes, the route had the LOCAL_PREF of
-  /// the first one and the communities of all. The current kinds refuse different values.
+  /// A router receives one route per prefix. When several entries announced the same prefixes, the route had the
+  /// LOCAL_PREF of the first entry and the communities of all entries. The current kinds reject differing LOCAL_PREF
+  /// values.
   package var heardAdvertisements: [HeardAdvertisement] {
     guard case .listed(let entries) = advertisements else { return [] }
     let families = Set(addresses.compactMap { AddressRange($0)?.family })

@@ -1,9 +1,10 @@
 import NetworkAddresses
 
 extension LegacyPool {
-  /// Reads one item of `address-pools` of any generation.
+  /// Reads one item of `address-pools` in any version of the format.
   ///
-  /// - Parameter mayBeEarly: whether nothing else in the document rules out 0.1 and 0.2, which had no `protocol` key.
+  /// - Parameter mayBeEarly: Whether the rest of the document is consistent with versions 0.1 and 0.2, which had no
+  ///   `protocol` key.
   init(reading mapping: inout LegacyMapping, mayBeEarly: Bool) throws(LegacyProblem) {
     let name = try mapping.readRequiredString("name")
     let usesCIDR = mapping.contains("cidr")
@@ -51,7 +52,7 @@ extension LegacyPool {
     }
   }
 
-  /// `addresses`, or up to 0.5 `cidr`.
+  /// Reads `addresses`, which was called `cidr` up to version 0.5.
   private static func readAddresses(
     _ mapping: inout LegacyMapping
   ) throws(LegacyProblem) -> [String] {
@@ -69,7 +70,7 @@ extension LegacyPool {
     return list
   }
 
-  /// `bgp-advertisements`, or in 0.1 and 0.2 `advertisements`.
+  /// Reads `bgp-advertisements`, which was called `advertisements` in versions 0.1 and 0.2.
   private static func readAdvertisements(
     _ mapping: inout LegacyMapping
   ) throws(LegacyProblem) -> [LegacyAdvertisement] {
@@ -89,8 +90,8 @@ extension LegacyPool {
     return entries
   }
 
-  /// The first and last address of the network whose ARP requests 0.3 and 0.4 answered: the one given, or the /24
-  /// around the first CIDR. All CIDRs had to lie inside.
+  /// Returns the first and last address of the network for which versions 0.3 and 0.4 answered ARP requests. This is
+  /// `arp-network`, or otherwise the /24 that contains the first CIDR. All CIDRs had to be inside that network.
   private static func reservedAddresses(
     of arpNetwork: String?, around addresses: [String], in mapping: LegacyMapping
   ) throws(LegacyProblem) -> [IPAddress] {
@@ -103,7 +104,7 @@ extension LegacyPool {
       }
     }
     for text in addresses {
-      // Validation reports texts that are no CIDR.
+      // Invalid CIDRs are reported later, by validation.
       guard let block = CIDRBlock(text), block.family == .ipv4 else { continue }
       let around = network ?? CIDRBlock(block.first, prefixLength: 24)
       network = around

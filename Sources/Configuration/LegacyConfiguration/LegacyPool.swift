@@ -6,7 +6,7 @@ package import NetworkAddresses
 package struct LegacyPool: Sendable, Hashable {
   package enum AnnouncementProtocol: String, Sendable, Hashable {
     case bgp
-    /// Includes `arp` and `ndp` of older generations.
+    /// Includes the protocols `arp` and `ndp` of older versions.
     case layer2
   }
 
@@ -17,13 +17,13 @@ package struct LegacyPool: Sendable, Hashable {
   package var autoAssign: Bool
   /// Whether IPv4 addresses that end in `.0` or `.255` stay unused.
   package var avoidBuggyIPs: Bool
-  /// The BGP advertisements of the addresses, each once per entry.
+  /// The BGP advertisements. Each address is advertised once per entry.
   package var advertisements: Advertisements
   /// The network and broadcast address of an `arp-network` (0.3 and 0.4): inside the pool, but never assigned.
   package var reservedAddresses: [IPAddress]
 
   package enum Advertisements: Sendable, Hashable {
-    /// Without the key: one advertisement with default values.
+    /// The key is absent, which implies one advertisement with default values.
     case standard
     /// One or more entries.
     case listed([LegacyAdvertisement])
@@ -102,7 +102,7 @@ extension LegacyPool {
   /// unchanged, so that validation reports them.
   package var usableAddresses: [String] { addresses.flatMap(cuttingOutReserved) }
 
-  /// The pool as the current kind.
+  /// Converts the pool to an IPAddressPool.
   package func ipAddressPool(namespace: String) -> IPAddressPool {
     IPAddressPool(
       metadata: ObjectMeta(name: name, namespace: namespace),

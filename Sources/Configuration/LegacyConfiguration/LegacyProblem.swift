@@ -1,4 +1,4 @@
-/// Why a part of the ConfigMap's document cannot be used. Never holds a password.
+/// Why a part of the ConfigMap's document cannot be used. It never contains a password.
 package struct LegacyProblem: Error, Hashable {
   package enum Reason: String, Sendable, Hashable, CaseIterable {
     case invalidYAML = "InvalidYAML"
@@ -6,7 +6,7 @@ package struct LegacyProblem: Error, Hashable {
     case wrongType = "WrongType"
     case missingKey = "MissingKey"
     case invalidValue = "InvalidValue"
-    /// Two keys that exclude each other.
+    /// Two keys are mutually exclusive.
     case conflictingKeys = "ConflictingKeys"
   }
 
@@ -15,7 +15,7 @@ package struct LegacyProblem: Error, Hashable {
     /// The document, or an entry whose name cannot be read.
     case document
     case pool(String)
-    /// Counted from 0.
+    /// A peer, identified by its zero-based index.
     case peer(Int)
     case bfdProfile(String)
   }
@@ -24,9 +24,9 @@ package struct LegacyProblem: Error, Hashable {
   package var entry: Entry
   /// The position: `address-pools[1].auto-assign`. Empty for the document.
   package var path: String
-  /// Line of the document, from 1.
+  /// The one-based line number in the document.
   package var line: Int?
-  /// The fault and the correct form.
+  /// What is wrong and how to write it correctly.
   package var message: String
 
   package init(

@@ -4,7 +4,7 @@ package import KubernetesAPI
 package enum MoveCause: String, CamelCaseValue {
   /// The previous node died.
   case death = "Death"
-  /// The speaker of the previous node left on purpose.
+  /// The speaker on the previous node shut down gracefully.
   case handover = "Handover"
   /// The previous node was being drained.
   case drain = "Drain"
@@ -17,11 +17,11 @@ package enum MoveCause: String, CamelCaseValue {
 }
 
 extension SpeakerAnswer {
-  /// The moves to the speaker's node, since the start of the speaker at the earliest.
+  /// The moves to the speaker's node. The history goes back no further than the start of the speaker.
   package struct Recollection: Codable, Sendable, Hashable {
     /// The time since which moves are recorded.
     package var since: MicroTime
-    /// In order of time.
+    /// The moves, in chronological order.
     package var moves: [Move]
 
     package init(since: Timestamp, moves: [Move]) {

@@ -1,7 +1,7 @@
 package import KubernetesAPI
 
-/// `metallb.io/v1beta1 AddressPool` (v1alpha1 has the same shape): addresses together with the protocol that announces
-/// them, as in operators of the ConfigMap era.
+/// `metallb.io/v1beta1 AddressPool`: addresses and the protocol that announces them, as used by legacy, ConfigMap-based
+/// operators. v1alpha1 has the same fields.
 package struct AddressPool: KubernetesResource {
   package static let resource = ResourceKind(
     group: metalLBGroup, version: "v1beta1", kind: "AddressPool", plural: "addresspools")
@@ -32,7 +32,7 @@ package struct AddressPool: KubernetesResource {
     /// Absent means 128.
     package var aggregationLengthV6: Int32?
     package var localPref: UInt32?
-    /// `16bit:16bit` each.
+    /// Communities in the form `16bit:16bit`.
     package var communities: [String]?
 
     package init() {}

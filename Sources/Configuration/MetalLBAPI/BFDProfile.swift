@@ -19,7 +19,7 @@ package struct BFDProfile: KubernetesResource {
     package var echoInterval: UInt32?
     package var echoMode: Bool?
     package var passiveMode: Bool?
-    /// 1 to 254, for sessions over several hops; 254 when absent.
+    /// The minimum TTL for multihop sessions, from 1 to 254. Defaults to 254.
     package var minimumTtl: UInt32?
 
     package init() {}
@@ -44,7 +44,7 @@ package struct BFDProfileEntry: Sendable, Hashable {
   }
 }
 
-/// The settings stand beside the name.
+/// Encodes the settings at the same level as the name.
 extension BFDProfileEntry: Codable {
   private enum CodingKeys: CodingKey { case name }
 

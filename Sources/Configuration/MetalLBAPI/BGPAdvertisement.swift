@@ -28,18 +28,18 @@ package struct BGPAdvertisement: KubernetesResource {
     package init() {}
   }
 
-  /// Fields that upstream does not have. Without them everything behaves as upstream.
+  /// Fields that upstream does not have. If they are omitted, the behavior matches upstream.
   package struct Extensions: Codable, Sendable, Hashable {
     /// 1 to 10 additional copies of the local AS number in the AS path. For eBGP sessions only.
     package var asPathPrepend: Int32?
-    /// MULTI_EXIT_DISC: a router prefers the lowest value from the same neighbouring AS. Absent: none is sent.
+    /// The MULTI_EXIT_DISC. A router prefers the lowest value from the same neighboring AS. If omitted, none is sent.
     package var med: UInt32?
     /// `Endpoints`: routers weigh the nodes by their ready endpoints. For Services with `externalTrafficPolicy: Local`.
     package var linkBandwidth: String?
-    /// The largest number of nodes that announce a Service, from 1 on. Absent: no limit.
+    /// The maximum number of nodes that announce a Service, at least 1. If omitted, there is no limit.
     package var maxNextHops: Int32?
-    /// States in which a node is being drained, and leaves its Services to other nodes; the same values as in
-    /// ``L2Advertisement``.
+    /// The states in which a node is considered to be draining and hands its Services over to other nodes. The values
+    /// are the same as in ``L2Advertisement``.
     package var drainOn: [String]?
     /// `rt:64512:7` and `soo:192.0.2.1:7`: route targets and sites of origin (RFC 4360).
     package var extendedCommunities: [String]?

@@ -1,6 +1,7 @@
 package import KubernetesAPI
 
-/// `metallb.io/v1beta2 BGPPeer`: a router to hold BGP sessions with. ``BGPPeerConversion`` reads and writes v1beta1.
+/// `metallb.io/v1beta2 BGPPeer`: a router to establish BGP sessions with. ``BGPPeerConversion`` reads and writes
+/// v1beta1.
 package struct BGPPeer: KubernetesResource {
   package static let resource = ResourceKind(
     group: metalLBGroup, version: "v1beta2", kind: "BGPPeer", plural: "bgppeers")
@@ -8,7 +9,7 @@ package struct BGPPeer: KubernetesResource {
   package var metadata: ObjectMeta
   package var spec: Spec
 
-  /// Durations are text as Go writes it: `90s`, `1m30s`.
+  /// Durations are strings in Go's format, such as `90s` or `1m30s`.
   package struct Spec: Codable, Sendable, Hashable {
     package var myASN: UInt32
     /// With `dynamicASN`, it is absent or 0.
@@ -27,16 +28,16 @@ package struct BGPPeer: KubernetesResource {
     package var keepaliveTime: String?
     package var connectTime: String?
     package var routerID: String?
-    /// The nodes that peer; all when empty.
+    /// The nodes that connect to the peer. An empty list selects all nodes.
     package var nodeSelectors: [LabelSelector]?
-    /// A secret: never in logs, events or error text.
+    /// The password. It must never appear in logs, events or error messages.
     package var password: String?
     package var passwordSecret: SecretReference?
     package var bfdProfile: String?
     package var enableGracefulRestart: Bool?
     package var ebgpMultiHop: Bool?
     package var vrf: String?
-    /// Without effect.
+    /// Has no effect.
     package var disableMP: Bool?
     package var dualStackAddressFamily: Bool?
     package var extensions: Extensions?
@@ -48,11 +49,12 @@ package struct BGPPeer: KubernetesResource {
     }
   }
 
-  /// Fields that upstream does not have. Without them everything behaves as upstream.
+  /// Fields that upstream does not have. If they are omitted, the behavior matches upstream.
   package struct Extensions: Codable, Sendable, Hashable {
-    /// The largest distance of the peer in hops, 1 to 254. Packets from farther away are dropped (RFC 5082).
+    /// The maximum number of hops to the peer, from 1 to 254. Packets from farther away are dropped (RFC 5082).
     package var ttlSecurityHops: Int32?
-    /// Whether the peer may connect, too: speakers listen on TCP port 179 while a peer wants that. Of the native backend only.
+    /// Whether the peer may also initiate the connection. Speakers listen on TCP port 179 while any peer enables this.
+    /// Only the native backend supports it.
     package var acceptConnections: Bool?
 
     package init(ttlSecurityHops: Int32? = nil, acceptConnections: Bool? = nil) {
@@ -67,7 +69,7 @@ package struct BGPPeer: KubernetesResource {
   }
 }
 
-/// `core/v1 SecretReference`. Of a BGPPeer only the name counts: the Secret is in MetalLB's namespace.
+/// `core/v1 SecretReference`. A BGPPeer uses only the name, because the Secret must be in MetalLB's namespace.
 package struct SecretReference: Codable, Sendable, Hashable {
   package var name: String?
   package var namespace: String?
@@ -78,7 +80,7 @@ package struct SecretReference: Codable, Sendable, Hashable {
   }
 }
 
-/// Without the password, so that no log line ever holds it.
+/// Omits the password, so that it never appears in logs.
 extension BGPPeer.Spec: CustomStringConvertible, CustomReflectable {
   package var description: String {
     "peer \(peerAddress ?? interface ?? "") (AS \(peerASN.map(String.init) ?? dynamicASN ?? "?"))"

@@ -1,13 +1,13 @@
 package import KubernetesAPI
 
-/// Converts a `BGPPeer` between its versions without loss. The `/convert` webhook calls it.
+/// Converts a `BGPPeer` losslessly between API versions, for the `/convert` webhook.
 ///
-/// v1beta1 has fewer fields than v1beta2, requires some that v1beta2 may leave out, and has no operator `Exists`. The
-/// annotation ``annotation``, a JSON object by field, stores the parts of a v1beta2 spec that v1beta1 cannot express.
-/// On the way back, the stored value of a field that v1beta1 has, too, counts only if the v1beta1 value is unchanged:
-/// so changes by clients of v1beta1 take effect.
+/// v1beta1 has fewer fields than v1beta2, requires some fields that are optional in v1beta2, and lacks the `Exists`
+/// operator. The parts of a v1beta2 spec that v1beta1 cannot express are stored in ``annotation``, as a JSON object
+/// keyed by field. When converting back, the stored value of a field that also exists in v1beta1 is used only if the
+/// v1beta1 value is unchanged, so that edits by v1beta1 clients take effect.
 ///
-/// It works on JSON, so that all other fields of the object stay unchanged.
+/// The conversion operates on JSON, so all other fields of the object are preserved.
 package enum BGPPeerConversion {
   package static let annotation = "metallb.io/v1beta2-only"
 
@@ -55,7 +55,8 @@ package enum BGPPeerConversion {
     "myASN", "peerASN", "peerAddress", "sourceAddress", "peerPort", "holdTime", "keepaliveTime",
     "routerID", "nodeSelectors", "password", "bfdProfile", "ebgpMultiHop",
   ]
-  /// The implementation chooses an absent value. Clients of v1beta1 write `0s` for it, which means none.
+  /// The duration fields. If one is absent, the implementation chooses a value. v1beta1 clients write `0s` for an unset
+  /// value.
   private static let durations: Set<String> = ["holdTime", "keepaliveTime"]
 
   /// A v1beta2 spec as v1beta1, and the parts that v1beta1 cannot express.
@@ -150,7 +151,7 @@ package enum BGPPeerConversion {
 package enum BGPPeerConversionError: Error, Hashable, CustomStringConvertible {
   case unknownKind(String)
   case unknownVersion(String)
-  /// Its text is no JSON object.
+  /// The annotation is not a JSON object.
   case badAnnotation
 
   package var description: String {

@@ -1,8 +1,9 @@
 package import KubernetesAPI
 
-/// `frrk8s.metallb.io/v1beta1 BGPSessionState`: the state of one BGP session of one node, with either BGP implementation.
+/// `frrk8s.metallb.io/v1beta1 BGPSessionState`: the state of one BGP session on one node, with either BGP
+/// implementation.
 ///
-/// A new field goes into ``Extensions``, into both conversions below, and into `crds/bgpsessionstates.yaml`.
+/// Add new fields to ``Extensions``, to both conversions below, and to `crds/bgpsessionstates.yaml`.
 package struct BGPSessionState: KubernetesResource {
   package static let resource = ResourceKind(
     group: frrK8sGroup, version: "v1beta1", kind: "BGPSessionState", plural: "bgpsessionstates")
@@ -27,11 +28,11 @@ package struct BGPSessionState: KubernetesResource {
   package struct Extensions: Codable, Sendable, Hashable {
     /// The time of the last change of `bgpStatus`.
     package var since: Timestamp?
-    /// The reason for the end of the last session, with the field to change.
+    /// Why the last session went down, including the field to change.
     package var lastError: String?
     /// The local reason why BFD does not work on the node.
     package var bfdError: String?
-    /// The time since which the peer has refused every connection; absent while it accepts them.
+    /// When the peer started to refuse every connection. Absent while it accepts connections.
     package var refusedSince: Timestamp?
     /// Settings that have changed and take effect with the next session, such as `password`.
     package var pendingSettings: [String]?

@@ -1,23 +1,23 @@
 import KubernetesAPI
 
-/// What speakers report about their nodes, in conditions that exist only while they hold.
+/// Conditions that speakers report about their nodes. Each is present only while it applies.
 extension ConfigurationState {
-  /// The type of the condition that a speaker adds while FRR refuses its configuration.
+  /// The type of the condition that a speaker adds while FRR rejects its configuration.
   package static let refusedByFRR = "refusedByFRR"
-  /// The same while `hostRules` are enabled and the node has none.
+  /// The type of the condition that a speaker adds while `hostRules` is enabled but the node has no host rules.
   package static let withoutHostRules = "withoutHostRules"
 
-  /// The message of FRR's refusal on the speaker's node. Nil without a refusal.
+  /// The message with which FRR rejected the configuration on the speaker's node, if it did.
   package var refusalByFRR: String? { message(of: Self.refusedByFRR) }
 
-  /// Why the speaker's node has no host rules. Nil where it has them, or is not to have them.
+  /// Why the speaker's node has no host rules. Nil if the rules are installed or not enabled.
   package var hostRulesObstacle: String? { message(of: Self.withoutHostRules) }
 
   private func message(of type: String) -> String? {
     status?.conditions?.first { $0.type == type && $0.status == "True" }?.message
   }
 
-  /// One message for each different refusal, with its nodes: `worker-1, worker-2: FRR refuses …`.
+  /// Returns one message for each distinct rejection, prefixed with the affected nodes: `worker-1, worker-2: …`.
   package static func refusalsByFRR(in states: [ConfigurationState]) -> [String] {
     grouped(states, \.refusalByFRR)
   }

@@ -1,13 +1,13 @@
 import CEmbeddedFiles
 package import KubernetesAPI
 
-/// The CRDs of `crds/`, which the binary contains.
+/// The CRDs in `crds/`, which are embedded in the binary.
 package enum CustomResourceDefinitions {
   package static let resource = ResourceKind(
     group: "apiextensions.k8s.io", version: "v1", kind: "CustomResourceDefinition",
     plural: "customresourcedefinitions", isNamespaced: false)
 
-  /// YAML texts, one document each, by the plural of the kind they define, in that order.
+  /// One YAML document per CRD, with the plural name of its kind, sorted by that name.
   package static let yaml: [(plural: String, text: String)] = {
     var definitions: [(plural: String, text: String)] = []
     var file = embedded_crds()
@@ -18,7 +18,8 @@ package enum CustomResourceDefinitions {
     return definitions
   }()
 
-  /// The same texts for an installation in this namespace: the conversion webhook of BGPPeer is a Service there.
+  /// Returns the CRDs for an installation in the given namespace, which contains the Service of the BGPPeer conversion
+  /// webhook.
   package static func yaml(namespace: String) -> [String] {
     yaml.map { $0.text.replacing("namespace: metallb-system\n", with: "namespace: \(namespace)\n") }
   }

@@ -16,7 +16,7 @@ package struct FRRConfiguration: KubernetesResource {
   package struct Spec: Codable, Sendable, Hashable {
     package var bgp: BGP?
     package var raw: Raw?
-    /// The nodes that take it; absent means all.
+    /// The nodes that the configuration applies to. If omitted, it applies to all nodes.
     package var nodeSelector: LabelSelector?
 
     package init(bgp: BGP? = nil, nodeSelector: LabelSelector? = nil) {
@@ -54,7 +54,7 @@ package struct FRRConfiguration: KubernetesResource {
     package init(vrf: String) { self.vrf = vrf }
   }
 
-  /// Durations are text as Go writes it.
+  /// Durations are strings in Go's format.
   package struct Neighbor: Codable, Sendable, Hashable {
     package var asn: UInt32?
     /// `internal` or `external`.
@@ -64,7 +64,7 @@ package struct FRRConfiguration: KubernetesResource {
     package var interface: String?
     package var sourceaddress: String?
     package var port: UInt16?
-    /// A secret: never in logs, events or error text.
+    /// The password. It must never appear in logs, events or error messages.
     package var password: String?
     package var passwordSecret: SecretReference?
     package var holdTime: String?
@@ -154,7 +154,7 @@ package struct FRRConfiguration: KubernetesResource {
   }
 }
 
-/// Without the password, so that no log line ever holds it.
+/// Omits the password, so that it never appears in logs.
 extension FRRConfiguration.Neighbor: CustomStringConvertible, CustomReflectable {
   package var description: String { "neighbor \(address ?? interface ?? "")" }
   package var customMirror: Mirror { Mirror(self, children: ["neighbor": description]) }

@@ -1,6 +1,6 @@
 package import KubernetesAPI
 
-/// `metallb.io/v1beta1 IPAddressPool`: addresses that Services may get.
+/// `metallb.io/v1beta1 IPAddressPool`: addresses that can be assigned to Services.
 package struct IPAddressPool: KubernetesResource {
   package static let resource = ResourceKind(
     group: metalLBGroup, version: "v1beta1", kind: "IPAddressPool", plural: "ipaddresspools")

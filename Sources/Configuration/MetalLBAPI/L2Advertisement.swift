@@ -17,31 +17,30 @@ package struct L2Advertisement: KubernetesResource {
     package var interfaces: [String]?
     package var serviceSelectors: [LabelSelector]?
     package var preferredNodeSelectors: [PreferredNodeSelector]?
-    /// Fields that upstream does not have. Without them everything behaves as upstream, except where a field says
-    /// otherwise.
+    /// Fields that upstream does not have. If they are omitted, the behavior matches upstream unless noted otherwise.
     package var extensions: Extensions?
 
     package init() {}
   }
 
   package struct Extensions: Codable, Sendable, Hashable {
-    /// `Enabled`, also when absent, or `Disabled`: whether a newly assigned address is probed for other hosts on the
-    /// link before it is announced.
+    /// Whether to check that no other host on the link uses a newly assigned address before announcing it: `Enabled`
+    /// (the default) or `Disabled`.
     package var duplicateAddressDetection: String?
-    /// 10 to 86400: the interval of gratuitous ARP and NDP after the first burst. Absent: none.
+    /// The interval between gratuitous ARP and NDP messages after the initial burst, from 10 to 86400 seconds. If
+    /// omitted, they are not repeated.
     package var gratuitousRefreshSeconds: Int32?
-    /// `Cordoned`, `OutOfService`, or a condition of the Node such as `DrainInProgress`: states in which a node is
-    /// being drained, and leaves its addresses to other nodes. It takes effect once all speakers of the cluster support
-    /// it.
+    /// The states in which a node is considered to be draining and hands its addresses over to other nodes: `Cordoned`,
+    /// `OutOfService`, or a Node condition such as `DrainInProgress`. Takes effect once all speakers support it.
     package var drainOn: [String]?
-    /// `Upstream`, also when absent, or `Balanced`: addresses are distributed evenly over the nodes, and stay there until
-    /// there is a reason to move one. It takes effect once all speakers of the cluster support it.
+    /// `Upstream` (the default) or `Balanced`. With `Balanced`, addresses are spread evenly across the nodes and move
+    /// only when necessary. Takes effect once all speakers support it.
     package var ownership: String?
-    /// `Keep`, also when absent, or `Move`: whether an address stays with its node while the speaker there restarts, and
-    /// another node answers ARP and NDP in its place. It takes effect once all speakers of the cluster support it.
+    /// `Keep` (the default) or `Move`. With `Keep`, an address stays on its node while that node's speaker restarts,
+    /// and another node answers ARP and NDP on its behalf. Takes effect once all speakers support it.
     package var onRestart: String?
-    /// `Enabled`, also when absent, or `Disabled`: whether nodes answer ARP and NDP for the addresses. In clouds that emulate
-    /// ARP, only the API can move an address.
+    /// Whether nodes answer ARP and NDP for the addresses: `Enabled` (the default) or `Disabled`. In clouds that
+    /// emulate ARP, only the cloud's API can move an address.
     package var addressResolution: String?
     /// The endpoint that moves the addresses in clouds where only an API can.
     package var floatingIPHook: FloatingIPHook?
@@ -53,8 +52,8 @@ package struct L2Advertisement: KubernetesResource {
   package struct FloatingIPHook: Codable, Sendable, Hashable {
     /// `https://…`
     package var url: String
-    /// A Secret in MetalLB's namespace. Each entry is sent as a header; `ca.crt` holds the authorities to trust instead of the
-    /// usual ones.
+    /// The name of a Secret in MetalLB's namespace. Each entry is sent as a header, except `ca.crt`, which contains CA
+    /// certificates to trust instead of the default ones.
     package var secretName: String?
 
     package init(url: String, secretName: String? = nil) {
@@ -94,7 +93,7 @@ package struct L2Advertisement: KubernetesResource {
     package var node: String
     /// The last node that the endpoint accepted.
     package var previousNode: String?
-    /// Grows with every new node.
+    /// A sequence number that increases each time the node changes.
     package var number: Int64
     /// `Calling`, until the endpoint accepts; then `Accepted`.
     package var state: String

@@ -16,7 +16,7 @@ package struct MetalLB: KubernetesResource {
   package var status: Status?
 
   package struct Spec: Codable, Sendable, Hashable {
-    /// It never had an effect.
+    /// Ignored. This field has never had an effect.
     package var image: String?
     /// Nodes that run speakers.
     package var nodeSelector: [String: String]?
@@ -30,7 +30,7 @@ package struct MetalLB: KubernetesResource {
     package var loadBalancerClass: String?
     /// `native`, `frr`, `frr-k8s`, `frr-k8s-external`, or empty for the default.
     package var bgpBackend: String?
-    /// Go's notation of a duration; absent or 0 for never.
+    /// A duration in Go's format. If it is omitted or 0, gratuitous ARP is not repeated.
     package var speakerGratuitousARPInterval: String?
     package var frrk8sConfig: FRRK8sConfig?
     package var extensions: Extensions?
@@ -38,18 +38,21 @@ package struct MetalLB: KubernetesResource {
     package init() {}
   }
 
-  /// Fields that upstream does not have. Without them everything behaves as upstream.
+  /// Fields that upstream does not have.
   package struct Extensions: Codable, Sendable, Hashable {
-    /// A ``MetalLB/GossipProfile``: how quickly speakers detect a failed node.
+    /// A ``MetalLB/GossipProfile``: how quickly speakers detect a failed node. If omitted, detection takes about 1
+    /// second when all speakers support fast detection, and about 6 seconds otherwise.
     package var gossipProfile: String?
-    /// Receives the BGP sessions of all speakers (RFC 7854). For the backend `native`.
+    /// The BMP collector that monitors the BGP sessions of all speakers (RFC 7854). Requires the `native` backend.
     package var bmpCollector: BMPCollector?
-    /// `Normal`, also when absent, or `Realtime`: then BFD has priority over all ordinary processes of a node. For the
-    /// backend `native`.
+    /// `Normal` (the default) or `Realtime`, which gives BFD priority over all ordinary processes on a node. Requires
+    /// the `native` backend.
     package var bfdScheduling: String?
-    /// `Fast`: Services stop using the Pods of a dead node at once. Absent: when Kubernetes notices, up to 50 s later.
+    /// With `Fast`, Services stop using the Pods of a dead node immediately. If omitted, they stop when Kubernetes
+    /// detects the failure, up to 50 seconds later.
     package var nodeFailure: String?
-    /// `Disabled`, also when absent, or `Enabled`: then announced addresses answer ping and refuse closed ports.
+    /// `Disabled` (the default) or `Enabled`, which makes announced addresses reply to ping and reject connections to
+    /// closed ports.
     package var hostRules: String?
 
     package init(
@@ -64,7 +67,7 @@ package struct MetalLB: KubernetesResource {
     }
   }
 
-  /// A station of the BGP Monitoring Protocol.
+  /// A BGP Monitoring Protocol (BMP) monitoring station.
   package struct BMPCollector: Codable, Sendable, Hashable {
     /// An IP address.
     package var address: String
@@ -80,7 +83,7 @@ package struct MetalLB: KubernetesResource {
   package struct ComponentConfig: Codable, Sendable, Hashable {
     package var priorityClassName: String?
     package var runtimeClassName: String?
-    /// A `core/v1 Affinity`; replaces that of the Pods.
+    /// A `core/v1 Affinity` that replaces the default affinity of the Pods.
     package var affinity: JSONValue?
     /// Added to the Pod template.
     package var annotations: [String: String]?

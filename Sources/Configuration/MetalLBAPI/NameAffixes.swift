@@ -4,7 +4,7 @@ package struct NameAffixes: Sendable, Hashable {
   package private(set) var prefix = ""
   package private(set) var suffix = ""
 
-  /// None.
+  /// Creates a value with no prefix or suffix.
   package init() {}
 
   /// - Parameters:
@@ -16,7 +16,7 @@ package struct NameAffixes: Sendable, Hashable {
     suffix = String(account[range.upperBound...])
   }
 
-  /// The present name of an object whose original name is `name`.
+  /// Returns the actual name of the object whose original name is `name`.
   package func callAsFunction(_ name: String) -> String { prefix + name + suffix }
 }
 

@@ -1,4 +1,4 @@
-/// The event on a Service whose Pods on a dead node are no endpoints any more, with `nodeFailure: Fast`.
+/// The event recorded on a Service when `nodeFailure: Fast` removes the Pods of a dead node from its endpoints.
 package enum NodeFailureEvent {
   package static let reason = EventReason.nodeFailure.rawValue
 

@@ -1,23 +1,24 @@
 package import KubernetesAPI
 
-/// The keys of annotations on Services. For a new one, add a case: the compiler asks for its ``traits`` and for its value in
-/// ``ServiceAnnotations``.
+/// The keys of Service annotations. To add an annotation, add a case. The compiler then requires its ``traits`` and its
+/// handling in ``ServiceAnnotations``.
 ///
-/// Those of upstream have a deprecated twin below `metallb.universe.tf/`, which counts where the stable key is absent; a stable key
-/// with an empty value hides its twin.
+/// Each upstream annotation also has a deprecated key under `metallb.universe.tf/`, which is used if the stable key is
+/// absent. A stable key with an empty value overrides the deprecated key.
 package enum ServiceAnnotation: String, Sendable, Hashable, CaseIterable {
-  /// Asks for a pool by name.
+  /// Requests a pool by name.
   case addressPool = "address-pool"
-  /// Asks for one or two addresses, separated by a comma.
+  /// Requests one or two addresses, separated by a comma.
   case loadBalancerIPs = "loadBalancerIPs"
-  /// Services with the same value may hold one address together.
+  /// Services with the same value can share an address.
   case allowSharedIP = "allow-shared-ip"
   /// Written by the controller: the pool that the addresses come from.
   case allocatedFromPool = "ip-allocated-from-pool"
   /// The number of addresses of each family, each on another node. Upstream does not have it.
   case addressCount = "addresses"
 
-  /// Whether the annotation has a deprecated twin, and whether speakers need it. They keep no others in memory.
+  /// Whether the annotation has a deprecated key, and whether speakers need it. Speakers do not cache other
+  /// annotations.
   private var traits: (hasTwin: Bool, isForSpeakers: Bool) {
     switch self {
     case .addressPool, .loadBalancerIPs, .allocatedFromPool: (hasTwin: true, isForSpeakers: false)
@@ -29,12 +30,12 @@ package enum ServiceAnnotation: String, Sendable, Hashable, CaseIterable {
   package static let deprecatedPrefix = "metallb.universe.tf"
 
   package var key: String { "metallb.io/\(rawValue)" }
-  /// Nil where there never was one.
+  /// The deprecated key, or nil if the annotation never had one.
   package var deprecatedKey: String? {
     traits.hasTwin ? "\(Self.deprecatedPrefix)/\(rawValue)" : nil
   }
 
-  /// Whether a key may be one of ours, in either group: a quick check that most keys fail.
+  /// Returns whether the key may be a MetalLB annotation with either prefix. This fast check rules out most keys.
   package static func mayBeOurs(_ key: String) -> Bool { key.utf8.starts(with: "metallb.".utf8) }
 
   /// Whether a key is that of an annotation which speakers need.
@@ -50,7 +51,7 @@ package struct ServiceAnnotations: Sendable, Hashable {
   /// Addresses as they are written.
   package var addresses: String?
   package var sharingKey: String?
-  /// Whether there is a sharing key, even an empty one: speakers of upstream look at nothing else.
+  /// Whether a sharing key is present, even if it is empty. Upstream speakers check only for its presence.
   package var hasSharingKey = false
   /// The number of addresses of each family, as it is written.
   package var writtenCount: String?
@@ -59,7 +60,7 @@ package struct ServiceAnnotations: Sendable, Hashable {
   package init(_ metadata: ObjectMeta) {
     guard metadata.annotations.keys.contains(where: ServiceAnnotation.mayBeOurs) else { return }
     for annotation in ServiceAnnotation.allCases {
-      // The text in force.
+      // The stable key takes precedence over the deprecated key.
       guard
         let text = metadata.annotations[annotation.key]
           ?? annotation.deprecatedKey.flatMap({ metadata.annotations[$0] })
@@ -75,20 +76,20 @@ package struct ServiceAnnotations: Sendable, Hashable {
     }
   }
 
-  /// The number of addresses of each family; nil where it is no number.
+  /// The number of addresses per family, or nil if the annotation is not a number.
   package var count: Int? {
     guard let writtenCount else { return 1 }
     return Int(writtenCount)
   }
 
-  /// The annotation that asks for certain addresses or a pool.
+  /// The annotation that requests specific addresses or a pool, if there is one.
   package var request: ServiceAnnotation? {
     addresses != nil ? .loadBalancerIPs : pool != nil ? .addressPool : nil
   }
 }
 
 extension ObjectMeta {
-  /// Removes the annotations of other programs, which may have 256 KB.
+  /// Removes annotations that do not belong to MetalLB, which can be up to 256 KB in size.
   package mutating func dropForeignAnnotations() {
     annotations = annotations.filter { ServiceAnnotation.mayBeOurs($0.key) }
   }

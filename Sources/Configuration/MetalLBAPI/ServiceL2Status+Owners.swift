@@ -1,9 +1,9 @@
 import KubernetesAPI
 
-/// The owner of each address in the objects of all nodes. Objects without terms all count, as only the present owner has
-/// one.
+/// Determines the owner of each address from the status objects of all nodes. Objects without terms are always
+/// considered current, because only the current owner has such an object.
 extension [ServiceL2Status] {
-  /// The objects without those of nodes that lost their addresses, or that announce nothing at the moment.
+  /// The objects, excluding those of nodes that have lost their addresses or are not currently announcing.
   package var inForce: [ServiceL2Status] {
     var last: [Claim: Int64] = [:]
     for object in self {
@@ -19,7 +19,7 @@ extension [ServiceL2Status] {
     }
   }
 
-  /// For objects about one Service: whether two nodes claim the same address.
+  /// Whether two nodes claim the same address. All objects must be for the same Service.
   package var areContested: Bool {
     let nodes = Set(compactMap(\.nodeName))
     guard nodes.count > 1 else { return false }
@@ -36,7 +36,8 @@ extension [ServiceL2Status] {
     return false
   }
 
-  /// For objects about one Service: the owner of an address. During a takeover, it is the node that wrote last.
+  /// Returns the owner of an address. All objects must be for the same Service. During a takeover, the highest term
+  /// wins, followed by the most recently created object.
   package func owner(of address: String) -> String? {
     compactMap { object -> (term: Int64, since: Int64, node: String)? in
       guard let node = object.status?.node, object.status?.extensions?.announced != false else {

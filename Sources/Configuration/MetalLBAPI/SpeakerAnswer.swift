@@ -1,22 +1,22 @@
 package import KubernetesAPI
 
-/// The answer of a speaker to a ``SpeakerQuestion``. Members get added, never renamed.
+/// A speaker's response to a ``SpeakerQuestion``. Fields may be added but must never be renamed.
 package struct SpeakerAnswer: Codable, Sendable, Hashable {
   package static let annotation = "metallb.io/answer"
-  /// The annotation on the `ConfigurationState` of a speaker that answers questions.
+  /// The annotation that a speaker sets on its `ConfigurationState` to indicate that it responds to queries.
   package static let readiness = "metallb.io/answers"
   /// The largest size of the annotation in bytes.
   package static let limit = 32 << 10
 
   package enum Failure: String, Sendable, Hashable, CaseIterable {
-    /// The speaker is answering another question, or there were too many.
+    /// The speaker is handling another query, or has received too many.
     case busy
     /// There is no such Service, or it is not one that this MetalLB serves.
     case notServed
   }
 
   package var id: String
-  /// A word of ``Failure``.
+  /// The raw value of a ``Failure``.
   package var error: String?
   package var version: String?
   package var state: State?
@@ -25,30 +25,31 @@ package struct SpeakerAnswer: Codable, Sendable, Hashable {
   package var peers: [Session]?
   package var moves: Recollection?
   package var frames: [Frame]?
-  /// UDP flows to the Service that this node does not translate; comes with the ``state``.
+  /// UDP flows to the Service that this node does not translate. Returned along with ``state``.
   package var untranslated: [Flow]?
-  /// Filters that may drop packets to the Service on this node; comes with the ``state`` where `hostRules` are enabled.
+  /// Filters that may drop packets to the Service on this node. Returned along with ``state`` if `hostRules` is
+  /// enabled.
   package var filters: [Filter]?
-  /// The contents of the table `inet metallb`, and the chains that drop packets, as lines for people.
+  /// The contents of the `inet metallb` table and the chains that drop packets, as human-readable lines.
   package var rules: [String]?
 
   /// The speaker's decision about the Service.
   package struct State: Codable, Sendable, Hashable {
-    /// `announced`, `withheld`, `interfacesMissing` or `yielded`; absent when the question is about no Service.
+    /// `announced`, `withheld`, `interfacesMissing` or `yielded`. Absent if the query does not name a Service.
     package var outcome: String?
     /// The reason, as in the log.
     package var reason: String?
-    /// The reason for users, as the end of a sentence about the node.
+    /// A user-facing reason, phrased to complete a sentence about the node.
     package var explanation: String?
-    /// The names of the interfaces on which the speaker announces, or would.
+    /// The names of the interfaces on which the speaker announces or would announce.
     package var interfaces: [String]
     /// The number of speakers that it sees, itself included.
     package var members: Int
-    /// Nodes that it does not see, with a speaker or without one; at most the first 50 by name.
+    /// The nodes that the speaker does not see, whether or not they run a speaker. Limited to the first 50 by name.
     package var unseen: [String]?
     /// The same interfaces in detail.
     package var links: [Link]?
-    /// Frames about the addresses, since the speaker started.
+    /// The number of gratuitous frames sent for the addresses since the speaker started.
     package var gratuitousSent: Int?
     package var requestsAnswered: Int?
 
@@ -74,8 +75,8 @@ package struct SpeakerAnswer: Codable, Sendable, Hashable {
     }
   }
 
-  /// A UDP flow from a client to an address of the Service that began before kube-proxy had rules for it. As long as packets
-  /// come, the kernel does not forward them to the Service.
+  /// A UDP flow from a client to a Service address that began before kube-proxy had rules for the address. As long as
+  /// its packets keep arriving, the kernel does not forward them to the Service.
   package struct Flow: Codable, Sendable, Hashable {
     package var from: String
     package var fromPort: Int
@@ -90,11 +91,12 @@ package struct SpeakerAnswer: Codable, Sendable, Hashable {
     }
   }
 
-  /// A chain of nftables that another program has made.
+  /// An nftables chain that other software created.
   package struct Filter: Codable, Sendable, Hashable {
     /// `ip filter FORWARD`
     package var chain: String
-    /// The address that one of its rules drops packets to. Absent if it drops what no rule accepts.
+    /// The destination address for which a rule in the chain drops packets. Absent if the chain drops everything that
+    /// no rule accepts.
     package var address: String?
 
     package init(chain: String, address: String? = nil) {
@@ -103,12 +105,12 @@ package struct SpeakerAnswer: Codable, Sendable, Hashable {
     }
   }
 
-  /// The host that answered for an address on one interface. Without `from`, none did.
+  /// The host that replied for an address on one interface. If `from` is absent, no host replied.
   package struct Neighbor: Codable, Sendable, Hashable {
     package var address: String
     package var interface: String
     package var from: String?
-    /// The node with this hardware address, if the speaker knows it.
+    /// The node that has this MAC address, if known.
     package var node: String?
     package var microseconds: Int64?
 
@@ -133,7 +135,7 @@ package struct SpeakerAnswer: Codable, Sendable, Hashable {
 
     package var address: String
     package var port: Int
-    /// A word of ``Outcome``.
+    /// The raw value of an ``Outcome``.
     package var outcome: String
     package var microseconds: Int64?
 
@@ -145,7 +147,7 @@ package struct SpeakerAnswer: Codable, Sendable, Hashable {
     }
   }
 
-  /// One BGP session of the node. A new field is one row of `SessionDetail.all`.
+  /// One BGP session of the node. To add a field, add a row to `SessionDetail.all`.
   package struct Session: Codable, Sendable, Hashable {
     /// The name of the BGPPeer.
     package var peer: String
@@ -156,9 +158,9 @@ package struct SpeakerAnswer: Codable, Sendable, Hashable {
     package var sent: Int?
     /// `up`, `down` or absent without BFD.
     package var bfd: String?
-    /// The local reason why the node cannot watch the path.
+    /// The local reason why BFD cannot monitor the path.
     package var bfdError: String?
-    /// An object with the fields that are only printed, by the keys of `SessionDetail`.
+    /// An object with display-only fields, under the keys of `SessionDetail`.
     package var details: JSONValue?
     package var error: SessionError?
     package var routes: [Route]?
@@ -172,9 +174,10 @@ package struct SpeakerAnswer: Codable, Sendable, Hashable {
     }
   }
 
-  /// Why the last session ended, or none can start.
+  /// Why the last session went down, or why no session can be established.
   package struct SessionError: Codable, Sendable, Hashable {
-    /// Of a NOTIFICATION (RFC 4271 §4.5) that the peer sent; absent when there was no connection.
+    /// The error code of the NOTIFICATION (RFC 4271
+    /// 4.5) that the peer sent. Absent if there was no connection.
     package var code: Int?
     package var subcode: Int?
     package var message: String
@@ -196,7 +199,7 @@ package struct SpeakerAnswer: Codable, Sendable, Hashable {
     package var nextHop: String
     package var localPref: UInt32?
     package var communities: [String]?
-    /// `namespace/name` of the Services behind it.
+    /// The Services that the prefix is announced for, as `namespace/name`.
     package var services: [String]?
 
     package init(prefix: String, nextHop: String) {
@@ -218,8 +221,8 @@ package struct SpeakerAnswer: Codable, Sendable, Hashable {
     self = answer
   }
 
-  /// The text of the annotation. If it is longer than ``limit``, parts are left out: first the last routes of each session,
-  /// then old moves, then late frames or rules.
+  /// The text of the annotation. If it would exceed ``limit``, data is dropped in this order: the last routes of each
+  /// session, the oldest moves, the last rules, and the latest frames.
   package var text: String {
     var answer = self
     while true {
@@ -228,7 +231,7 @@ package struct SpeakerAnswer: Codable, Sendable, Hashable {
     }
   }
 
-  /// - Returns: whether there was something to leave out.
+  /// - Returns: Whether anything could be removed.
   private mutating func shorten() -> Bool {
     if let sessions = peers, sessions.contains(where: { $0.routes?.isEmpty == false }) {
       peers = sessions.map { session in

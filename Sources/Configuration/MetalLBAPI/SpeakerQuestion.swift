@@ -1,10 +1,10 @@
 package import KubernetesAPI
 
-/// A question to a speaker, in an annotation of the speaker's `ConfigurationState`. So RBAC rules limit the users that
-/// may ask.
+/// A query to a speaker, stored in an annotation on the speaker's `ConfigurationState`, so that RBAC controls who can
+/// send queries.
 ///
-/// A question names a Service and nothing else: that object limits what a speaker may probe, so a question is no tool
-/// for network scans.
+/// A query can name only a Service. That Service limits what the speaker probes, so queries cannot be used to scan the
+/// network.
 package struct SpeakerQuestion: Codable, Sendable, Hashable {
   package static let annotation = "metallb.io/question"
 
@@ -13,24 +13,23 @@ package struct SpeakerQuestion: Codable, Sendable, Hashable {
     case state
     /// The hosts that answer for the Service's addresses with ARP or NDP.
     case answer
-    /// Whether its TCP ports open.
+    /// Whether the Service's TCP ports accept connections.
     case connection
-    /// The sessions of the speaker and its announced routes; about no Service.
+    /// The speaker's BGP sessions and announced routes. Not specific to a Service.
     case peers
-    /// The moves of the Service's addresses to this node, or those of all Services when the question names none, as far
-    /// as the speaker remembers.
+    /// The recorded moves of the Service's addresses to this node, or those of all Services if the query names none.
     case moves
     /// The ARP and NDP frames around the last of these moves.
     case frames
-    /// The rules of the node in nftables; about no Service.
+    /// The node's nftables rules. Not specific to a Service.
     case rules
   }
 
-  /// The answer has the same identifier.
+  /// The identifier of the query, which the response repeats.
   package var id: String
-  /// `namespace/name` of a Service; empty when the question is about none.
+  /// The Service as `namespace/name`, or empty if the query is not about a Service.
   package var about: String
-  /// Values of ``Want``; others get no answer.
+  /// Raw values of ``Want``. Unknown values are ignored.
   package var want: [String]
 
   package init(id: String, about: NamespacedName?, want: [Want]) {
@@ -51,7 +50,7 @@ package struct SpeakerQuestion: Codable, Sendable, Hashable {
 
   package func wants(_ want: Want) -> Bool { self.want.contains(want.rawValue) }
 
-  /// Nil when the question is about no Service.
+  /// The Service, or nil if the query does not name one.
   package var service: NamespacedName? {
     let parts = about.split(separator: "/", omittingEmptySubsequences: false)
     guard parts.count == 2, !parts[0].isEmpty, !parts[1].isEmpty else { return nil }

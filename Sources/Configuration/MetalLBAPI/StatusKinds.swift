@@ -8,7 +8,8 @@ package enum StatusLabel {
   package static let componentType = "metallb.io/component-type"
   package static let nodeName = "metallb.io/node-name"
 
-  /// The name of a Node as a label's value, which has at most 63 characters: a longer name is cut and gets a hash.
+  /// Returns a Node name as a label value, which is limited to 63 characters. A longer name is truncated and a hash is
+  /// appended.
   package static func value(ofNode name: String) -> String {
     guard name.utf8.count > 63 else { return name }
     return "\(name.prefix(46))-\(String(name.utf8.stableHash, radix: 16))"
@@ -49,8 +50,8 @@ package struct ServiceL2Status: KubernetesResource {
     package var conflicts: [Conflict]?
     /// The node that announced the Service before this one. Absent when none did.
     package var previous: Previous?
-    /// The addresses that the node owns, with recorded owners: with `ownership: Balanced`, and for a Service with several
-    /// addresses. Absent: all addresses of the Service.
+    /// The addresses that the node owns, if ownership is recorded: with `ownership: Balanced`, or for a Service with
+    /// several addresses. If absent, the node owns all addresses of the Service.
     package var addresses: [OwnedAddress]?
     /// False if the node keeps the addresses but does not announce them now.
     package var announced: Bool?
@@ -68,7 +69,8 @@ package struct ServiceL2Status: KubernetesResource {
 
   package struct OwnedAddress: Codable, Sendable, Hashable {
     package var address: String
-    /// Grows with every owner of the address. When two nodes claim it, the one with the higher number is the owner.
+    /// Increases each time the address changes owner. If two nodes claim the address, the one with the higher term owns
+    /// it.
     package var term: Int64
 
     package init(address: String, term: Int64) {
@@ -81,9 +83,9 @@ package struct ServiceL2Status: KubernetesResource {
     package var node: String
     /// When this node took over, in whole seconds.
     package var at: Timestamp
-    /// A word of ``MoveCause``.
+    /// The raw value of a ``MoveCause``.
     package var cause: String
-    /// The longest time without an owner, from the last sign of life of the other node on.
+    /// An upper bound on the time without an owner, measured from when the previous node was last known to be alive.
     package var gapMilliseconds: Int64?
 
     package init(node: String, at: Timestamp, cause: MoveCause, gapMilliseconds: Int64? = nil) {
@@ -96,9 +98,9 @@ package struct ServiceL2Status: KubernetesResource {
 
   package struct Conflict: Codable, Sendable, Hashable {
     package var address: String
-    /// The other host's.
+    /// The MAC address of the conflicting host.
     package var hardwareAddress: String
-    /// The interface on which the other host was heard.
+    /// The interface on which the conflicting host was detected.
     package var interface: String?
     /// Whether this node still announces the address. Otherwise the other host was found before the first announcement.
     package var announced: Bool
@@ -164,7 +166,7 @@ package struct ConfigurationState: KubernetesResource {
   package struct Status: Codable, Sendable, Hashable {
     /// `Valid`, `Invalid` or `Unknown`.
     package var result: String?
-    /// The messages of the failing conditions, one a line.
+    /// The messages of the failing conditions, one per line.
     package var errorSummary: String?
     package var conditions: [Condition]?
     package var extensions: Extensions?
@@ -180,9 +182,10 @@ package struct ConfigurationState: KubernetesResource {
 
   /// Fields that upstream does not have.
   package struct Extensions: Codable, Sendable, Hashable {
-    /// On the controller's object: the addresses in quarantine, which no Service gets.
+    /// The quarantined addresses, which are not assigned to any Service. Set only on the controller's object.
     package var quarantined: [Quarantine]?
-    /// On a speaker's object: the nodes that the speaker takes for dead, by name. Only with `nodeFailure: Fast`.
+    /// The names of the nodes that the speaker considers dead. Set only on a speaker's object, with `nodeFailure:
+    /// Fast`.
     package var deadNodes: [String]?
 
     package init(quarantined: [Quarantine]? = nil, deadNodes: [String]? = nil) {
@@ -194,7 +197,7 @@ package struct ConfigurationState: KubernetesResource {
   /// An address that another host on the link uses.
   package struct Quarantine: Codable, Sendable, Hashable {
     package var address: String
-    /// The other host's.
+    /// The MAC address of the conflicting host.
     package var hardwareAddress: String
     /// The end of the quarantine, in whole seconds.
     package var until: Timestamp

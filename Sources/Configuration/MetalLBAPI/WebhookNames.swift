@@ -8,22 +8,22 @@ package struct ValidatingWebhookName: Sendable, Hashable {
   package var resource: ResourceKind
   /// `CREATE`, `UPDATE`, `DELETE`
   package var operations: [String]
-  /// Whether it only warns about the effects of a change on Services, and never refuses it. Without its server, the change
-  /// is still possible.
+  /// Whether the webhook only warns about a change's effects on Services and never denies it. Changes still succeed if
+  /// its server is unavailable.
   package var isAdvice: Bool
 
-  /// `/validate-metallb-io-v1beta1-ipaddresspool`, `/plan-…` for advice.
+  /// The URL path, such as `/validate-metallb-io-v1beta1-ipaddresspool`. Advisory webhooks use `/plan-…`.
   package var path: String {
     let group = resource.group.split(separator: ".").joined(separator: "-")
     let verb = isAdvice ? "plan" : "validate"
     return "/\(verb)-\(group)-\(resource.version)-\(resource.kind.lowercased())"
   }
 
-  /// The operator validates a MetalLB object again before it acts. So that object can be changed without a server, and a chart
-  /// can install both together.
+  /// The failure policy. The operator validates a MetalLB resource again before acting on it, so that resource can be
+  /// changed while the webhook server is down, and a chart can install both together.
   package var failurePolicy: String { isAdvice || self == .metalLB ? "Ignore" : "Fail" }
 
-  /// Advice is not worth the API server's default time-out.
+  /// The timeout. An advisory webhook is not worth waiting for the API server's default timeout.
   package var timeoutSeconds: Int? { isAdvice ? 3 : nil }
 
   private init(
@@ -70,8 +70,7 @@ package struct ValidatingWebhookName: Sendable, Hashable {
 package struct WebhookServerNames: Sendable, Hashable {
   /// The `ValidatingWebhookConfiguration`.
   package var configuration: String
-  /// Port 443 of this Service leads to ``port`` of the Pods. The certificate names
-  /// `SERVICE.NAMESPACE.svc`.
+  /// The Service, whose port 443 targets ``port`` on the Pods. The certificate is issued for `SERVICE.NAMESPACE.svc`.
   package var service: String
   /// Installed empty; the server fills in `ca.crt`, `ca.key`, `tls.crt` and `tls.key`.
   package var secret: String
@@ -82,8 +81,8 @@ package struct WebhookServerNames: Sendable, Hashable {
   package static let port = 9443
   package static let conversionPath = "/convert"
 
-  /// The names of the controller's webhook server, in the controller's process or in a separate one of the operator's
-  /// installation.
+  /// The names for the controller's webhook server, which runs either in the controller's process or, when installed by
+  /// the operator, in a separate process.
   package static let controller = WebhookServerNames(
     configuration: "metallb-webhook-configuration", service: "metallb-webhook-service",
     secret: "metallb-webhook-cert",
@@ -98,6 +97,6 @@ package struct WebhookServerNames: Sendable, Hashable {
     service: "metallb-operator-webhook-service", secret: "metallb-operator-webhook-server-cert",
     webhooks: [.metalLB, .addressPool], convertedDefinitions: [])
 
-  /// The Deployment of the operator's installation that runs the controller for its webhooks alone.
+  /// The Deployment in which the operator runs the controller binary only to serve webhooks.
   package static let controllerDeployment = "metallb-operator-webhook-server"
 }

@@ -3,8 +3,8 @@ import NetworkAddresses
 
 /// The rules for the `bgpAdvertisements` of an `AddressPool`.
 enum AddressPoolAdvertisements {
-  /// - Parameter ranges: the pool's addresses.
-  /// - Throws: the first fault, in the order of the fields.
+  /// - Parameter ranges: The pool's addresses.
+  /// - Throws: The first error, in field order.
   static func check(
     _ advertisements: LegacyPool.Advertisements, ranges: [AddressRange]
   ) throws(ConfigurationFault) {
@@ -46,7 +46,7 @@ enum AddressPoolAdvertisements {
     }
   }
 
-  /// RFC 1997: two numbers of 16 bits.
+  /// Checks that each community consists of two 16-bit numbers (RFC 1997).
   private static func check(
     communities: [String], field: String
   ) throws(ConfigurationFault) {

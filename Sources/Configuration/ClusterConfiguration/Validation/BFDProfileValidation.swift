@@ -3,8 +3,8 @@ import LegacyConfiguration
 import MetalLBAPI
 
 extension ConfiguredBFDProfile {
-  /// Checks the ranges, like the schema.
-  /// - Throws: the first fault, in the order of the fields.
+  /// Checks the same value ranges as the CRD schema.
+  /// - Throws: The first error, in field order.
   init(_ profile: BFDProfile) throws(ConfigurationFault) {
     let spec = profile.spec ?? BFDProfile.Spec()
     name = profile.metadata.name

@@ -2,13 +2,13 @@ import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
 
-/// A `BGPAdvertisement` that is valid when seen alone, with its communities resolved.
+/// A `BGPAdvertisement` that is valid on its own, with its communities resolved.
 struct ParsedBGPAdvertisement: Sendable, Hashable {
   var selection: PoolSelection
   var configured: ConfiguredBGPAdvertisement
 
-  /// - Parameter communities: the names that may stand for communities.
-  /// - Throws: the first fault, in the order of the fields.
+  /// - Parameter communities: The named communities that the advertisement can refer to.
+  /// - Throws: The first error, in field order.
   init(
     _ advertisement: BGPAdvertisement, communities: [String: BGPCommunity]
   ) throws(ConfigurationFault) {
@@ -38,8 +38,8 @@ struct ParsedBGPAdvertisement: Sendable, Hashable {
     if let extensions = spec.extensions { try configured.apply(extensions) }
   }
 
-  /// Names come before literals.
-  /// - Throws: for the first text that is neither a name nor a literal.
+  /// Resolves communities. Names take precedence over literals.
+  /// - Throws: An error for the first string that is neither a name nor a literal.
   static func resolve(
     _ texts: [String], among names: [String: BGPCommunity], field: String
   ) throws(ConfigurationFault) -> [BGPCommunity] {
@@ -78,7 +78,7 @@ struct ParsedBGPAdvertisement: Sendable, Hashable {
 
 extension ConfiguredBGPAdvertisement {
   /// Applies the fields that upstream does not have.
-  /// - Throws: the first fault, in the order of the fields.
+  /// - Throws: The first error, in field order.
   fileprivate mutating func apply(
     _ extensions: BGPAdvertisement.Extensions
   ) throws(ConfigurationFault) {
@@ -92,7 +92,7 @@ extension ConfiguredBGPAdvertisement {
       attributes.asPathPrepend = Int(count)
     }
     attributes.med = extensions.med
-    // The schema allows no other words; those of a newer version are ignored.
+    // The schema allows no other values, and values added by a newer version are ignored.
     attributes.linkBandwidth = extensions.linkBandwidth.flatMap(RouteAttributes.LinkBandwidth.init)
     if let count = extensions.maxNextHops {
       guard count > 0 else {
@@ -152,7 +152,7 @@ package struct PoolSelection: Sendable, Hashable {
     self.selectors = selectors
   }
 
-  /// Neither names nor selectors.
+  /// Whether all pools are selected, because there are neither names nor selectors.
   var isAll: Bool { names.isEmpty && selectors.isEmpty }
 
   func selects(name: String, labels: [String: String]) -> Bool {
@@ -173,8 +173,8 @@ enum AggregationLength {
     }
   }
 
-  /// The fault of a length that is shorter than that of an entry's largest block: it would announce addresses outside of the
-  /// pool.
+  /// Returns an error if an aggregation length is shorter than the prefix of an entry's largest block, because the
+  /// aggregate would cover addresses outside the pool.
   static func fault(
     of advertisement: ConfiguredBGPAdvertisement, on pool: ParsedPool
   ) -> ConfigurationFault? {

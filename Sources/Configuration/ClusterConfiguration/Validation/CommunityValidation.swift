@@ -3,20 +3,20 @@ import LegacyConfiguration
 import MetalLBAPI
 import NetworkAddresses
 
-/// The names for communities of one object or the ConfigMap.
+/// The community names that one object or the ConfigMap defines.
 struct CommunityNames: Sendable, Hashable {
   /// In the order written.
   var names: [String] = []
   var values: [String: BGPCommunity] = [:]
 
-  /// - Throws: the first fault, in the order of the entries.
+  /// - Throws: The error of the first invalid entry.
   init(_ community: Community) throws(ConfigurationFault) {
     try self.init(
       (community.spec?.communities ?? []).map { ($0.name ?? "", $0.value ?? "") },
       field: { "spec.communities[\($0)]" })
   }
 
-  /// - Throws: the first fault, in the order of the entries.
+  /// - Throws: The error of the first invalid entry.
   init(_ communities: [LegacyCommunity]) throws(ConfigurationFault) {
     try self.init(
       communities.map { ($0.name, $0.value) },

@@ -2,7 +2,7 @@ import NetworkAddresses
 
 /// Allowed addresses of a pool that are most likely a mistake.
 extension ParsedPool {
-  /// One text for each doubtful entry, with its index in the list of addresses.
+  /// A message for each suspicious entry, with the entry's index in the address list.
   package var doubtfulAddresses: [(index: Int, message: String)] {
     zip(ranges, notations).enumerated().compactMap { index, entry in
       let (range, notation) = entry
@@ -30,7 +30,7 @@ extension ParsedPool {
       "\(isInside ? "consists of" : "contains") \(name), which clients cannot reach: use unused addresses from your network"
   }
 
-  /// A prefix means its whole block, even if it is written with the address of a host.
+  /// Warns about a prefix with host bits set, which still covers its whole block.
   private static func hostBits(of range: AddressRange, _ notation: String) -> String? {
     guard let slash = notation.firstIndex(of: "/"), let written = IPAddress(notation[..<slash]),
       written != range.first

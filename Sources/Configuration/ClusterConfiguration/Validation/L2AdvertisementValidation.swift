@@ -1,7 +1,7 @@
 package import KubernetesAPI
 package import MetalLBAPI
 
-/// An `L2Advertisement` that is valid when seen alone.
+/// An `L2Advertisement` that is valid on its own.
 package struct ParsedL2Advertisement: Sendable, Hashable {
   package var selection: PoolSelection
   package var nodeSelectors: [LabelSelector]
@@ -17,8 +17,8 @@ package struct ParsedL2Advertisement: Sendable, Hashable {
   package var resolvesAddresses: Bool
   package var hook: L2Advertisement.FloatingIPHook?
 
-  /// Checks everything about an advertisement that does not depend on other objects.
-  /// - Throws: the first fault, in the order of the fields.
+  /// Runs all checks of an advertisement that do not depend on other objects.
+  /// - Throws: The first error, in field order.
   package init(_ advertisement: L2Advertisement) throws(ConfigurationFault) {
     let spec = advertisement.spec ?? L2Advertisement.Spec()
     selection = try PoolSelection(
@@ -75,7 +75,8 @@ package struct ParsedL2Advertisement: Sendable, Hashable {
 }
 
 extension L2Advertisement.FloatingIPHook {
-  /// `https://host[:port][/path]`. Secret parts belong into the Secret, as every reader of the object can read the URL.
+  /// Whether the URL has the form `https://host[:port][/path]`. Credentials belong in the Secret, because anyone who
+  /// can read the object can read the URL.
   fileprivate var hasUsableURL: Bool {
     let scheme = "https://"
     guard url.lowercased().hasPrefix(scheme), !url.contains(where: \.isWhitespace) else {

@@ -1,16 +1,16 @@
 import NetworkAddresses
 
-/// Reads the password of a session from an object or a Secret, in the same way for all backends.
+/// Reads a session password from an object or a Secret, in the same way for all backends.
 ///
-/// FRR allows no spaces in a password. Spaces and line breaks around a password are removed, as a Secret from a file ends with
-/// one. A password with spaces inside is a fault.
+/// FRR does not allow spaces in a password. Leading and trailing whitespace is removed, because a Secret created from a
+/// file ends with a newline. A password that contains spaces is invalid.
 extension BGPPassword {
-  /// The longest key of TCP MD5 in Linux, in bytes.
+  /// The maximum length of a TCP MD5 key on Linux, in bytes.
   private static let limit = 80
 
-  /// Nil without a password.
+  /// Returns nil if there is no password.
   ///
-  /// - Throws: a fault without the password in its text.
+  /// - Throws: An error whose message never contains the password.
   init?(reading bytes: [UInt8]?, field: String) throws(ConfigurationFault) {
     guard let bytes, let first = bytes.firstIndex(where: \.isInWord),
       let last = bytes.lastIndex(where: \.isInWord)

@@ -7,12 +7,12 @@ extension ConfiguredPeer {
   /// The objects that a peer may refer to.
   struct References {
     var profiles: [String: ConfiguredBFDProfile]
-    /// By name; nil when passwords are not read.
+    /// The Secrets by name, or nil if passwords are not read.
     var secrets: [String: Secret]?
   }
 
-  /// Checks everything about a peer that does not depend on other peers, and resolves its references.
-  /// - Throws: the first fault, in the order of the rules.
+  /// Runs all checks of a peer that do not depend on other peers, and resolves its references.
+  /// - Throws: The error of the first rule that fails.
   init(_ peer: BGPPeer, _ references: References) throws(ConfigurationFault) {
     let spec = peer.spec
     name = peer.metadata.name
@@ -133,7 +133,7 @@ extension ConfiguredPeer {
     }
   }
 
-  /// Refuses names and addresses that no backend supports, and that FRR's configuration would misinterpret.
+  /// Rejects names and addresses that no backend supports and that FRR would misinterpret in its configuration.
   private func checkNames() throws(ConfigurationFault) {
     if case .interface(let name) = endpoint, !name.isInterfaceName {
       throw ConfigurationFault(
@@ -260,7 +260,7 @@ extension ConfiguredPeer.Timers {
 }
 
 extension BGPPeer.Spec {
-  /// Converts an entry to the current kind, with the default timers of its era.
+  /// Converts a ConfigMap entry to a BGPPeer spec with the legacy default timers.
   fileprivate init(_ peer: LegacyPeer) {
     self = peer.bgpPeer(name: "", namespace: "").spec
   }

@@ -2,7 +2,7 @@ import KubernetesAPI
 package import MetalLBAPI
 package import NetworkAddresses
 
-/// An `IPAddressPool` that is valid when seen alone.
+/// An `IPAddressPool` that is valid on its own.
 package struct ParsedPool: Sendable, Hashable {
   package var name: String
   package var labels: [String: String]
@@ -13,8 +13,8 @@ package struct ParsedPool: Sendable, Hashable {
   package var avoidBuggyIPs: Bool
   package var serviceAllocation: IPAddressPool.ServiceAllocation?
 
-  /// Checks everything about a pool that does not depend on other objects.
-  /// - Throws: the first fault, in the order of the fields.
+  /// Runs all checks of a pool that do not depend on other objects.
+  /// - Throws: The first error, in field order.
   package init(_ pool: IPAddressPool) throws(ConfigurationFault) {
     guard !pool.metadata.name.isEmpty else {
       throw ConfigurationFault(
@@ -73,7 +73,7 @@ package struct ParsedPool: Sendable, Hashable {
     try SelectorValidation.check(allocation.serviceSelectors, field: "\(field).serviceSelectors")
   }
 
-  /// The pool in a cluster with these Namespaces; advertisements are attached later.
+  /// Resolves the pool against the given Namespaces. Advertisements are attached later.
   func configured(
     source: ConfigurationObject, _ namespaces: inout NamespaceSelection
   ) -> ConfiguredPool {

@@ -1,6 +1,6 @@
 import KubernetesAPI
 
-/// Checks label selectors like the API server, as the schemas of CRDs cannot.
+/// Validates label selectors as the API server does, because CRD schemas cannot.
 enum SelectorValidation {
   /// Checks a list of selectors that are ORed.
   /// - Throws: `invalidSelector` for a selector that cannot be evaluated, `duplicateSelector` for a repeated one.
