@@ -9,7 +9,7 @@ import MetalLBAPI
 import OperatorRendering
 import Timekeeping
 
-/// Renders all AddressPools into the ConfigMap `config`, and reports in the status of each whether it is there.
+/// Renders all AddressPools into the ConfigMap `config`, and reports in each pool's status whether it was included.
 struct AddressPoolReconciler: Sendable {
   let metalLBs: MetalLBObjects
   let addressPools: Informer<AddressPool>
@@ -29,7 +29,7 @@ struct AddressPoolReconciler: Sendable {
     let own = pools.filter { $0.metadata.namespace == namespace && !$0.isBeingDeleted }
     let configMap = objects.object(configKey) ?? configMaps.store[configKey.name]
     let chartsConfigMap = configMap == nil ? configMaps.store.values.chartsConfigMap : nil
-    // Without the passwords in Secrets.
+    // Secrets are not read, so the passwords in them are not compared.
     var sources = ConfigurationSources(addressPools: own)
     currentObjects.fill(&sources)
     let ownership =
@@ -57,8 +57,10 @@ struct AddressPoolReconciler: Sendable {
     )
   }
 
-  /// Without a MetalLB object, the ConfigMap is not needed. With one, it stays after the deletion of the last pool, as
-  /// an empty document: controller and speakers take a missing ConfigMap for a mistake that will be repaired.
+  /// Writes or deletes the ConfigMap.
+  ///
+  /// Without a MetalLB resource, the ConfigMap is not needed. With one, it remains as an empty document after the last
+  /// pool is deleted, because the controller and the speakers treat a missing ConfigMap as a temporary mistake.
   private func write(
     _ document: LegacyDocument, isEmpty: Bool, _ configMap: LiveObject?
   ) async throws {
@@ -70,7 +72,7 @@ struct AddressPoolReconciler: Sendable {
     }
   }
 
-  /// The verdict on one pool, for its status.
+  /// The result for one pool, as reported in its status.
   fileprivate struct Answer {
     var isAccepted: Bool
     var reason: String
@@ -105,7 +107,7 @@ struct AddressPoolReconciler: Sendable {
     }
   }
 
-  /// Pools of other namespaces have no effect.
+  /// Reports that a pool in another namespace has no effect.
   private func refuse(_ pool: AddressPool) async throws {
     let reason = AddressPoolReason.incorrectNamespace.rawValue
     // The namespace may have an operator of its own, whose status must not be overwritten.

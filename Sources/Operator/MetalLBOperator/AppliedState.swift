@@ -1,20 +1,20 @@
 import KubernetesAPI
 
-/// Checks whether applying a rendered object would change the live one.
+/// Checks whether applying a rendered object would change the live object.
 ///
-/// The live object is current if our field manager owns exactly the rendered fields, and if each of them has the
-/// rendered value. So fields that are no longer rendered are detected, and fields that another client has changed.
-/// Values that the server fills in do not count. The managed fields decide how to compare a list: item by item if the
-/// schema has keys, else as a whole.
+/// The live object is up to date if our field manager owns exactly the rendered fields and each of them has the
+/// rendered value. This detects both fields that are no longer rendered and fields that another client has changed.
+/// Server-side defaults are ignored. The managed fields determine how a list is compared: item by item if the schema
+/// defines keys, and otherwise as a whole.
 enum AppliedState {
   /// - Parameters:
-  ///   - live: the whole object with its `managedFields`.
-  ///   - desired: what would be applied.
+  ///   - live: The whole object, including its `managedFields`.
+  ///   - desired: The object that would be applied.
   static func isCurrent(_ live: JSONValue, desired: JSONValue, manager: String) -> Bool {
     guard let fields = ManagedFields(live).applied(by: manager) else { return false }
     return members(of: .object(fields), live, desired, skipping: ["apiVersion", "kind"]) {
       key, fields, live, desired in
-      // Name and namespace are no owned fields.
+      // The name and namespace are not managed fields.
       key == "metadata"
         ? members(of: fields, live, desired, skipping: ["name", "namespace"], matches)
         : matches(key, fields, live, desired)
@@ -28,7 +28,7 @@ enum AppliedState {
   private static func matches(
     _ key: String, _ fields: JSONValue, _ live: JSONValue, _ desired: JSONValue
   ) -> Bool {
-    // There are no fields inside: it is a scalar, an empty value, or a value that is owned as a whole.
+    // There are no nested fields, so this is a scalar, an empty value, or an atomic value.
     guard fields.objectValue?.isEmpty == false else {
       return contains(live, desired, isQuantity: false)
     }
@@ -44,7 +44,7 @@ enum AppliedState {
     }
   }
 
-  /// Compares the members of an object, which are owned one by one as `f:name`.
+  /// Compares the members of an object, which are owned individually as `f:name`.
   private static func members(
     of fields: JSONValue, _ live: JSONValue, _ desired: JSONValue, skipping: Set<String> = [],
     _ compare: Comparison
@@ -84,14 +84,15 @@ enum AppliedState {
     }
   }
 
-  /// The members that the server adds to values that are owned as a whole: `fieldRef`, rules of webhooks, ports of policies, sources of
-  /// projected volumes, relabelings of monitors.
+  /// The defaults that the server adds inside atomic values: `fieldRef`, webhook rules, network policy ports, projected
+  /// volume sources, and monitor relabelings.
   private static let defaults: [String: JSONValue] = [
     "apiVersion": "v1", "scope": "*", "protocol": "TCP", "expirationSeconds": 3600,
     "action": "replace",
   ]
 
-  /// Whether `live` equals `desired`, except for defaults of the server. An empty object allows any members.
+  /// Returns whether `live` equals `desired`, ignoring server-side defaults. An empty desired object matches any
+  /// members.
   private static func contains(
     _ live: JSONValue, _ desired: JSONValue, isQuantity: Bool
   ) -> Bool {
@@ -102,7 +103,7 @@ enum AppliedState {
           contains($0, value, isQuantity: isQuantity || key == "limits" || key == "requests")
         } ?? false
       }
-      // Other members of the live object must go, such as a removed label of a selector.
+      // Any other member of the live object, such as a label that was removed from a selector, is a difference.
       return isComplete
         && (object.isEmpty
           || live.objectValue?.allSatisfy { object[$0] != nil || defaults[$0] == $1 } ?? false)

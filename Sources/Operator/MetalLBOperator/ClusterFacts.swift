@@ -4,8 +4,8 @@ import MetalLBAPI
 import OperatorRendering
 import WebhookServer
 
-/// The facts about the cluster that rendering needs. Read once. The cluster's version and its TLS settings, which may
-/// change while it runs, are watched elsewhere.
+/// The cluster properties that rendering depends on. They are read once. The cluster's version and TLS settings can
+/// change at runtime and are watched elsewhere.
 struct ClusterFacts: Sendable, Hashable {
   var platform: Platform
   /// `nil` when unknown.
@@ -15,10 +15,11 @@ struct ClusterFacts: Sendable, Hashable {
   var clusterOwner: OwnerReference?
   /// The operator's Deployment, which owns the operator's own objects. Nil when the operator runs without one.
   var deployment: OwnerReference?
-  /// The TLS settings that an OpenShift cluster has for all its servers. Nil on other platforms, and without such settings.
+  /// The cluster-wide TLS settings of OpenShift. Nil on other platforms, or if there are no such settings.
   var tls: OperatorEnvironment.TLSOptions?
 
-  /// - Throws: `KubernetesError` when the platform is unclear. Forbidden facts with a default get that.
+  /// Reads the properties from the API server. A property that has a default uses it if access is forbidden.
+  /// - Throws: `KubernetesError` if the platform cannot be determined.
   static func read(
     _ client: APIClient, environment: OperatorEnvironment
   ) async throws -> ClusterFacts {
@@ -49,8 +50,10 @@ struct ClusterFacts: Sendable, Hashable {
     return environment.apiServerPorts(found: (slice?.ports ?? []).compactMap(\.port))
   }
 
-  /// With a manifest, the namespace is the owner, as its deletion is a part of the uninstallation. Helm keeps the
-  /// namespace, but deletes the operator's webhook registration, which is cluster-scoped, too.
+  /// Returns the owner of cluster-scoped objects.
+  ///
+  /// With a manifest, this is the namespace, because uninstalling deletes it. Helm keeps the namespace, so the owner is
+  /// the operator's webhook configuration, which is also cluster-scoped and which Helm deletes.
   private static func clusterOwner(
     _ client: APIClient, _ environment: OperatorEnvironment
   ) async throws -> OwnerReference? {
@@ -83,7 +86,7 @@ struct ClusterFacts: Sendable, Hashable {
     return deployment?.ownerReference(controller: false, blockOwnerDeletion: false)
   }
 
-  /// `nil` for a missing or forbidden object.
+  /// Runs a request, and returns `nil` if the object is missing or access is forbidden.
   private static func optional<Value>(
     _ body: () async throws -> Value
   ) async throws -> Value? {

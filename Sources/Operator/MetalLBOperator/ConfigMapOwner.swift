@@ -5,21 +5,20 @@ import OperatorRendering
 
 /// The owner of the ConfigMap `config`.
 enum ConfigMapOwner: Sendable, Hashable {
-  /// There is none, or we rendered it.
+  /// The ConfigMap does not exist, or the operator rendered it.
   case operators
   /// Another client wrote it, and the operator may adopt it now.
   case adopted
-  /// A user wrote it: the operator must not change it.
+  /// A user wrote it, so the operator must not change it.
   case users
-  /// There is none with the usual name, but one of a Helm chart of the ConfigMap era, which controller and speakers read
-  /// instead.
+  /// No ConfigMap has the usual name, but the controller and the speakers read one from a legacy Helm chart instead.
   case charts(NamespacedName)
   /// The operator should adopt it, but these entries would be lost.
   case adoptionPending(missing: [String])
 
   /// - Parameters:
-  ///   - object: the present ConfigMap.
-  ///   - sources: all objects that may replace its entries.
+  ///   - object: The current ConfigMap.
+  ///   - sources: All objects that may replace its entries.
   init(_ object: LiveObject?, sources: @autoclosure () -> ConfigurationSources) {
     guard let object, !object.isRenderedConfigMap else {
       self = .operators
@@ -47,7 +46,7 @@ enum ConfigMapOwner: Sendable, Hashable {
 }
 
 extension Sequence<LiveObject> {
-  /// The ConfigMap of a chart, if controller and speakers use it.
+  /// The name of a legacy chart's ConfigMap, if the controller and the speakers use it.
   var chartsConfigMap: NamespacedName? {
     compactMap(\.configMap).legacyConfiguration(named: LegacyDocument.configMapName)
       .flatMap { $0.isOfLegacyChart ? $0.namespacedName : nil }
@@ -55,7 +54,7 @@ extension Sequence<LiveObject> {
 }
 
 extension LiveObject {
-  /// The object as a ConfigMap, if it may have a document.
+  /// The object as a ConfigMap, or nil if it does not have the data key for a configuration document.
   var configMap: ConfigMap? {
     value[path: ["data", LegacyDocument.dataKey]] == nil
       ? nil : try? value.decode(ConfigMap.self)
@@ -65,8 +64,8 @@ extension LiveObject {
     metadata.labels[LegacyConfigMap.renderedByLabel] == LegacyConfigMap.renderedBy
   }
 
-  /// Whether upstream's operator of the ConfigMap era wrote it: its marks are its field manager and, in
-  /// its last versions, an owner.
+  /// Whether upstream's legacy operator wrote the ConfigMap. This is recognized by its field manager or, for the last
+  /// versions of that operator, by an owner reference.
   fileprivate var isPredecessorsConfigMap: Bool {
     isOwnedByMetalLB || ManagedFields(value).isPredecessorOnly
   }

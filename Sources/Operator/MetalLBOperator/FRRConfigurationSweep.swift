@@ -6,24 +6,24 @@ import MetalLBAPI
 import OperatorRendering
 import Synchronization
 
-/// Removes the speakers' objects for frr-k8s, `FRRConfiguration metallb-NODE`, once another backend is in use:
-/// otherwise, FRR would keep its sessions beside those of the speakers.
+/// Deletes the speakers' `FRRConfiguration metallb-NODE` objects once a backend other than frr-k8s is in use.
+/// Otherwise, FRR would keep its sessions alongside those of the speakers.
 ///
-/// Our speakers remove the object of their node before they start sessions of their own, so that the other nodes still
-/// announce. This type removes the remaining ones after the last speaker of the old backend has ended. Upstream's speakers
-/// remove none: then this type also runs before the first speaker of the new backend starts. It also runs without a MetalLB
-/// object.
+/// Each of our speakers deletes the object for its own node before it starts its own sessions, so the other nodes keep
+/// announcing. This type deletes the remaining objects after the last speaker of the old backend has exited. Upstream
+/// speakers do not delete any, so with them the sweep also runs before the first speaker of the new backend starts. It
+/// also runs when there is no MetalLB resource.
 final class FRRConfigurationSweep: Sendable {
   private let client: APIClient
   /// The operator's namespace.
   private let namespace: String
-  /// Whether new speakers do not remove the objects of old ones.
+  /// Whether to sweep before the rollout, because the new speakers do not delete the old speakers' objects.
   private let isEarly: Bool
   private let logger: Logger
   private let state: Mutex<State>
 
   private struct State {
-    /// The namespaces to search, in which frr-k8s runs.
+    /// The frr-k8s namespaces that remain to be searched.
     var pending: Set<String>
     /// The namespaces in which an earlier MetalLB object may have put FRRConfigurations. Used only without a MetalLB
     /// object.
@@ -31,9 +31,10 @@ final class FRRConfigurationSweep: Sendable {
   }
 
   /// - Parameters:
-  ///   - namespace: the operator's namespace, which may have objects from before a restart.
-  ///   - external: the namespace of a frr-k8s that the operator does not install.
-  ///   - isEarly: whether new speakers do not remove the objects of old ones.
+  ///   - namespace: The operator's namespace, which may contain objects from before a restart.
+  ///   - external: The namespace of an frr-k8s installation that the operator does not manage.
+  ///   - isEarly: Whether to sweep before the rollout, because the new speakers do not delete the old speakers'
+  ///     objects.
   init(
     client: APIClient, namespace: String, external: String?, isEarly: Bool, logger: Logger
   ) {
@@ -45,9 +46,9 @@ final class FRRConfigurationSweep: Sendable {
   }
 
   /// - Parameters:
-  ///   - speaker: the running speakers.
-  ///   - backend: the backend that they are going to use.
-  ///   - target: the namespace of their future objects for frr-k8s, if any.
+  ///   - speaker: The DaemonSet of the running speakers.
+  ///   - backend: The backend that the speakers are going to use.
+  ///   - target: The namespace in which they will create FRRConfigurations, if any.
   func run(
     leaving speaker: DaemonSet?, for backend: BGPBackend, telling target: String?
   ) async throws {
@@ -57,17 +58,17 @@ final class FRRConfigurationSweep: Sendable {
     try await sweepAll(isLast: false)
   }
 
-  /// Call it when all speakers run in their latest version.
+  /// Runs the final sweep. Call this after the rollout of the speakers has completed.
   func finish(for backend: BGPBackend) async throws {
     guard backend == .native || backend == .frr else { return }
     try await sweepAll(isLast: true)
   }
 
-  /// Call it without a MetalLB object.
+  /// Runs the sweep when there is no MetalLB resource.
   ///
   /// - Parameters:
-  ///   - speaker: the last known speakers.
-  ///   - isLast: whether the last speaker has ended.
+  ///   - speaker: The last known DaemonSet of the speakers.
+  ///   - isLast: Whether the last speaker has exited.
   func runWithoutBackend(leaving speaker: DaemonSet?, isLast: Bool) async throws {
     note(speaker)
     state.withLock { state in
@@ -123,8 +124,8 @@ final class FRRConfigurationSweep: Sendable {
     }
   }
 
-  /// Whether a speaker wrote the object. A user's object has another name, or does not select the one node in its name. Our
-  /// speakers add a label, as the name of a node may differ from its host name.
+  /// Returns whether a speaker wrote the object. A user's object either has a different name or does not select the
+  /// node in its name. Our speakers also add a label, because a node's name can differ from its hostname.
   static func isSpeakers(_ object: FRRConfiguration) -> Bool {
     if object.metadata.labels[StatusLabel.node] != nil { return true }
     let node = object.spec?.nodeSelector?.matchLabels?["kubernetes.io/hostname"]

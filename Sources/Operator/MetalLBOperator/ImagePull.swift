@@ -4,13 +4,14 @@ import MetalLBAPI
 import OperatorRendering
 import Timekeeping
 
-/// Follows how nodes pull a new image for their speakers, which go on with the old one until then.
+/// Tracks the progress of pulling a new speaker image onto the nodes. The speakers keep running the old image
+/// meanwhile.
 struct ImagePull: Sendable {
   enum Progress: Sendable, Hashable {
-    /// The speakers need no other image, or their nodes have it.
+    /// The speakers' image has not changed, or their nodes have pulled it.
     case finished
     case running
-    /// No node can pull it, for this reason.
+    /// No node can pull the image, for the given reason.
     case failed(String)
   }
 
@@ -19,7 +20,7 @@ struct ImagePull: Sendable {
   let client: APIClient
   let time: TimeSource
 
-  /// - Parameter running: the running speakers.
+  /// - Parameter running: The DaemonSet of the running speakers.
   func progress(over running: DaemonSet?) async throws -> Progress {
     let (images, namespace) = (settings.environment.images, settings.namespace)
     let image = images.speaker.description
@@ -47,7 +48,7 @@ struct ImagePull: Sendable {
       """)
   }
 
-  /// The time after which speakers restart although some nodes have no image: these may be down.
+  /// The timeout after which the speakers restart even if some nodes lack the image, because those nodes may be down.
   static let limit = Duration.seconds(300)
 
   private static let refusals: Set = [
@@ -56,13 +57,13 @@ struct ImagePull: Sendable {
   ]
 
   /// - Parameters:
-  ///   - states: of the containers that have the new image.
-  ///   - speakers: the number of ready speakers.
+  ///   - states: The states of the containers that use the new image.
+  ///   - speakers: The number of ready speakers.
   static func progress(states: [JSONValue], speakers: Int, elapsed: Duration) -> Progress {
     let waiting = states.compactMap { $0["waiting"] }
     let refused = waiting.filter { refusals.contains($0["reason"]?.stringValue ?? "") }
     let creating = waiting.filter { $0["reason"]?.stringValue == "ContainerCreating" }
-    // A container that ran and failed needed the image for that, too.
+    // A container that started and then failed must also have pulled the image.
     let present = states.count - refused.count - creating.count
     if present >= speakers { return .finished }
     if present == 0, refused.count >= speakers, let first = refused.first {

@@ -7,7 +7,7 @@ import OperatorRendering
 import Synchronization
 import Timekeeping
 
-/// Brings the cluster in line with the MetalLB object, and reports the progress in its status.
+/// Reconciles the cluster with the MetalLB resource, and reports progress in the resource's status.
 final class InstallationReconciler: Sendable {
   private let metalLBs: MetalLBObjects
   private let settings: OperatorSettings
@@ -41,8 +41,8 @@ final class InstallationReconciler: Sendable {
     self.reporter = reporter
   }
 
-  /// Notes a failure to write the ConfigMap, which another reconciler does.
-  /// - Returns: whether it changed, so that the status has to be written again.
+  /// Records another reconciler's failure to write the ConfigMap.
+  /// - Returns: Whether the failure changed, in which case the status must be updated.
   func note(configFailure failure: String?) -> Bool {
     configFailure.withLock { current in
       defer { current = failure }
@@ -103,12 +103,12 @@ final class InstallationReconciler: Sendable {
     }
   }
 
-  /// Brings the cluster in line with the absence of the MetalLB object.
+  /// Removes the installation when there is no MetalLB resource.
   private func removeAll() async throws -> ReconcileResult {
     let speaker = try await speakers.daemonSet()
     try await webhookServer.bringInLine()
     try await installer.removeAll()
-    // Speakers of another MetalLB may have objects with the same names for the same frr-k8s.
+    // The speakers of another MetalLB installation may own objects with the same names in the same frr-k8s.
     let isOurs = speaker?.metadata.ownerReferences.contains { $0.kind == "MetalLB" } ?? true
     guard isOurs, reporter.survey.facts.otherMetalLB == nil else { return .done }
     let isLast = try await speakers.haveEnded()
@@ -144,7 +144,8 @@ final class InstallationReconciler: Sendable {
     return backend == .native ? nil : speakerReports.refusalByFRR
   }
 
-  /// The given error is retried and logged, even when it cannot be reported.
+  /// Reports the error in the status, on a best-effort basis. The caller still retries and logs the error if this
+  /// fails.
   private func reportFailure(of metalLB: MetalLB, _ error: any Error) async {
     let reason = MetalLBReason.failedToSync
     do {

@@ -13,7 +13,7 @@ struct KubernetesVersion: Sendable, Hashable, Comparable, CustomStringConvertibl
     self.minor = minor
   }
 
-  /// Reads the document at `/version`. Vendors add signs to the minor version: `27+`.
+  /// Parses the response of `/version`. Some vendors add a suffix to the minor version, as in `27+`.
   init?(_ document: JSONValue) {
     let numbers = ["major", "minor"].compactMap { key in
       document[key]?.stringValue.flatMap { Int($0.prefix { "0"..."9" ~= $0 }) }

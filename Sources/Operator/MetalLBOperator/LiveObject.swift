@@ -1,8 +1,8 @@
 import KubernetesAPI
 import OperatorRendering
 
-/// A live object of a kind that the operator writes, with all fields, including the managed ones. The informer of each
-/// kind says which one it is.
+/// A live object of any kind that the operator writes, with all its fields including `managedFields`. The informer that
+/// holds the object determines its kind.
 struct LiveObject: KubernetesResource {
   static let resource = ResourceKind(version: "v1", kind: "Object", plural: "objects")
 
@@ -22,7 +22,7 @@ struct LiveObject: KubernetesResource {
   var isOwnedByMetalLB: Bool { metadata.ownerReferences.contains { $0.kind == "MetalLB" } }
 }
 
-/// One object among all kinds.
+/// Identifies an object by kind and name.
 struct ObjectKey: Sendable, Hashable, CustomStringConvertible {
   var resource: ResourceKind
   var name: NamespacedName

@@ -14,15 +14,15 @@ struct ManagedFields {
     entries.first { Self.isApplied($0, by: manager) }?["fieldsV1"]?.objectValue
   }
 
-  /// The time of a manager's last change by apply.
+  /// Returns when a manager last changed the object with server-side apply.
   func time(by manager: String) -> Timestamp? {
     entries.first { Self.isApplied($0, by: manager) }?["time"]?.stringValue.flatMap {
       Timestamp($0)
     }
   }
 
-  /// Whether the object still has fields that upstream's operator wrote before it used apply. A forced
-  /// apply shares those and never removes them.
+  /// Whether the object still has fields that upstream's operator wrote before it switched to server-side apply. A
+  /// forced apply only shares ownership of those fields and never removes them.
   var hasPredecessor: Bool { entries.contains(where: Self.isPredecessor) }
 
   /// Whether only upstream's older operator wrote the object.
@@ -30,11 +30,11 @@ struct ManagedFields {
     !entries.isEmpty && entries.allSatisfy(Self.isPredecessor)
   }
 
-  /// The entries after a transfer of the predecessor's fields to `manager`; `nil` when there are no such fields, or
-  /// when `manager` has not applied the object yet.
+  /// Returns the entries with the predecessor's fields transferred to `manager`, or `nil` if there are no such fields
+  /// or `manager` has not applied the object yet.
   ///
-  /// - Parameter isFirst: whether the object belonged to another installation until now. Then the fields of that installation's
-  ///   tool are transferred, too.
+  /// - Parameter isFirst: Whether the object belonged to another installation until now. If so, the fields of the tool
+  ///   that installed it are also transferred.
   func takingOver(by manager: String, isFirst: Bool) -> [JSONValue]? {
     let isReplaced = { entry in
       Self.isPredecessor(entry) || isFirst && Self.isInstallers(entry)
@@ -61,7 +61,7 @@ struct ManagedFields {
       && entry["subresource"] == nil
   }
 
-  /// Whether the entry is from a manifest or a chart.
+  /// Returns whether the entry was written by kubectl or Helm.
   private static func isInstallers(_ entry: JSONValue) -> Bool {
     let installers: Set = [
       "kubectl-client-side-apply", "kubectl-create", "kubectl", "helm", "Helm",

@@ -24,11 +24,11 @@ struct MetalLBConditions: Sendable, Hashable {
   }
 
   var workloads: Workloads
-  /// Makes the object degraded.
+  /// The problem that sets the `Degraded` condition, if any.
   var problem: Problem?
   var platform = PlatformVerdict.supported
 
-  /// The conditions in their fixed order. A transition time stays while its status does.
+  /// Returns the conditions in a fixed order. A condition keeps its transition time while its status is unchanged.
   func conditions(
     generation: Int64?, previous: [Condition], now: Timestamp
   ) -> [Condition] {
@@ -68,7 +68,7 @@ struct MetalLBConditions: Sendable, Hashable {
 }
 
 extension MetalLBConditions.Problem {
-  /// Without speakers, no address is announced.
+  /// The problem that no node can run a speaker, so no address is announced.
   static func withoutNodes(_ spec: MetalLB.Spec) -> Self {
     let labels = (spec.nodeSelector ?? [:]).map { "\($0.key)=\($0.value)" }.sorted()
     let cause =

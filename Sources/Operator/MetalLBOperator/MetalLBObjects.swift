@@ -3,13 +3,13 @@ import KubernetesAPI
 import KubernetesClient
 import MetalLBAPI
 
-/// The MetalLB objects of all namespaces, of which only one is in force.
+/// The MetalLB resources in all namespaces. Only one of them takes effect.
 struct MetalLBObjects: Sendable {
   let informer: Informer<MetalLB>
   /// The operator's namespace.
   let namespace: String
 
-  /// The key of the only MetalLB object that is in force.
+  /// The key of the only MetalLB resource that takes effect.
   var singleton: NamespacedName {
     NamespacedName(namespace: namespace, name: MetalLB.singletonName)
   }
@@ -17,7 +17,8 @@ struct MetalLBObjects: Sendable {
   /// The MetalLB object to act upon.
   var current: MetalLB? { self[singleton] }
 
-  /// `nil` also for an object that is being deleted, as nothing should be installed for it.
+  /// The resource with the given name. This is `nil` while it is being deleted, because nothing should be installed for
+  /// it.
   subscript(name: NamespacedName) -> MetalLB? {
     guard let object = informer.store[name], object.metadata.deletionTimestamp == nil else {
       return nil

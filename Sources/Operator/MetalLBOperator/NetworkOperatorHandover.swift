@@ -3,13 +3,13 @@ import KubernetesClient
 import Logging
 import OperatorRendering
 
-/// Makes OpenShift's network operator run frr-k8s, if it is responsible for that.
+/// Asks OpenShift's Cluster Network Operator to run frr-k8s, when that operator is responsible for it.
 struct NetworkOperatorHandover: Sendable {
   let openShift: OpenShiftSettings
   let client: APIClient
   let logger: Logger
 
-  /// - Returns: the reason for waiting.
+  /// - Returns: The reason to keep waiting, or nil if frr-k8s has been requested.
   func ask(minimum: SemanticVersion?) async throws -> MetalLBConditions.Problem? {
     switch openShift.capability(minimum: minimum) {
     case .tooOld(let text), .unknown(let text):

@@ -5,8 +5,8 @@ import Logging
 import OperatorRendering
 import Timekeeping
 
-/// The settings of a whole OpenShift cluster that concern MetalLB: the TLS profile of its servers, and whether the
-/// network operator runs frr-k8s. Watched, so that a change takes effect at once.
+/// The cluster-wide OpenShift settings that affect MetalLB: the TLS profile, and whether the network operator runs
+/// frr-k8s. They are watched, so changes take effect immediately.
 struct OpenShiftSettings: Sendable {
   private let apiServers: Informer<LiveObject>
   private let clusterOperators: Informer<LiveObject>
@@ -40,7 +40,7 @@ struct OpenShiftSettings: Sendable {
     NetworkOperator.capability(clusterOperators.store.values.first?.value, minimum: minimum)
   }
 
-  /// The progress of the network operator with frr-k8s.
+  /// Whether the network operator has been asked to run frr-k8s.
   enum NetworkState: Sendable, Hashable {
     case missing
     /// The request was not made yet. The value is the merge patch for it.

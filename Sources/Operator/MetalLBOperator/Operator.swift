@@ -18,7 +18,7 @@ package import Timekeeping
 /// its objects ───────┘   (one worker)                     └─▶ ConfigMap `config`
 /// ```
 ///
-/// Level-based: an event only starts a reconcile, which reads the present state from the informers, renders the desired objects
+/// Reconciliation is level-based: an event only triggers a reconcile, which reads the current state from the informers, renders the desired objects
 /// (`OperatorRendering`), and writes the differences. No object has a finalizer: without a MetalLB object, everything is
 /// removed, also at the start. Only the operator that holds the Lease writes; the others just watch. One that loses the Lease
 /// discards its state and becomes a candidate again.
@@ -33,7 +33,8 @@ package final class Operator: ServiceLifecycle.Service {
   private let metrics: OperatorMetrics
   /// Returns why the operator is not ready.
   private let obstacle = Mutex<@Sendable () -> String?>({ "waiting for cluster discovery" })
-  /// The TLS settings for servers of this process: the first ones, and each change. For one consumer.
+  /// The TLS settings for this process's servers: the initial value, followed by every change. Supports only one
+  /// consumer.
   package let tls: AsyncStream<OperatorEnvironment.TLSOptions>
   private let tellTLS: AsyncStream<OperatorEnvironment.TLSOptions>.Continuation
   private let toldTLS = Mutex<OperatorEnvironment.TLSOptions?>(nil)
@@ -51,11 +52,11 @@ package final class Operator: ServiceLifecycle.Service {
     self.logger = logger
   }
 
-  /// Why the operator could not work as the leader; `nil` when it could.
+  /// Why the operator would be unable to work as the leader, or `nil` if it is ready.
   package var failure: String? { obstacle.withLock { $0 }() }
 
   /// Runs until graceful shutdown or cancellation.
-  /// - Throws: `LeaderElectionError.forbidden` where Leases may not be used.
+  /// - Throws: `LeaderElectionError.forbidden` if RBAC does not permit the use of Leases.
   package func run() async throws {
     guard let facts = try await readFacts() else { return }
     logger.info(
@@ -89,7 +90,7 @@ package final class Operator: ServiceLifecycle.Service {
     try await ServiceGroup(parts: services, logger: logger).run()
   }
 
-  /// - Parameter tls: the settings of the cluster, which replace those of the environment.
+  /// - Parameter tls: The cluster's settings, which override those from the environment.
   private func note(tls: OperatorEnvironment.TLSOptions?) {
     let current = (tls ?? options.environment.tls).forServers
     let isNews = toldTLS.withLock { told in
@@ -99,7 +100,8 @@ package final class Operator: ServiceLifecycle.Service {
     if isNews { tellTLS.yield(current) }
   }
 
-  /// Waits for an API server that does not run yet. `nil` when the operator has to end.
+  /// Reads the cluster's properties, retrying until the API server is available. Returns `nil` if the operator is
+  /// shutting down.
   private func readFacts() async throws -> ClusterFacts? {
     let backoff = Backoff(initial: .milliseconds(200), cap: .seconds(15), jitter: 0.5)
     var failures = 0
@@ -126,7 +128,8 @@ package final class Operator: ServiceLifecycle.Service {
     }
   }
 
-  /// The Deployment owns the Lease, as an uninstallation also removes the right to release it.
+  /// Creates the leader elector. The Deployment owns the Lease, because uninstalling also removes the permission to
+  /// release it.
   private func makeElector(_ facts: ClusterFacts) -> LeaderElector {
     LeaderElector(
       client: client,

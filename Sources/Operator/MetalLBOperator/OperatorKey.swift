@@ -1,12 +1,12 @@
 import KubernetesAPI
 
-/// The subjects of reconciliation.
+/// The keys of the operator's work queue.
 enum OperatorKey: Sendable, Hashable, CustomStringConvertible {
-  /// The MetalLB object that is in force, and everything that it installs.
+  /// The effective MetalLB resource and everything that it installs.
   case installation
-  /// All AddressPools, and the ConfigMap from them.
+  /// All AddressPools and the ConfigMap that is rendered from them.
   case addressPools
-  /// A MetalLB object without an effect.
+  /// A MetalLB resource that is ignored.
   case refusal(NamespacedName)
 
   var description: String {

@@ -12,7 +12,7 @@ struct OperatorMetrics: Sendable {
     isLeader.record(0)
   }
 
-  /// Notes that this process is the leader, until it ends.
+  /// Records that this process has become the leader.
   func leads() { isLeader.record(1) }
 
   /// - Parameter succeeded: whether the reconcile succeeded.
@@ -25,7 +25,7 @@ struct OperatorMetrics: Sendable {
 }
 
 extension OperatorKey {
-  /// From a closed list.
+  /// The value of the metric label, from a fixed set.
   fileprivate var metricLabel: String {
     switch self {
     case .installation: "installation"

@@ -4,14 +4,14 @@ package import OperatorRendering
 /// The options of one operator process.
 package struct OperatorOptions: Sendable {
   package var environment: OperatorEnvironment
-  /// Whether several operators may run, with an elected leader.
+  /// Whether leader election is enabled, so that several replicas can run.
   package var isLeaderElected: Bool
   package var leaseTiming: LeaseTiming
-  /// Whether webhook servers with older TLS settings are restarted.
+  /// Whether to restart webhook servers that have outdated TLS settings.
   package var restartsWebhookServers = false
   /// The interval of the platform check.
   package var platformSurveyInterval = Duration.seconds(600)
-  /// Unique among operators: the Pod's name and a random part.
+  /// The identity for leader election, made unique by adding a random suffix to the Pod's name.
   package var identity: String
 
   package init(
@@ -24,6 +24,6 @@ package struct OperatorOptions: Sendable {
     self.identity = identity
   }
 
-  /// The Lease that operators compete for; upstream's operator competes for the same one.
+  /// The name of the Lease for leader election. Upstream's operator uses the same Lease.
   package static let leaseName = "metallb.io.metallboperator"
 }

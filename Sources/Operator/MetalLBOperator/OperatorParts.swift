@@ -9,8 +9,8 @@ import OperatorRendering
 import ServiceLifecycle
 import Timekeeping
 
-/// The parts of one operator for one cluster: its informers, the keys that each change queues, and the reconciler of
-/// each key.
+/// The operator's components for one cluster: its informers, the mapping from changes to queue keys, and the reconciler
+/// for each key.
 struct OperatorParts: Sendable {
   let queue: WorkQueue<OperatorKey>
   /// `nil` on Kubernetes.
@@ -23,7 +23,7 @@ struct OperatorParts: Sendable {
   private let addressPools: AddressPoolReconciler
   private let refusals: RefusalReconciler
 
-  /// - Parameter client: a client that writes only as long as this operator leads.
+  /// - Parameter client: A client that writes only while this operator is the leader.
   init(
     _ facts: ClusterFacts, options: OperatorOptions, client: APIClient, time: TimeSource,
     logger: Logger
@@ -39,7 +39,7 @@ struct OperatorParts: Sendable {
     let objects = OwnedObjects(
       client: client, kinds: OwnedKinds.all(on: facts.platform), namespace: namespace, time: time,
       logger: logger)
-    // They are only read, to find out whether they replace all entries of a user's ConfigMap.
+    // These objects are read only to check whether they replace all entries of a user's ConfigMap.
     let currentObjects = CurrentObjects(
       client: client, namespace: namespace, time: time, logger: logger)
     let status = StatusWriter(client: client, time: time)
@@ -98,7 +98,7 @@ struct OperatorParts: Sendable {
     enqueueChanges(of: objects)
   }
 
-  /// The services that run beside the reconciles.
+  /// The services that run alongside the reconcilers.
   var services: [any ServiceLifecycle.Service] { [recorder, survey] + informers }
 
   /// Why the operator cannot work at the moment.
@@ -138,7 +138,7 @@ struct OperatorParts: Sendable {
     if installation.note(configFailure: failure) { queue.add(.installation) }
   }
 
-  /// Queues the keys that each change concerns.
+  /// Registers handlers that enqueue the keys that each change affects.
   private func enqueueChanges(of objects: OwnedObjects) {
     let singleton = metalLBs.singleton
     metalLBs.informer.onChange { [queue] change in

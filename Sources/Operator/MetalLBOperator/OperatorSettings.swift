@@ -1,6 +1,6 @@
 import OperatorRendering
 
-/// The settings of administrators: the operator's environment, and on OpenShift the cluster's settings for all servers.
+/// The administrator's settings: the operator's environment and, on OpenShift, the cluster-wide TLS settings.
 struct OperatorSettings: Sendable {
   private let fixed: OperatorEnvironment
   private let openShift: OpenShiftSettings?
@@ -13,7 +13,7 @@ struct OperatorSettings: Sendable {
 
   var namespace: String { fixed.namespace }
 
-  /// The environment with the settings that changed since the operator started.
+  /// The environment, updated with any settings that have changed since the operator started.
   var environment: OperatorEnvironment {
     var current = fixed
     if let tls = openShift?.tls { current.tls = tls }

@@ -8,20 +8,20 @@ package import WebhookServer
 
 /// Validates `MetalLB` and `AddressPool` objects before they are stored.
 ///
-/// Objects that the reconcilers report in a status only cause a warning: a MetalLB object with another name, objects in
-/// another namespace, a backend that this version lacks. Changes outside of the specification are allowed, so that an
-/// object that is older than the rules can still be labelled and deleted.
+/// Problems that the reconcilers report in a status cause only a warning: a MetalLB resource with another name, an
+/// object in another namespace, or a backend that this version does not support. Changes outside the spec are always
+/// allowed, so that an object that predates these rules can still be labeled and deleted.
 package struct OperatorWebhooks: Sendable {
   private let client: APIClient
   private let environment: OperatorEnvironment
 
   package init(client: APIClient, environment: OperatorEnvironment) {
-    // API servers wait for ten seconds.
+    // The API server times out after ten seconds.
     self.client = client.timeout(.seconds(5))
     self.environment = environment
   }
 
-  /// By path.
+  /// The handlers, keyed by URL path.
   package var handlers: [String: WebhookHandler] {
     [
       ValidatingWebhookName.metalLB.path: .admission { request in
@@ -84,7 +84,7 @@ package struct OperatorWebhooks: Sendable {
         """)
     }
     var candidate = pool
-    // The candidate has the last rank, so existing objects win every conflict.
+    // Rank the candidate last, so that existing objects win every conflict.
     candidate.metadata.creationTimestamp = nil
     let others = pools.filter {
       $0.metadata.namespace == name.namespace && $0.namespacedName != name

@@ -3,9 +3,10 @@ import OperatorRendering
 
 /// The kinds of the objects that the operator creates.
 enum OwnedKinds {
-  /// The kinds that exist on a platform, in the order in which leftovers are removed: first the webhook, which would
-  /// refuse every change without its server, then a right before the policy that limits it, and workloads before the
-  /// objects that they need.
+  /// Returns the kinds that exist on a platform, in the order in which leftovers are deleted.
+  ///
+  /// The webhook comes first, because it would reject every change once its server is gone. A role binding comes before
+  /// the policy that restricts it, and workloads come before the objects that they depend on.
   static func all(on platform: Platform) -> [ResourceKind] {
     var kinds = [FRRK8sWebhook.resource, ClusterRoleBinding.resource] + Monitors.kinds
     kinds += [

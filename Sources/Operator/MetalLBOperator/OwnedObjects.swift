@@ -6,13 +6,13 @@ import OperatorRendering
 import Synchronization
 import Timekeeping
 
-/// The last known state of the operator's objects, and the requests that change them.
+/// Caches and modifies the objects that the operator owns.
 ///
-/// One informer for each kind, restricted to the inventory label. Each rendered object is compared with the live one,
-/// so that only changes are written. Until the informer delivers a write, the answer to the write counts as the live
-/// object.
+/// There is one informer per kind, restricted to the inventory label. Each rendered object is compared with the live
+/// object, so that only changes are written. Until the informer observes a write, the API server's response is used as
+/// the live object.
 final class OwnedObjects: Sendable {
-  /// In the order in which leftovers are removed.
+  /// The informers, in the order in which leftovers are deleted.
   let informers: [Informer<LiveObject>]
   private let client: APIClient
   private let logger: Logger
@@ -72,7 +72,7 @@ final class OwnedObjects: Sendable {
         // Now that we own all fields, another apply removes those that are not rendered.
         written = try await write(object)
       }
-      // Without a watch, the pending write would never end.
+      // Without a watch, the pending write would never be cleared.
       if informer(of: key.resource)?.unavailable == nil {
         pending.withLock { _ = $0.finish(key, written: written) }
       } else {
@@ -99,7 +99,7 @@ final class OwnedObjects: Sendable {
     }
   }
 
-  /// Deletes exactly this incarnation of an object, without an error if it is already gone.
+  /// Deletes the object with this exact UID. It is not an error if the object is already gone.
   func delete(_ object: LiveObject, _ key: ObjectKey) async throws {
     pending.withLock { $0.begin(key) }
     do {
@@ -127,7 +127,8 @@ final class OwnedObjects: Sendable {
         object.value, object.resource, fieldManager: FieldManager.objects, force: true))
   }
 
-  /// Transfers the fields of upstream's older operator to our field manager, at this version of the object.
+  /// Transfers the fields of upstream's older operator to our field manager, provided that the resource version is
+  /// unchanged.
   private func takeOver(
     _ object: LiveObject, _ key: ObjectKey, _ entries: [JSONValue]
   ) async throws {

@@ -3,22 +3,22 @@ import KubernetesAPI
 import KubernetesYAML
 import OperatorRendering
 
-/// The input of the platform check. Objects are added one by one, so that only the findings stay in memory, even for a large
-/// cluster.
+/// The input of the platform check. Objects are added one at a time and only the findings are kept, so memory use stays
+/// low in large clusters.
 struct PlatformFacts: Sendable, Hashable {
   /// `nil` when unknown.
   var version: KubernetesVersion?
   /// The number of nodes of each provider.
   var providers: [NodeProvider: Int] = [:]
-  /// A node of K3s whose server runs ServiceLB.
+  /// A K3s server node that runs ServiceLB.
   var serviceLBNode: String?
-  /// `DaemonSet kube-system/svclb-web`, the first one of each by name.
+  /// A ServiceLB workload, such as `DaemonSet kube-system/svclb-web`. Each finding keeps the first match by name.
   var serviceLBWorkload: String?
-  /// A workload that moves addresses by VRRP.
+  /// A workload that moves addresses with VRRP.
   var ipFailover: String?
   /// Speakers of another installation.
   var otherMetalLB: String?
-  /// kube-proxy in IPVS mode answers ARP for every Service on every node.
+  /// Whether kube-proxy runs in IPVS mode without strict ARP, so that every node answers ARP for every Service.
   var isStrictARPMissing = false
 
   init(version: KubernetesVersion? = nil) { self.version = version }
@@ -31,8 +31,8 @@ struct PlatformFacts: Sendable, Hashable {
   }
 
   /// - Parameters:
-  ///   - workload: a Deployment or DaemonSet of any namespace.
-  ///   - namespace: the operator's own.
+  ///   - workload: A Deployment or DaemonSet in any namespace.
+  ///   - namespace: The operator's namespace.
   mutating func add(workload: JSONValue, _ kind: ResourceKind, ownNamespace namespace: String) {
     guard let metadata = try? workload["metadata"]?.decode(ObjectMeta.self) else { return }
     let name = "\(kind.kind) \(metadata.namespacedName)"
@@ -78,7 +78,7 @@ struct PlatformFacts: Sendable, Hashable {
     return !isDisabled
   }
 
-  /// OpenShift's IP failover and keepalived-vip are keepalived.
+  /// Returns whether the container runs keepalived, on which OpenShift's IP failover and keepalived-vip are based.
   private static func movesAddresses(_ container: JSONValue) -> Bool {
     let image = imageName(container)
     let variables = container["env"]?.arrayValue ?? []
@@ -86,7 +86,7 @@ struct PlatformFacts: Sendable, Hashable {
       || variables.contains { $0["name"]?.stringValue == "OPENSHIFT_HA_VIRTUAL_IPS" }
   }
 
-  /// By the labels of the manifests and the operator, by those of the chart, or by the image.
+  /// Recognizes a speaker by its image, or by the labels that the manifests, the operator or the chart set.
   private static func isSpeaker(_ template: JSONValue?, _ containers: [JSONValue]) -> Bool {
     let labels = template?[path: ["metadata", "labels"]]
     let isLabelled =

@@ -6,10 +6,10 @@ import ServiceLifecycle
 import Synchronization
 import Timekeeping
 
-/// Reads the cluster periodically, for the platform check.
+/// Periodically scans the cluster for the platform check.
 ///
-/// It reads page by page and keeps the findings only. It leaves out forbidden kinds: the check only advises, so it must
-/// not warn without facts.
+/// It reads one page at a time and keeps only the findings. Kinds that it is forbidden to read are skipped, because the
+/// check is advisory and must not warn without evidence.
 final class PlatformSurvey: ServiceLifecycle.Service {
   private let client: APIClient
   private let namespace: String
@@ -27,8 +27,8 @@ final class PlatformSurvey: ServiceLifecycle.Service {
   }
 
   /// - Parameters:
-  ///   - client: the client; it only reads.
-  ///   - onChange: called when the facts changed.
+  ///   - client: The API client, which is used only for reading.
+  ///   - onChange: Called when the findings change.
   init(
     client: APIClient, namespace: String, version: KubernetesVersion?, interval: Duration,
     time: TimeSource, logger: Logger, onChange: @escaping @Sendable () -> Void
@@ -57,7 +57,7 @@ final class PlatformSurvey: ServiceLifecycle.Service {
     }
   }
 
-  /// - Returns: whether the API server answered. If not, the facts stay unchanged.
+  /// - Returns: Whether the API server responded. If it did not, the findings are unchanged.
   private func lookAround() async throws -> Bool {
     let found: PlatformFacts
     do {
@@ -104,7 +104,7 @@ final class PlatformSurvey: ServiceLifecycle.Service {
     return facts
   }
 
-  /// Leaves a forbidden kind out, and logs that once.
+  /// Runs a read. If it is forbidden, skips the kind and logs a warning once.
   private func reading(_ what: String, _ body: () async throws -> Void) async throws {
     do {
       try await body()

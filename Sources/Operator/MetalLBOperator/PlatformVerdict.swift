@@ -1,7 +1,7 @@
 import ClusterConfiguration
 import OperatorRendering
 
-/// The condition `PlatformSupported`. It advises and never stops an installation.
+/// The `PlatformSupported` condition. It is advisory and never blocks an installation.
 struct PlatformVerdict: Sendable, Hashable {
   enum Status: String, Sendable, Hashable, Comparable {
     case supported = "True"
@@ -26,20 +26,21 @@ struct PlatformVerdict: Sendable, Hashable {
 
   static let supported = PlatformVerdict(status: .supported, reason: .supported, message: "")
 
-  /// One fault of the platform, or a point to check.
+  /// A problem with the platform, or something that the user should check.
   private struct Finding {
     var status: Status
     var reason: MetalLBReason
     var message: String
   }
 
-  /// The worst finding gives status and reason; the message names all of them, the worst first.
+  /// Creates the verdict. The most severe finding determines the status and reason. The message lists all findings,
+  /// most severe first.
   ///
   /// - Parameters:
-  ///   - loadBalancerClass: the class of the MetalLB object. Controllers of Services without a class do not conflict
-  /// with one that has a class.
-  ///   - refusals: why Pods of a component do not get their default priority class.
-  ///   - hostRulesObstacles: why nodes have no host rules, which are enabled.
+  ///   - loadBalancerClass: The class in the MetalLB resource. If it is set, there is no conflict with controllers that
+  ///     handle Services without a class.
+  ///   - refusals: Why the Pods of each component do not get their default priority class.
+  ///   - hostRulesObstacles: Why nodes lack host rules even though they are enabled.
   init(
     _ facts: PlatformFacts, loadBalancerClass: String? = nil, refusals: [String: String] = [:],
     hostRulesObstacles: [String] = []
@@ -48,7 +49,7 @@ struct PlatformVerdict: Sendable, Hashable {
       Self.findings(facts, hasClass: loadBalancerClass?.isEmpty == false)
       + (refusals.isEmpty ? [] : [Self.finding(refusals)])
       + (hostRulesObstacles.isEmpty ? [] : [Self.finding(hostRulesObstacles)])
-    // The sort is stable: the first of equally bad ones counts.
+    // The sort is stable, so the first of several equally severe findings wins.
     let ranked = findings.enumerated().sorted {
       ($1.element.status, $0.offset) < ($0.element.status, $1.offset)
     }.map(\.element)

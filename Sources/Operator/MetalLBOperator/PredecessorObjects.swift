@@ -5,9 +5,10 @@ import Logging
 import OperatorRendering
 import Synchronization
 
-/// Removes objects that only upstream's operator creates. They have no inventory label, so they are found by name. It
-/// happens once after each start, and only for objects that belong to a MetalLB object, as a user may have objects with
-/// the same names.
+/// Deletes objects that only upstream's operator creates.
+///
+/// They have no inventory label, so they are looked up by name. This runs once after each start. It deletes only
+/// objects that a MetalLB resource owns, because users may have objects with the same names.
 final class PredecessorObjects: Sendable {
   private let client: APIClient
   private let platform: Platform
@@ -37,7 +38,7 @@ final class PredecessorObjects: Sendable {
     do {
       let object = try LiveObject(
         await client.get(key.resource, key.name.name, namespace: namespace))
-      // Only an operator creates security constraints with this name, and upstream's sets no owner.
+      // Only an operator creates SecurityContextConstraints with this name, and upstream's sets no owner.
       let isOurs =
         object.isOwnedByMetalLB || key.resource == SecurityContextConstraints.resource
       guard isOurs, object.metadata.deletionTimestamp == nil else { return }
@@ -56,7 +57,7 @@ final class PredecessorObjects: Sendable {
 
   private static func names(on platform: Platform) -> [(ResourceKind, [String])] {
     var names: [(ResourceKind, [String])] = [
-      // This comes first, because without its server it refuses every change.
+      // The webhook comes first, because it rejects every change once its server is gone.
       (
         ResourceKind(
           group: "admissionregistration.k8s.io", version: "v1",

@@ -4,16 +4,16 @@ import MetalLBAPI
 import OperatorRendering
 import Synchronization
 
-/// Finds out whether this namespace admits Pods with the priority classes that speakers and controller have by default.
+/// Determines whether the namespace admits Pods with the default priority classes of the speakers and the controller.
 ///
-/// The rules of quotas and admission plugins are not readable, so this type requests such a Pod as a dry run. It does so
-/// before the first Pod, and again when Pods are missing. The workload itself stores a refusal.
+/// The rules of quotas and admission plugins cannot be read, so this type creates such a Pod as a dry run. It does so
+/// before the first Pod is created, and again whenever Pods are missing. A rejection is recorded on the workload.
 final class PriorityClasses: Sendable {
   private let objects: OwnedObjects
   private let client: APIClient
   private let namespace: String
-  /// The components for which the API server creates no Pod at all, as without the right to create Pods. They are tried
-  /// only once.
+  /// The components whose dry run fails even without the class, for example because the operator may not create Pods.
+  /// They are not tried again.
   private let undecidable = Mutex<Set<String>>([])
 
   init(objects: OwnedObjects, client: APIClient, namespace: String) {
@@ -41,7 +41,7 @@ final class PriorityClasses: Sendable {
     }
   }
 
-  /// The API server's message, by the component whose Pods do not get their class.
+  /// The API server's rejection message for each component whose Pods do not get their class.
   var refusals: [String: String] {
     let workloads = [
       (ComponentName.speaker, DaemonSet.resource), (ComponentName.controller, Deployment.resource),
@@ -56,8 +56,8 @@ final class PriorityClasses: Sendable {
   }
 
   /// - Parameters:
-  ///   - known: the stored verdict of each workload in the cluster.
-  ///   - isCritical: whether Pods with the class are running. Only a refusal removes the class from them.
+  ///   - known: The stored verdict of each workload in the cluster.
+  ///   - isCritical: Whether Pods are already running with the class. Only a rejection removes the class from them.
   private func verdict(
     _ component: String, known: [PriorityVerdict?], isCritical: Bool, _ input: RenderingInput
   ) async throws -> PriorityVerdict {
@@ -70,12 +70,12 @@ final class PriorityClasses: Sendable {
   private func ask(_ component: String, _ input: RenderingInput) async throws -> PriorityVerdict {
     guard !undecidable.withLock({ $0.contains(component) }) else { return .unknown }
     guard try await refusal(component, input, .admitted) != nil else { return .admitted }
-    // If a Pod without the class is refused, too, the class is not the reason.
+    // If a Pod without the class is also rejected, the class is not the cause.
     if let other = try await refusal(component, input, .unknown) {
       if !other.isTransient { _ = undecidable.withLock { $0.insert(component) } }
       return .unknown
     }
-    // The first refusal may have been a temporary fault of a webhook.
+    // The first rejection may have been a transient webhook error.
     return try await refusal(component, input, .admitted).map { .refused($0.message) } ?? .admitted
   }
 

@@ -1,14 +1,14 @@
 import KubernetesAPI
 
-/// Whether the workloads run in their latest version.
+/// Whether the latest version of the workloads has been rolled out.
 enum Readiness: Sendable, Hashable {
   case ready
-  /// The missing part, for users.
+  /// The rollout is in progress. The value is a user-facing description of what is missing.
   case waiting(String)
   /// Everything is ready, but there is no node for a DaemonSet.
   case withoutNodes
 
-  /// Whether everything runs in its latest version, on all matching nodes.
+  /// Whether the latest version of every workload runs on all matching nodes.
   var isSettled: Bool {
     switch self {
     case .ready, .withoutNodes: true
@@ -22,7 +22,7 @@ enum Readiness: Sendable, Hashable {
     case daemonSet(String, DaemonSet?)
   }
 
-  /// All of them have to be ready.
+  /// Combines the readiness of the workloads, all of which must be ready.
   init(_ workloads: [Workload]) {
     let waiting = workloads.compactMap(\.awaited)
     self =
@@ -33,7 +33,7 @@ enum Readiness: Sendable, Hashable {
 }
 
 extension Readiness.Workload {
-  /// The missing part of a workload, for users. Nil once it is ready.
+  /// A user-facing description of what the workload is waiting for, or nil once it is ready.
   fileprivate var awaited: String? {
     let (what, reason) =
       switch self {

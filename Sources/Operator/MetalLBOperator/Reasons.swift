@@ -1,9 +1,9 @@
-/// The closed list of reasons for the conditions of a MetalLB object. A condition without a problem has its own type as
-/// the reason.
+/// The fixed set of reasons for the conditions of a MetalLB resource. A condition that reports no problem uses its own
+/// type as the reason.
 enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
-  /// Pods are not running yet, or any more.
+  /// Pods are not running yet, or are no longer running.
   case resourcesNotReady = "MetalLBResourcesNotReady"
-  /// A request to the API failed; it is repeated.
+  /// An API request failed and will be retried.
   case failedToSync = "FailedToSyncMetalLBResources"
   /// The node selector matches no node for speakers.
   case noNodeSelected = "NoNodeSelected"
@@ -11,21 +11,21 @@ enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   case invalidSpec = "InvalidSpec"
   case incorrectName = "IncorrectMetalLBResourceName"
   case incorrectNamespace = "IncorrectMetalLBResourceNamespace"
-  /// The operator's environment contradicts itself, or the object.
+  /// The operator's environment is inconsistent, or conflicts with the resource.
   case invalidEnvironment = "InvalidOperatorEnvironment"
-  /// It cannot run frr-k8s yet.
+  /// The Cluster Network Operator cannot run frr-k8s yet.
   case waitingForNetworkOperator = "WaitingForClusterNetworkOperator"
-  /// The cluster does not know the kinds of the Prometheus operator.
+  /// The CRDs of the Prometheus Operator are not installed.
   case monitorsUnavailable = "MonitorsUnavailable"
-  /// No node can pull the image of the speakers, which go on with the old one.
+  /// No node can pull the new speaker image, so the speakers keep running the old image.
   case imageUnavailable = "ImageUnavailable"
-  /// The option `nodeFailure` stays off.
+  /// The `nodeFailure` option is set but cannot be enabled.
   case nodeFailureUnavailable = "NodeFailureUnavailable"
   case kubernetesTooOld = "KubernetesVersionUnsupported"
-  /// FRR refuses the speakers' configuration, so the routers get no changes.
+  /// FRR rejects the speakers' configuration, so routers receive no updates.
   case refusedByFRR = "ConfigurationRefusedByFRR"
   case supported = "Supported"
-  /// It works after the steps in the message.
+  /// The platform works once the steps in the message have been taken.
   case supportedWithAdvice = "SupportedWithAdvice"
   case cloudUnsupported = "CloudUnsupported"
   case cloudUnknown = "CloudUnknown"
@@ -35,11 +35,11 @@ enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   case strictARPRequired = "StrictARPRequired"
   /// Speakers or controller run without their priority class, and may get too little CPU on a busy node.
   case priorityClassRefused = "PriorityClassRefused"
-  /// Addresses of some nodes do not behave like a host, although `hostRules` are enabled.
+  /// Some nodes have no host rules even though `hostRules` is enabled.
   case hostRulesOff = "HostRulesOff"
 }
 
-/// Why an AddressPool is in the configuration or not, beside the reasons of `ConfigurationFault`.
+/// Why an AddressPool is or is not in the configuration, in addition to the reasons in `ConfigurationFault`.
 enum AddressPoolReason: String, Sendable, Hashable, CaseIterable {
   case accepted = "Accepted"
   /// The ConfigMap `config` was written by a user.

@@ -2,7 +2,7 @@ import KubernetesAPI
 import Logging
 import MetalLBAPI
 
-/// Sets the status of MetalLB objects without an effect: those with another name, and those in another namespace.
+/// Sets the status of MetalLB resources that are ignored because they have the wrong name or namespace.
 struct RefusalReconciler: Sendable {
   let metalLBs: MetalLBObjects
   let reporter: MetalLBReporter

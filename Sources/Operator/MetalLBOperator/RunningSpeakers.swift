@@ -15,7 +15,7 @@ struct RunningSpeakers: Sendable {
     return try await client.find(DaemonSet.self, ComponentName.speaker, namespace: namespace)
   }
 
-  /// Whether the last one has ended.
+  /// Returns whether all speaker Pods are gone.
   func haveEnded() async throws -> Bool {
     try await client.list(
       Pod.self, namespace: namespace,

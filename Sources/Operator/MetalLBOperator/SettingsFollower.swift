@@ -3,16 +3,16 @@ package import Logging
 package import ServiceLifecycle
 internal import Timekeeping
 
-/// Runs services that read their settings only when they start, such as the TLS settings of servers. A change shuts them
-/// down gracefully, and starts new ones.
+/// Runs services that read their settings only at startup, such as servers with TLS settings. When the settings change,
+/// the services are shut down gracefully and replaced.
 package struct SettingsFollower<Settings: Sendable>: ServiceLifecycle.Service {
   private let settings: AsyncStream<Settings>
   private let logger: Logger
   private let makeServices: @Sendable (Settings) throws -> [any ServiceLifecycle.Service]
 
   /// - Parameters:
-  ///   - settings: the first ones start the services. There must be no other consumer.
-  ///   - makeServices: creates at least one service, which runs until graceful shutdown.
+  ///   - settings: The stream of settings, whose first element starts the services. It must have no other consumer.
+  ///   - makeServices: Creates at least one service, which runs until graceful shutdown.
   package init(
     _ settings: AsyncStream<Settings>, logger: Logger,
     makeServices: @escaping @Sendable (Settings) throws -> [any ServiceLifecycle.Service]
@@ -28,7 +28,7 @@ package struct SettingsFollower<Settings: Sendable>: ServiceLifecycle.Service {
     while let settings = next { next = try await serve(settings) }
   }
 
-  /// - Returns: the next settings; `nil` at the end.
+  /// - Returns: The next settings, or `nil` on shutdown.
   private func serve(_ settings: Settings) async throws -> Settings? {
     let started = Gate()
     let group = ServiceGroup(
@@ -59,7 +59,7 @@ package struct SettingsFollower<Settings: Sendable>: ServiceLifecycle.Service {
     }
   }
 
-  /// Signals that its group runs.
+  /// Signals that its service group has started.
   private struct Starter: ServiceLifecycle.Service {
     let started: Gate
 

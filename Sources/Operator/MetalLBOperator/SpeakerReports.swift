@@ -4,7 +4,7 @@ import Logging
 import MetalLBAPI
 import Timekeeping
 
-/// What the speakers of all nodes report about theirs.
+/// The state that the speakers report about their nodes.
 struct SpeakerReports: Sendable {
   let states: Informer<ConfigurationState>
 
@@ -13,7 +13,7 @@ struct SpeakerReports: Sendable {
       client: client, namespace: namespace, isOptional: true, time: time, logger: logger)
   }
 
-  /// Queues the key after a new report of a node.
+  /// Enqueues the key whenever a node's report changes.
   func enqueue(into queue: WorkQueue<OperatorKey>, _ key: OperatorKey) {
     states.enqueue(into: queue) { change in
       change.old?.refusalByFRR == change.new?.refusalByFRR
@@ -21,12 +21,12 @@ struct SpeakerReports: Sendable {
     }
   }
 
-  /// Why nodes have no host rules although they are enabled.
+  /// Why nodes lack host rules even though they are enabled.
   var hostRulesObstacles: [String] {
     ConfigurationState.hostRulesObstacles(in: states.store.values)
   }
 
-  /// The refusals of FRR. A node with one sends no new routes to its routers.
+  /// The problem that FRR rejects the configuration on some nodes. Those nodes send no new routes to their routers.
   var refusalByFRR: MetalLBConditions.Problem? {
     let refusals = ConfigurationState.refusalsByFRR(in: states.store.values)
     guard !refusals.isEmpty else { return nil }

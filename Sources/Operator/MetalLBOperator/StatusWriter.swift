@@ -9,7 +9,7 @@ import Timekeeping
 final class StatusWriter: Sendable {
   private let client: APIClient
   private let time: TimeSource
-  /// By the uid of the object.
+  /// The pending writes, keyed by object UID.
   private let pending = Mutex(PendingWrites<String, LiveObject>())
 
   init(client: APIClient, time: TimeSource) {
@@ -17,10 +17,10 @@ final class StatusWriter: Sendable {
     self.time = time
   }
 
-  /// Compares the new conditions with those of the object, or with a later write.
+  /// Writes the conditions if they differ from those in the object, or from a more recent write.
   ///
-  /// - Parameter make: returns the conditions for the present ones and the time.
-  /// - Returns: the written change; `nil` when there was none, or the object is gone.
+  /// - Parameter make: Returns the new conditions, given the previous conditions and the current time.
+  /// - Returns: The change that was written, or `nil` if nothing changed or the object is gone.
   func update<R: KubernetesResource>(
     _ object: R, conditions present: [Condition]?,
     to make: (_ previous: [Condition], _ now: Timestamp) -> [Condition]

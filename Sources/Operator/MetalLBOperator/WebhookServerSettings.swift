@@ -4,23 +4,23 @@ import Logging
 import OperatorRendering
 import Synchronization
 
-/// Passes the cluster's TLS settings to the webhook server. That server is a part of the installation, with or without
-/// a MetalLB object.
+/// Passes the cluster's TLS settings to the webhook server, which is installed whether or not a MetalLB resource
+/// exists.
 ///
-/// A webhook server reads the settings when it starts: a Pod that is older than their last change is deleted, so that
-/// its Deployment creates a new one.
+/// The webhook server reads the settings only at startup. Pods that predate the last change are therefore deleted, and
+/// their Deployment replaces them.
 final class WebhookServerSettings: Sendable {
   private let settings: OperatorSettings
   private let owner: OwnerReference?
   private let objects: OwnedObjects
   private let client: APIClient
-  /// Whether servers with older settings are restarted.
+  /// Whether to restart servers that have outdated settings.
   private let restarts: Bool
   private let logger: Logger
   /// The last change of the settings for which older Pods were deleted.
   private let seen = Mutex<Timestamp?>(nil)
 
-  /// - Parameter owner: owns the settings, so that they are deleted with it.
+  /// - Parameter owner: The owner of the settings ConfigMap, so that both are deleted together.
   init(
     settings: OperatorSettings, owner: OwnerReference?, objects: OwnedObjects, client: APIClient,
     restarts: Bool,
@@ -45,7 +45,8 @@ final class WebhookServerSettings: Sendable {
     seen.withLock { $0 = changed }
   }
 
-  /// The time of the last change. `nil` when the settings have always been empty, so that no server has older ones.
+  /// Returns when the settings last changed, or `nil` if they have always been empty, so that no server can be
+  /// outdated.
   private static func lastChange(_ settings: LiveObject) -> Timestamp? {
     let changed = ManagedFields(settings.value).time(by: FieldManager.objects)
     let isEmpty = (settings.value["data"]?.objectValue ?? [:]).allSatisfy { $0.value == "" }

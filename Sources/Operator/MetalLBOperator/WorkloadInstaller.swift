@@ -17,9 +17,9 @@ struct WorkloadInstaller: Sendable {
   private var namespace: String { settings.namespace }
 
   /// - Parameters:
-  ///   - running: the running speakers.
-  ///   - isAwaitingImage: whether they stay as they are until nodes have pulled their next image.
-  /// - Returns: the required kinds of the Prometheus operator that the cluster does not have.
+  ///   - running: The DaemonSet of the running speakers.
+  ///   - isAwaitingImage: Whether to leave the speakers unchanged until the nodes have pulled the new image.
+  /// - Returns: The required Prometheus Operator kinds that are missing from the cluster.
   func install(
     _ metalLB: MetalLB, _ backend: BGPBackend, over running: DaemonSet?, isAwaitingImage: Bool
   ) async throws -> [String] {
@@ -34,9 +34,9 @@ struct WorkloadInstaller: Sendable {
     var failures: [any Error] = []
     var unknownKinds: Set<String> = []
     var hasLimits = true
-    // The refusal of one object does not stop the others.
+    // If one object is rejected, the others are still applied.
     for object in rendered where !speakersWait || ObjectKey(object) != speaker {
-      // The only right that the operator grants must not exist without its limits.
+      // The only permission that the operator grants must not exist without the policy that restricts it.
       if object.resource == ClusterRoleBinding.resource, !hasLimits { continue }
       guard objects.isServed(object.resource) else {
         unknownKinds.insert(object.resource.kind)
@@ -52,7 +52,7 @@ struct WorkloadInstaller: Sendable {
         unknownKinds.insert(object.resource.kind)
       } catch {
         if object.name.name == ComponentName.speakerImage {
-          // A quota or a policy forbids the help of these Pods, not the upgrade.
+          // A quota or policy forbids the image pull Pods, but the upgrade can proceed without them.
           speakersWait = try isAwaitingFRRK8s(for: backend, over: running)
           continue
         }
@@ -84,12 +84,12 @@ struct WorkloadInstaller: Sendable {
     return input
   }
 
-  /// Why the option `nodeFailure` stays off although the object has it.
+  /// Returns why the `nodeFailure` option cannot be enabled even though the resource sets it.
   func obstacleToNodeFailure(_ metalLB: MetalLB, _ backend: BGPBackend) -> String? {
     NodeFailure.obstacle(input(metalLB, backend))
   }
 
-  // MARK: From one backend to another
+  // MARK: Switching backends
 
   /// Whether the old speakers must keep running until frr-k8s can announce in their place.
   private func isAwaitingFRRK8s(for backend: BGPBackend, over running: DaemonSet?) throws -> Bool {
@@ -99,8 +99,8 @@ struct WorkloadInstaller: Sendable {
     return !Readiness([.daemonSet(ComponentName.frrK8s, frrK8s)]).isSettled
   }
 
-  /// Whether frr-k8s must keep announcing for nodes without a speaker of the new backend. Upstream's speakers do not end
-  /// that, so with them frr-k8s has to be removed first.
+  /// Returns whether frr-k8s must keep announcing for nodes whose speaker does not use the new backend yet. Upstream
+  /// speakers do not stop frr-k8s from announcing, so with them frr-k8s must be removed first.
   private func speakersNeedFRRK8s(after backend: BGPBackend) throws -> Bool {
     guard backend != .frrK8s, !settings.environment.images.areUpstreams else { return false }
     let frrK8s: DaemonSet? = try objects.object(ComponentName.frrK8s, namespace: namespace)
@@ -137,7 +137,7 @@ struct WorkloadInstaller: Sendable {
 }
 
 extension ObjectKey {
-  /// The key of the ConfigMap from AddressPools.
+  /// Returns the key of the ConfigMap that is rendered from AddressPools.
   static func configuration(in namespace: String) -> Self {
     Self(
       ConfigMap.resource,

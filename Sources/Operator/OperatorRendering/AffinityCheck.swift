@@ -1,14 +1,14 @@
 import KubernetesAPI
 
-/// The rules of `core/v1 Affinity` that the schema of a MetalLB object lacks, and without which the API server would
-/// refuse the workloads: weights, operators, and topology keys.
+/// Checks the `core/v1 Affinity` rules that the MetalLB schema does not enforce: weights, operators and topology keys.
+/// The API server would reject workloads that violate them.
 enum AffinityCheck {
   private static let preferred = "preferredDuringSchedulingIgnoredDuringExecution"
   private static let required = "requiredDuringSchedulingIgnoredDuringExecution"
   private static let labelOperators = ["In", "NotIn", "Exists", "DoesNotExist"]
   private static let nodeOperators = labelOperators + ["Gt", "Lt"]
 
-  /// - Parameter field: `spec.speakerConfig.affinity`
+  /// - Parameter field: The path of the field, such as `spec.speakerConfig.affinity`.
   static func problems(_ affinity: JSONValue?, field: String) -> [MetalLBProblem] {
     let node = Place(affinity, field)["nodeAffinity"]
     let pods = ["podAffinity", "podAntiAffinity"].map { Place(affinity, field)[$0] }

@@ -3,13 +3,13 @@ package import MetalLBAPI
 
 /// The BGP implementation of the speakers.
 package enum BGPBackend: String, Sendable, Hashable, CaseIterable {
-  /// The speaker itself.
+  /// The BGP engine that is built into the speaker.
   case native
-  /// FRR containers beside the speaker.
+  /// FRR, running as sidecar containers of the speaker.
   case frr
   /// frr-k8s, installed by the operator.
   case frrK8s = "frr-k8s"
-  /// frr-k8s of another installation.
+  /// frr-k8s, installed separately.
   case frrK8sExternal = "frr-k8s-external"
 
   /// The value of `METALLB_BGP_TYPE`; absent for native.
@@ -21,8 +21,8 @@ package enum BGPBackend: String, Sendable, Hashable, CaseIterable {
     }
   }
 
-  /// The backend to use: that of the object, else that of the running speakers, so that the takeover of a cluster
-  /// resets no session, else the platform's default.
+  /// Returns the backend to use: the one in the resource, then that of the running speakers, and finally the platform's
+  /// default. Keeping the running backend means that taking over a cluster does not reset any session.
   package static func effective(
     for metalLB: MetalLB, environment: OperatorEnvironment, speaker: DaemonSet?
   ) -> BGPBackend {

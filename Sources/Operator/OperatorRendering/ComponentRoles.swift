@@ -12,13 +12,13 @@ extension Roles {
         .allow(["create", "patch"], "events"),
         .allow(Verbs.readAndWrite, "configurationstates", group: metalLBGroup),
         .allow(Verbs.update, "configurationstates/status", group: metalLBGroup),
-        // The speakers' reports about other hosts on the link.
+        // The speakers report address conflicts in these objects.
         .allow(Verbs.read, "servicel2statuses", group: metalLBGroup),
       ])
       + role(
         name, accounts: [name],
         [
-          // The key of the speakers' gossip, which the controller creates.
+          // The controller creates the Secret with the speakers' gossip key.
           .allow(Verbs.readAndWrite, "secrets"),
           .allow(Verbs.read, "configmaps"),
           .allow(["get"], "deployments", group: "apps", named: [name]),
@@ -45,7 +45,7 @@ extension Roles {
   func speakerRoles() throws -> [RenderedObject] {
     let name = ComponentName.speaker
     var rules: [PolicyRule] = [
-      // A speaker whose DaemonSet is being deleted withdraws its routes for good.
+      // A speaker withdraws its routes permanently if its DaemonSet is being deleted.
       .allow(["get"], "daemonsets", group: "apps", named: [name]),
       .allow(
         ["create", "delete", "list", "update", "watch"], "bgpsessionstates",
@@ -71,7 +71,7 @@ extension Roles {
         .allow(
           ["create", "delete", "get", "list", "update", "watch"], "frrconfigurations",
           group: "frrk8s.metallb.io"),
-        // The reports of frr-k8s, also in another namespace.
+        // The status objects of frr-k8s, which may be in another namespace.
         .allow(Verbs.read, "bgpsessionstates", "frrnodestates", group: "frrk8s.metallb.io"),
       ])
       + role(

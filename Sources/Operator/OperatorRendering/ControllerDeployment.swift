@@ -38,7 +38,7 @@ enum ControllerDeployment {
     let generation = images.controllerGeneration
     var container = Container(
       name: ComponentName.controller, image: images.controller.description)
-    // Always named: one image serves every component, and upstream's has the same path.
+    // Always set the command, because one image contains every component. Upstream's image uses the same path.
     container.command = ["/controller"]
     container.args =
       input.commonArguments(generation)

@@ -5,7 +5,7 @@ package import KubernetesAPI
 package enum Dashboard {
   package static let text = embedded_dashboard().map { String(cString: $0) } ?? ""
 
-  /// Grafana's side-car loads ConfigMaps with this label.
+  /// Grafana's sidecar loads ConfigMaps with this label.
   private static let label = "grafana_dashboard"
 
   package static func configMap(namespace: String) throws -> JSONValue {

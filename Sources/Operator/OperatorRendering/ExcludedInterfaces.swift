@@ -3,8 +3,7 @@ import KubernetesYAML
 
 /// The ConfigMap `metallb-excludel2`: interfaces on which no speaker announces.
 enum ExcludedInterfaces {
-  /// Regular expressions for interfaces that lead to Pods, containers and virtual machines of the
-  /// node itself.
+  /// Regular expressions for the interfaces of the node's own Pods, containers and virtual machines.
   private static let patterns = [
     "^docker.*", "^cbr.*", "^dummy.*", "^virbr.*", "^lxcbr.*", "^veth.*", "^lo$", "^cali.*",
     "^tunl.*", "^flannel.*", "^kube-ipvs.*", "^cni.*", "^nodelocaldns.*", "^lxc.*",

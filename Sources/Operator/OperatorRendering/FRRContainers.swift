@@ -1,6 +1,6 @@
 import KubernetesAPI
 
-/// FRR and its side-cars: in the speaker's Pod with the backend `frr`, and in the Pod of frr-k8s with `frr-k8s`. They
+/// FRR and its sidecars, which run in the speaker's Pod with the backend `frr`, and in the Pod of frr-k8s with `frr-k8s`. They
 /// share the Pod's processes and a handful of directories:
 ///
 /// ```
@@ -8,20 +8,21 @@ import KubernetesAPI
 /// ```
 struct FRRContainers {
   let input: RenderingInput
-  /// The HTTPS port of frr-metrics, with its page and the health of FRR's daemons.
+  /// The HTTPS port on which frr-metrics serves metrics and the health of FRR's daemons.
   let metricsPort: Int
-  /// The resources of FRR itself, whose sessions end without CPU time.
+  /// The resources of the FRR container, whose sessions drop if it is starved of CPU time.
   let resources: JSONValue?
   /// Whether frr-metrics comes from one of upstream's releases that serve metrics over HTTP.
   var isPlain = false
-  /// The Secret with the certificate that OpenShift issues for the metrics.
+  /// Whether OpenShift issues a serving certificate for the metrics.
   private var hasCertificates: Bool { input.platform == .openshift }
 
   private var image: String { input.environment.images.effectiveFRR }
 
   // MARK: Containers
 
-  /// Copies the files with which FRR starts to a writable directory. Its image's user `frr` is 100, group 101.
+  /// The init container that copies FRR's startup files to a writable directory. In FRR's image, the user `frr` has UID
+  /// 100 and GID 101.
   var copyFiles: Container {
     var container = Container(name: "cp-frr-files", image: image)
     container.command = ["/bin/sh", "-c", "cp -rLf /tmp/frr/* /etc/frr/"]
@@ -36,7 +37,7 @@ struct FRRContainers {
     return container
   }
 
-  /// FRR itself. In a Pod with a shared process namespace, its entry point is not process 1, so it needs a subreaper.
+  /// The FRR container. With a shared process namespace, its entry point is not PID 1, so it needs a subreaper.
   var frr: Container {
     var container = Container(name: "frr", image: image)
     container.command = ["/bin/sh", "-c", "/sbin/tini -- /usr/lib/frr/docker-start"]
@@ -128,7 +129,7 @@ struct FRRContainers {
     }
   }
 
-  /// All volumes except those of a single kind of Pod.
+  /// The volumes that both kinds of Pod need.
   var volumes: [Volume] {
     [Volume(name: Directory.startup, configMap: .init(name: ObjectName.frrStartup))]
       + [

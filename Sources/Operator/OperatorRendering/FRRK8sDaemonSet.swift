@@ -73,13 +73,14 @@ enum FRRK8sDaemonSet {
     return container
   }
 
-  /// Prefixes that no node ever accepts. They are sorted, so that another order causes no rollout.
+  /// Returns the flag for prefixes that nodes never accept. They are sorted, so that reordering them does not cause a
+  /// rollout.
   private static func blockArguments(_ input: RenderingInput) -> [String] {
     let prefixes = (input.spec.frrk8sConfig?.alwaysBlock ?? []).map(\.trimmingSpaces).sorted()
     return prefixes.isEmpty ? [] : ["--always-block=\(prefixes.joined(separator: ","))"]
   }
 
-  /// Reports sessions as objects.
+  /// Returns the container that publishes session state as API objects.
   private static func status(_ input: RenderingInput) -> Container {
     var container = Container(
       name: "frr-status", image: input.environment.images.effectiveFRR)

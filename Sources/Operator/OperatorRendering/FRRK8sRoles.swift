@@ -41,7 +41,7 @@ extension Roles {
       + securityContextRoles(accounts)
   }
 
-  /// The status cleaner puts the authority of its certificate into the configuration of its webhook.
+  /// The rules that let the status cleaner inject its CA certificate into its webhook configuration.
   private var webhookRules: [PolicyRule] {
     let resource = FRRK8sWebhook.resource
     return [
@@ -52,7 +52,7 @@ extension Roles {
     ]
   }
 
-  /// On OpenShift FRR is privileged, as upstream's is.
+  /// Returns the roles that let FRR run privileged on OpenShift, as it does upstream.
   private func securityContextRoles(_ accounts: [String]) throws -> [RenderedObject] {
     guard platform == .openshift else { return [] }
     let resource = SecurityContextConstraints.resource
@@ -61,7 +61,7 @@ extension Roles {
       [.allow(["use"], resource.plural, group: resource.group, named: ["privileged"])])
   }
 
-  /// The right to read metrics: a role that users can bind, and the token of PodMonitors.
+  /// Returns the roles for reading metrics: one that users can bind, and one for the token that PodMonitors use.
   func metricsReaderRoles() throws -> [RenderedObject] {
     let rule = PolicyRule(nonResourceURLs: ["/metrics"], verbs: ["get"])
     return try clusterRole(

@@ -1,7 +1,7 @@
 package import KubernetesAPI
 
-/// `admissionregistration.k8s.io/v1 ValidatingWebhookConfiguration` of frr-k8s. While it exists, API servers refuse
-/// every `FRRConfiguration` without its server. So it is deleted first.
+/// The `admissionregistration.k8s.io/v1 ValidatingWebhookConfiguration` of frr-k8s. If it exists without its server,
+/// the API server rejects every `FRRConfiguration`, so it is deleted first.
 package enum FRRK8sWebhook {
   package static let resource = ResourceKind(
     group: "admissionregistration.k8s.io", version: "v1", kind: "ValidatingWebhookConfiguration",
@@ -20,7 +20,7 @@ package enum FRRK8sWebhook {
           [
             "name": "frrconfigurationsvalidationwebhook.metallb.io",
             "admissionReviewVersions": ["v1"],
-            // The issuer of the certificate adds the bundle of authorities.
+            // The certificate's issuer injects the CA bundle.
             "clientConfig": [
               "service": [
                 "name": .string(ObjectName.frrK8sWebhookService),

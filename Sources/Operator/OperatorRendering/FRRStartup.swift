@@ -16,7 +16,7 @@ enum FRRStartup {
       ])
   }
 
-  /// The daemons in FRR's own list that do not run, each with the address for its terminal.
+  /// The FRR daemons that are disabled, each with its VTY address.
   private static let unused = [
     ("ospfd", "127.0.0.1"), ("ospf6d", "::1"), ("ripd", "127.0.0.1"), ("ripngd", "::1"),
     ("isisd", "127.0.0.1"), ("pimd", "127.0.0.1"), ("ldpd", "127.0.0.1"), ("nhrpd", "127.0.0.1"),

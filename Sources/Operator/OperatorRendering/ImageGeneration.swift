@@ -1,22 +1,23 @@
-/// The generation of an image, which decides about the flags, probes and metrics of controller and speakers. This
-/// operator also runs upstream's images of any release.
+/// The generation of an image, which determines the flags, probes and metrics of the controller and the speakers. The
+/// operator can also run upstream images of any release.
 enum ImageGeneration: Sendable, Hashable, Comparable {
-  /// Upstream's 0.12 and older: the ConfigMap `config` is named by a flag.
+  /// Upstream 0.12 and earlier, where a flag names the ConfigMap `config`.
   case configMap
-  /// Upstream's 0.13 to 0.15: metrics over HTTP, whose page answers probes as well.
+  /// Upstream 0.13 to 0.15, which serve metrics over HTTP and use the metrics endpoint for probes.
   case plainMetrics
-  /// Upstream's 0.16.0: metrics over HTTPS for known users only, and no flag for a port for probes.
+  /// Upstream 0.16.0, which serves authenticated metrics over HTTPS and has no flag for a probe port.
   case secureMetrics
-  /// Upstream's 0.16.1: a port for probes.
+  /// Upstream 0.16.1, which adds a probe port.
   case healthPort
-  /// Ours, and later ones of upstream: repeated gratuitous ARP.
+  /// Our images and later upstream releases, which add periodic gratuitous ARP.
   case current
 
   private static let firstWithObjects = SemanticVersion(0, 13, 0)
   private static let firstWithSecureMetrics = SemanticVersion(0, 16, 0)
   private static let firstWithHealthPort = SemanticVersion(0, 16, 1)
 
-  /// - Parameter tag: the tag of an upstream image. One that is no release, such as `main`, counts as the newest.
+  /// - Parameter tag: The tag of an upstream image. A tag that is not a release, such as `main`, is treated as the
+  ///   newest.
   init(upstreamTag tag: String?) {
     guard let tag,
       let version = SemanticVersion(tag.hasPrefix("v") ? String(tag.dropFirst()) : tag),

@@ -2,7 +2,7 @@
 ///
 /// The text is kept unchanged, so the Pod gets a complete `name:tag@sha256:…`.
 package struct ImageReference: Sendable, Hashable, CustomStringConvertible {
-  /// As given.
+  /// The reference as it was written.
   package let description: String
   /// Registry and path, without tag and digest.
   package let repository: String
@@ -13,7 +13,7 @@ package struct ImageReference: Sendable, Hashable, CustomStringConvertible {
   /// The last part of the repository.
   var name: Substring { repository.split(separator: "/").last ?? "" }
 
-  /// Reads a reference by the grammar of the OCI distribution specification.
+  /// Parses a reference according to the grammar of the OCI distribution specification.
   package init(_ text: String) throws(ImageReferenceError) {
     guard !text.isEmpty else { throw .empty }
     var rest = text[...]
@@ -73,7 +73,7 @@ package struct ImageReference: Sendable, Hashable, CustomStringConvertible {
   }
 }
 
-/// Why a text is not an image reference.
+/// Why a string is not a valid image reference.
 package enum ImageReferenceError: Error, Hashable, CustomStringConvertible {
   case empty
   case malformedRepository(String)

@@ -1,9 +1,9 @@
 import KubernetesAPI
 
 extension Installation {
-  /// A Deployment that comes with the installation: one container without privileges.
+  /// Returns a Deployment that is part of the installation, with a single unprivileged container.
   ///
-  /// - Parameter labels: of the Deployment and its Pods, and its selector.
+  /// - Parameter labels: The labels of the Deployment and its Pods, which are also its selector.
   func deployment(
     _ name: String, labels: [String: String], account: String, container: Container
   ) -> Deployment {

@@ -2,10 +2,10 @@ import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
 
-/// The objects that an administrator applies once: the operator, its CRDs, and the accounts and roles of all components.
-/// `bundle/` has the output.
+/// The objects that an administrator applies once: the operator, its CRDs, and the service accounts and roles of all
+/// components. The generated output is in `bundle/`.
 ///
-/// The operator creates none of these, so it needs no right to grant rights.
+/// The operator creates none of these objects, so it does not need permission to grant arbitrary RBAC permissions.
 package struct Installation: Sendable {
   /// The tool that applies the objects.
   package enum Packaging: Sendable, Hashable {
@@ -18,21 +18,21 @@ package struct Installation: Sendable {
   package var platform: Platform
   package var namespace: String
   package var packaging = Packaging.manifest
-  /// Runs the operator and, in other containers, the controller and the speakers.
+  /// The image for the operator, the controller and the speakers.
   package var image: ImageReference
-  /// Different images for single components.
+  /// Image overrides for individual components.
   package var overrides = ImageOverrides()
-  /// The replicas of the operator, of which one leads, and of the webhook server.
+  /// The number of replicas of the operator, one of which is the leader, and of the webhook server.
   package var replicas = 1
-  /// Further variables of the operator's container, such as `METRICS_PORT`.
+  /// Additional environment variables for the operator's container, such as `METRICS_PORT`.
   package var variables: [String: String] = [:]
-  /// Further labels of the namespace.
+  /// Additional labels for the namespace.
   package var namespaceLabels: [String: String] = [:]
-  /// Whether traffic in the namespace needs a network policy that allows it.
+  /// Whether to add a default-deny network policy to the namespace.
   package var hasDenyPolicy = true
-  /// The only ports that operator and webhook server may reach under their network policies; without any, all TCP ports
-  /// are allowed. The port of the API server is unknown before the operator runs, and a network plugin may compare with
-  /// it instead of the Service's port.
+  /// The API server ports that network policies allow the operator and the webhook server to reach. If empty, all TCP
+  /// ports are allowed, because the API server's port is unknown before the operator runs and a network plugin may
+  /// match on that port instead of the Service's port.
   package var apiServerPorts: [Int] = []
 
   package struct ImageOverrides: Sendable, Hashable {
@@ -76,7 +76,7 @@ package struct Installation: Sendable {
         ingress: ["webhook", "metricshttps"])
     }
     policies.append(NetworkPolicies.tools(namespace: namespace))
-    // Without a policy of its own, the controller would be cut off by this one.
+    // Without a policy of its own, the controller would be blocked by the default-deny policy.
     if hasDenyPolicy, variables["DISABLE_NETWORK_POLICIES"] != "true" {
       policies.insert(NetworkPolicies.denyAll(namespace: namespace), at: 0)
     }
@@ -108,7 +108,8 @@ package struct Installation: Sendable {
     return variables.merging(platformVariables) { $1 }.merging(self.variables) { $1 }
   }
 
-  /// OpenShift's nodes use some of the default ports themselves, and always have Prometheus.
+  /// Platform-specific variables. OpenShift nodes already use some of the default ports, and OpenShift always has
+  /// Prometheus.
   private var platformVariables: [String: String] {
     switch platform {
     case .kubernetes: return ["FRRK8S_EXTERNAL_NAMESPACE": "frr-k8s-system"]
@@ -118,7 +119,7 @@ package struct Installation: Sendable {
         "FRR_METRICS_PORT": "29151", "MEMBER_LIST_BIND_PORT": "9122",
         "OPERAND_LIVENESS_PORT": "7472",
       ]
-      // Only one kind of monitors is allowed.
+      // ServiceMonitors and PodMonitors are mutually exclusive.
       if self.variables["DEPLOY_PODMONITORS"] != "true" {
         variables["DEPLOY_SERVICEMONITORS"] = "true"
       }
@@ -135,7 +136,7 @@ package struct Installation: Sendable {
     ]
   }
 
-  /// The lifecycle manager mounts its certificates at the servers' default path.
+  /// The flags for webhook certificates. OLM mounts its own certificates at the servers' default path.
   var certificateArguments: [String] {
     switch packaging {
     case .manifest: []
@@ -150,7 +151,8 @@ package struct Installation: Sendable {
     return (objects.prefix(1) + crds + objects.dropFirst()).map { "---\n\($0)" }.joined()
   }
 
-  /// Speakers need the host's network and raw sockets, which only the level `privileged` admits.
+  /// The Namespace. Speakers need host networking and raw sockets, which only the `privileged` Pod Security level
+  /// allows.
   var namespaceObject: Namespace {
     var labels = ["control-plane": "controller-manager"]
     for mode in ["enforce", "audit", "warn"] {

@@ -4,12 +4,14 @@ import MetalLBAPI
 
 /// The objects that another installation of MetalLB leaves behind once this one has taken its place.
 extension Installation {
-  /// The objects of a manifest that nothing here uses, as references that `kubectl delete -f` takes: first webhooks,
-  /// which refuse every change without their server, then workloads, then the rest in its order.
+  /// Returns references, suitable for `kubectl delete -f`, to the objects in a manifest that this installation does not
+  /// use.
   ///
-  /// They never include users' configuration, the CRDs, whose deletion would remove that configuration, and namespaces.
+  /// Webhooks come first, because they reject every change once their server is gone. Workloads come next, followed by
+  /// the remaining objects in their original order. The result never includes user configuration, the CRDs (whose
+  /// deletion would remove that configuration), or namespaces.
   ///
-  /// - Parameter manifest: the applied manifest, or the output of `helm get manifest` for a release.
+  /// - Parameter manifest: The applied manifest, or the output of `helm get manifest` for a release.
   package func leftovers(of manifest: [JSONValue]) throws -> [JSONValue] {
     let used = try usedObjects()
     let references = manifest.filter { !Self.isKept($0) }.map(reference).filter {

@@ -2,16 +2,17 @@ package import LegacyConfiguration
 package import MetalLBAPI
 import KubernetesAPI
 
-/// The ConfigMap `config`, which has the AddressPools for controller and speakers.
+/// The ConfigMap `config`, which passes the AddressPools to the controller and the speakers.
 package enum LegacyConfigMap {
   /// The label on a ConfigMap that the operator renders. A ConfigMap without it belongs to a user.
   package static let renderedByLabel = LegacyDocument.renderedByLabel
   package static let renderedBy = LegacyDocument.renderedByOperator
 
-  /// The value `true` on a user's ConfigMap allows the operator to adopt it.
+  /// The annotation that, when set to `true` on a user's ConfigMap, allows the operator to adopt it.
   package static let adoptAnnotation = "metallb.io/adopt"
 
-  /// The MetalLB object owns it. A new MetalLB object brings it back as long as there are pools.
+  /// Renders the ConfigMap, which the MetalLB resource owns. If that resource is recreated, so is the ConfigMap, as
+  /// long as there are pools.
   package static func render(
     _ document: LegacyDocument, for metalLB: MetalLB, namespace: String
   ) throws -> RenderedObject {

@@ -2,9 +2,9 @@ import KubernetesAPI
 package import MetalLBAPI
 import NetworkAddresses
 
-/// One fault of a MetalLB object that prevents rendering, with the field to change.
+/// An error in a MetalLB resource that prevents rendering, with the field to change.
 package struct MetalLBProblem: Error, Hashable, CustomStringConvertible {
-  /// `spec.speakerTolerations[0].tolerationSeconds`
+  /// The path of the field, such as `spec.speakerTolerations[0].tolerationSeconds`.
   package var field: String
   package var message: String
 
@@ -14,7 +14,7 @@ package struct MetalLBProblem: Error, Hashable, CustomStringConvertible {
 /// The rules of a MetalLB object that its schema cannot express. They are checked on admission, and again before each
 /// rendering, because an object may be older than its webhook.
 package enum MetalLBValidation {
-  /// All faults, in the order of the fields.
+  /// Returns all errors, in field order.
   package static func problems(
     in spec: MetalLB.Spec, environment: OperatorEnvironment
   ) -> [MetalLBProblem] {
@@ -27,7 +27,8 @@ package enum MetalLBValidation {
       + collectorProblems(spec)
   }
 
-  /// core/v1 Toleration: only `NoExecute` evicts Pods, so only then a delay has a meaning.
+  /// Checks tolerations. In `core/v1`, only `NoExecute` evicts Pods, so `tolerationSeconds` is meaningless for other
+  /// effects.
   private static func tolerationProblems(
     _ tolerations: [Toleration]?, field: String
   ) -> [MetalLBProblem] {

@@ -1,8 +1,8 @@
 import KubernetesAPI
 
-/// The headless Services through which Prometheus finds metrics.
+/// The headless Services through which Prometheus discovers metrics endpoints.
 ///
-/// OpenShift always needs them: because of their annotation, it issues the serving certificates that the Pods mount.
+/// They are always needed on OpenShift, where their annotation requests the serving certificates that the Pods mount.
 enum MetricsServices {
   static func render(_ input: RenderingInput) -> [Service] {
     guard input.platform == .openshift || input.environment.monitors == .services else {
@@ -72,7 +72,7 @@ enum MetricsTarget: String, CaseIterable {
     }
   }
 
-  /// The scheme of `/metrics`. Older images of upstream serve it without authorization.
+  /// Returns the URL scheme of `/metrics`. Older upstream images serve it over HTTP without authorization.
   func scheme(_ input: RenderingInput) -> String {
     let images = input.environment.images
     return switch self {

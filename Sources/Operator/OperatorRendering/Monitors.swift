@@ -26,8 +26,8 @@ package enum Monitors {
     return objects
   }
 
-  /// The Secret with the token that PodMonitors present; the API server fills it. Its account is a part of the
-  /// installation.
+  /// Returns the Secret for the token that PodMonitors present, which the API server populates. Its service account is
+  /// part of the installation.
   static func token(_ input: RenderingInput) -> Secret? {
     guard input.environment.monitors == .pods else { return nil }
     return Secret(
@@ -77,7 +77,7 @@ package enum Monitors {
         endpoint["authorization"] = [
           "credentials": ["name": .string(ObjectName.metricsToken), "key": "token"]
         ]
-        // A PodMonitor cannot refer to an authority of the certificates.
+        // A PodMonitor has no CA to verify the certificates against.
         endpoint["tlsConfig"] = ["insecureSkipVerify": true]
       }
       if target == .frrK8s { endpoint["metricRelabelings"] = renaming }
@@ -93,7 +93,7 @@ package enum Monitors {
       ])
   }
 
-  /// OpenShift issues the certificates, and its Prometheus has their authority.
+  /// Returns the TLS settings for scraping. OpenShift issues the certificates, and its Prometheus has the CA bundle.
   private static func tlsConfig(_ target: MetricsTarget, _ input: RenderingInput) -> JSONValue {
     guard input.platform == .openshift else { return ["insecureSkipVerify": true] }
     let client = "/etc/prometheus/secrets/metrics-client-certs"
@@ -106,7 +106,7 @@ package enum Monitors {
     ]
   }
 
-  /// Dashboards expect MetalLB's names for the sessions of frr-k8s.
+  /// Renames the session metrics of frr-k8s to the MetalLB names that dashboards expect.
   private static let renaming: JSONValue = .array(
     ["bgp", "bfd"].map { family in
       [

@@ -1,9 +1,9 @@
 package import KubernetesAPI
 
-/// OpenShift's cluster network operator, which runs frr-k8s on request, if it is new enough, with the backend
-/// `frr-k8s-external` and `DEPLOY_FRRK8S_FROM_CNO`.
+/// OpenShift's Cluster Network Operator. Sufficiently recent versions run frr-k8s on request, which is used with the
+/// `frr-k8s-external` backend and `DEPLOY_FRRK8S_FROM_CNO`.
 package enum NetworkOperator {
-  /// The kind that has its running version.
+  /// The kind that reports the network operator's running version.
   package static let resource = ResourceKind(
     group: "config.openshift.io", version: "v1", kind: "ClusterOperator",
     plural: "clusteroperators", isNamespaced: false)
@@ -16,7 +16,7 @@ package enum NetworkOperator {
 
   package enum Capability: Sendable, Hashable {
     case capable
-    /// The text is for users. An update of the cluster resolves it.
+    /// The network operator is too old, so the cluster must be upgraded. The value is a user-facing message.
     case tooOld(String)
     case unknown(String)
   }

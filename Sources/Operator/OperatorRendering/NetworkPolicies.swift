@@ -1,12 +1,12 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// The destinations to which Pods of the namespace connect, on any host. Each feature with a destination has a case here,
-/// and a rule in the policies of its Pods.
+/// A destination, on any host, that Pods in the namespace connect to. Each feature that makes outgoing connections has
+/// a case here and a rule in the network policies of its Pods.
 enum Destination: Sendable, Hashable {
   /// The ports of the API server; empty for all TCP ports.
   case apiServer([Int])
-  /// Name servers, as the API server and other destinations may be configured by name.
+  /// DNS servers, because the API server and other destinations may be configured by name.
   case nameServers(Platform)
   /// Endpoints that move floating IPs, by their ports.
   case floatingIPEndpoints([Int])
@@ -18,7 +18,8 @@ enum Destination: Sendable, Hashable {
     case .apiServer(let ports), .floatingIPEndpoints(let ports):
       return .init(ports: ports.isEmpty ? [.init()] : ports.map { .init(port: .int($0)) })
     case .nameServers(let platform):
-      // OpenShift's name servers listen on another port than their Service, and some network plugins compare with that.
+      // OpenShift's DNS servers listen on a different port than their Service, and some network plugins match on that
+      // port.
       let ports = platform == .openshift ? [53, 5353] : [53]
       return .init(
         ports: ports.flatMap { port in
@@ -77,10 +78,10 @@ extension Sequence<L2Advertisement> {
 }
 
 extension OperatorEnvironment {
-  /// Ports of the API server that the controller's policy lets through.
+  /// Returns the API server ports that the controller's network policy allows.
   ///
-  /// - Parameter found: the ports of the API server's endpoints. Some network plugins compare with these, others with
-  ///   the port of the Service `kubernetes`.
+  /// - Parameter found: The ports of the API server's endpoints. Some network plugins match on these, and others on the
+  ///   port of the `kubernetes` Service.
   package func apiServerPorts(found: some Sequence<Int>) -> [Int] {
     var ports = Set(found)
     ports.formUnion(ports.isEmpty ? RenderingInput.defaultAPIServerPorts : [443])

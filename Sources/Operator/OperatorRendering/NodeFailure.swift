@@ -1,11 +1,12 @@
 package import KubernetesAPI
 import MetalLBAPI
 
-/// The objects that `spec.extensions.nodeFailure: Fast` needs beside the workloads: the controller may change the status of
-/// Pods only while the option is on, and an admission policy limits that right to the condition `Ready=False`.
+/// The objects that `spec.extensions.nodeFailure: Fast` needs in addition to the workloads. The controller can update
+/// Pod status only while the option is enabled, and an admission policy restricts it to setting `Ready=False`.
 ///
-/// The ClusterRole comes with the installation and is bound to no account. The operator may bind this one role, so it needs
-/// neither the right itself nor one to grant others. All four objects have the same name.
+/// The ClusterRole is part of the installation and is initially unbound. The operator is allowed to bind this one role,
+/// so it needs neither the permission itself nor the ability to grant other permissions. All four objects have the same
+/// name.
 package enum NodeFailure {
   /// `admissionregistration.k8s.io/v1`, since Kubernetes 1.30.
   package static let policy = ResourceKind(
@@ -16,11 +17,11 @@ package enum NodeFailure {
     kind: "ValidatingAdmissionPolicyBinding", plural: "validatingadmissionpolicybindings",
     isNamespaced: false)
   static let name = "metallb-node-failure"
-  /// For controller and speakers.
+  /// The environment variable that enables the option in the controller and the speakers.
   static let variable = EnvVar(
     name: "METALLB_NODE_FAILURE", value: MetalLB.NodeFailureMode.fast.lowercase)
 
-  /// The policy comes first, so that the right never exists without its limits.
+  /// Renders the objects. The policy comes first, so that the permission never exists without its restrictions.
   static func render(_ input: RenderingInput) throws -> [RenderedObject] {
     guard input.reactsToNodeFailure else { return [] }
     let name = input.environment.names(Self.name)
@@ -40,7 +41,7 @@ package enum NodeFailure {
                 "resources": ["pods/status"], "scope": "*",
               ]
             ],
-            // Written out, as an API server completes them and this group has one owner.
+            // Set these explicitly, because the API server would default them and this struct is owned atomically.
             "matchPolicy": "Equivalent", "namespaceSelector": [:], "objectSelector": [:],
           ],
           "matchConditions": [
@@ -60,8 +61,8 @@ package enum NodeFailure {
     ]
   }
 
-  /// The controller's Pods run on different nodes, as the leader may be on the one that dies. A node that takes no Pods counts
-  /// for nothing, so a cluster with a single usable node has both there.
+  /// Spreads the controller's Pods across nodes, because the leader may be on the node that fails. Nodes that do not
+  /// accept the Pods are ignored, so in a cluster with a single usable node, both Pods run there.
   static func spread(_ pod: inout PodSpec, labels: [String: String]) {
     pod.topologySpreadConstraints = [
       [
@@ -71,7 +72,7 @@ package enum NodeFailure {
           "matchLabels": .object(
             JSONObject(labels.sorted { $0.key < $1.key }.map { ($0.key, .string($0.value)) }))
         ],
-        // Each version is spread by itself, or an update of two Pods on two nodes would wait for ever.
+        // Spread each revision separately. Otherwise, a rollout of two Pods on two nodes would never finish.
         "matchLabelKeys": ["pod-template-hash"],
       ]
     ]
@@ -87,8 +88,8 @@ package enum NodeFailure {
       ])
   }
 
-  /// Expressions of CEL, each with the message of a refusal. Fields are compared by name, so that the limits hold for those
-  /// that later versions of Kubernetes add.
+  /// The CEL expressions, each with its denial message. Fields are compared generically by name, so the restrictions
+  /// also cover fields that later Kubernetes versions add.
   private static let validations = [
     (
       """
@@ -102,7 +103,7 @@ package enum NodeFailure {
       "MetalLB may only change a Pod's status.conditions"
     ),
     (
-      // The server keeps the others of these as they are.
+      // The API server controls the listed fields itself.
       unchanged(
         "metadata",
         except: [
@@ -124,7 +125,7 @@ package enum NodeFailure {
 }
 
 extension NodeFailure {
-  /// Why the option stays off although the user has set it.
+  /// Returns why the option cannot be enabled even though the user has set it.
   package static func obstacle(_ input: RenderingInput) -> String? {
     guard input.wantsNodeFailure, !input.reactsToNodeFailure else { return nil }
     let cause =
@@ -147,7 +148,8 @@ extension RenderingInput {
     MetalLB.NodeFailureMode(anySpelling: spec.extensions?.nodeFailure) == .fast
   }
 
-  /// Whether Services leave the Pods of dead nodes at once. Upstream's controller cannot do that, and may not run twice.
+  /// Whether the Pods of dead nodes are removed from Services immediately. Upstream's controller does not support this
+  /// and cannot run with two replicas.
   var reactsToNodeFailure: Bool {
     wantsNodeFailure && hasAdmissionPolicies && !environment.images.hasUpstreamsController
   }

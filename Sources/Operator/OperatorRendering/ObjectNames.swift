@@ -2,11 +2,11 @@
 package enum ComponentName {
   package static let controller = "controller"
   package static let speaker = "speaker"
-  /// Brings a new image to the nodes before speakers restart with it.
+  /// Pulls a new image onto the nodes before the speakers restart with it.
   package static let speakerImage = "speaker-image"
   /// Controls FRR on each node, in the backend with that name.
   package static let frrK8s = "frr-k8s"
-  /// Validates the configuration of frr-k8s, and removes the reports of deleted nodes.
+  /// Validates frr-k8s configuration and removes the status objects of deleted nodes.
   package static let statusCleaner = "statuscleaner"
 }
 
@@ -14,9 +14,9 @@ package enum ComponentName {
 package enum ObjectName {
   /// The interfaces on which no speaker announces; mounted by the speakers.
   package static let excludedInterfaces = "metallb-excludel2"
-  /// The controller creates it when it starts. It is never rendered.
+  /// The Secret with the gossip key. The controller creates it at startup, and the operator never renders it.
   package static let memberlistSecret = "metallb-memberlist"
-  /// Optional settings of the gossip, from a user.
+  /// Optional, user-provided gossip settings.
   package static let memberlistSettings = "metallb-memberlist-config"
   package static let webhookCertificate = "metallb-webhook-cert"
   package static let speakerSecurityContextConstraints = "metallb-speaker"
@@ -38,7 +38,7 @@ package enum ObjectName {
 package enum AccountName {
   package static let `operator` = "manager-account"
   package static let frrK8s = "frr-k8s-daemon"
-  /// The account of the controller that only serves webhooks. The other controller does not need its rights.
+  /// The account of the webhook server. It has permissions that the main controller does not need.
   package static let webhookServer = "webhook-server"
   /// The account that may only read metrics.
   package static let metricsReader = "metrics-reader"
@@ -48,12 +48,12 @@ package enum AccountName {
 package enum FieldManager {
   package static let objects = "metallb-operator"
   package static let status = "metallb-operator-status"
-  /// The name under which upstream's operator updated its objects before it applied them.
+  /// The field manager that upstream's operator used before it switched to server-side apply.
   package static let predecessor = "manager"
 }
 
-/// The label by which the operator finds its objects, to remove those that it no longer renders. It is never a part of
-/// a selector, so that it can change.
+/// The label that the operator uses to find its objects, so that it can delete those that it no longer renders. It is
+/// never part of a workload's selector, so it can change.
 package enum Inventory {
   package static let label = "metallb.io/inventory"
 

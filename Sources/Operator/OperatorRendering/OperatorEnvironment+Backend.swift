@@ -13,8 +13,8 @@ extension OperatorEnvironment {
     }
   }
 
-  /// The contradictions between the environment and a backend, as texts for users. A contradiction with every backend is
-  /// already an error when the environment is read.
+  /// Returns user-facing messages for conflicts between the environment and a backend. Conflicts that apply to every
+  /// backend are already reported when the environment is read.
   package func problems(of spec: MetalLB.Spec, backend: BGPBackend) -> [String] {
     var problems = portProblems(backend)
     if backend == .frrK8sExternal, frrK8sNamespace(of: spec, backend: backend) == nil {
@@ -27,7 +27,7 @@ extension OperatorEnvironment {
     return problems
   }
 
-  /// All components except the controller use the host's network, where a port has one listener.
+  /// Checks for port collisions. All components except the controller use host networking, so each needs its own ports.
   private func portProblems(_ backend: BGPBackend) -> [String] {
     var listeners = [
       ("MEMBER_LIST_BIND_PORT", ports.memberlist), ("METRICS_PORT", ports.metrics),

@@ -4,7 +4,7 @@ extension OperatorEnvironment {
   /// Reads the environment of the operator's container. Obsolete variables of upstream's manifests are ignored.
   package init(variables: [String: String]) throws(OperatorEnvironmentError) {
     var reader = VariableReader(variables: variables)
-    // Manifests of the ConfigMap era name it WATCH_NAMESPACE.
+    // Legacy manifests call this variable WATCH_NAMESPACE.
     let namespace = reader.required("OPERATOR_NAMESPACE", fallback: "WATCH_NAMESPACE")
     let controller = reader.image("CONTROLLER_IMAGE", isRequired: true)
     let speaker = reader.image("SPEAKER_IMAGE", isRequired: true)
@@ -41,7 +41,7 @@ extension OperatorEnvironment {
   }
 }
 
-/// Reads variables and collects their faults. An empty value counts as not set.
+/// Reads environment variables and collects errors. An empty value is treated as unset.
 private struct VariableReader {
   typealias Problem = OperatorEnvironmentError.Problem
 
@@ -55,10 +55,10 @@ private struct VariableReader {
     return value
   }
 
-  /// Upstream's rule: only `true` means on.
+  /// Returns whether a flag is enabled. As in upstream, only the value `true` enables it.
   func isOn(_ name: String) -> Bool { variables[name] == "true" }
 
-  /// `nil` without a value.
+  /// Parses a Boolean variable, or returns `nil` if it is not set.
   mutating func choice(_ name: String) -> Bool? {
     guard let text = value(name) else { return nil }
     if let choice = Bool(text) { return choice }

@@ -15,18 +15,18 @@ package struct OperatorEnvironment: Sendable, Hashable {
   package var runbooksURL = Self.defaultRunbooksURL
   /// Whether the controller gets a NetworkPolicy.
   package var hasNetworkPolicies: Bool
-  /// A port of the API server for network policies, beside those that are found.
+  /// An API server port to allow in network policies, in addition to the discovered ports.
   package var apiServerPort: Int?
   /// The port of the API server in the environment of Pods.
   package var servicePort: Int?
-  /// Whether speakers announce from Nodes, too, that are excluded from external load balancers by label.
+  /// Whether speakers also announce from Nodes that are labeled as excluded from external load balancers.
   package var ignoresExclusionLabel: Bool
   package var tls: TLSOptions
-  /// The namespace of a frr-k8s that is not ours.
+  /// The namespace of a separately installed frr-k8s.
   package var externalFRRK8sNamespace: String?
   /// Whether OpenShift's network operator runs frr-k8s.
   package var usesFRRK8sOfNetworkOperator: Bool
-  /// The oldest network operator that can.
+  /// The oldest version of the network operator that can run frr-k8s.
   package var minimumNetworkOperatorVersion: SemanticVersion?
 
   /// A placeholder, like the default `--url` of `hack/release`. Release images set `RUNBOOKS_URL` to the real page.
@@ -42,7 +42,7 @@ package struct OperatorEnvironment: Sendable, Hashable {
     /// The image of FRR; by default that of upstream's charts.
     package var frr: ImageReference?
     package var frrK8s: ImageReference?
-    /// Whether controller and speakers are upstream's, if the environment says so.
+    /// Whether the controller and speaker images are upstream's, if the environment specifies this explicitly.
     package var saidToBeUpstreams: Bool?
 
     package init(
@@ -55,8 +55,8 @@ package struct OperatorEnvironment: Sendable, Hashable {
       self.frrK8s = frrK8s
     }
 
-    /// Whether controller and speakers are upstream's. By default, their names decide: upstream has two images,
-    /// `…/controller` and `…/speaker`, and ours is one.
+    /// Whether the controller and speaker images are upstream's. By default, this is inferred from their names:
+    /// upstream has two images, `…/controller` and `…/speaker`, whereas this project has one.
     package var areUpstreams: Bool {
       isUpstreams(controller, ComponentName.controller)
         && isUpstreams(speaker, ComponentName.speaker)
@@ -81,7 +81,7 @@ package struct OperatorEnvironment: Sendable, Hashable {
     package var memberlist = 7946
     package var metrics = 9120
     package var frrMetrics = 9121
-    /// Health of controller and speaker.
+    /// The health check port of the controller and the speaker.
     package var liveness = 17472
     package var frrK8sMetrics = 9140
     package var frrK8sFRRMetrics = 9141
@@ -100,7 +100,7 @@ package struct OperatorEnvironment: Sendable, Hashable {
     case pods
   }
 
-  /// The processes get them as flags; an empty value leaves out the flag.
+  /// TLS settings, which are passed to the processes as flags. A flag is omitted if its value is empty.
   package struct TLSOptions: Sendable, Hashable {
     /// IANA names, separated by commas.
     package var cipherSuites = ""
@@ -125,7 +125,7 @@ package struct OperatorEnvironment: Sendable, Hashable {
   }
 }
 
-/// All faults of the environment, so that a user can fix them with one restart.
+/// All errors in the environment, reported together so that a user can fix them with a single restart.
 package struct OperatorEnvironmentError: Error, Hashable, CustomStringConvertible {
   package enum Problem: Error, Hashable {
     case missing(String)
@@ -136,7 +136,7 @@ package struct OperatorEnvironmentError: Error, Hashable, CustomStringConvertibl
     case notACipherSuite(String)
     case notAVersion(name: String, value: String)
     case notASwitch(name: String, value: String)
-    /// Two settings that exclude each other.
+    /// Two settings are mutually exclusive.
     case contradiction(String, String)
     /// Two listeners of one host on the same port.
     case samePort(String, String, Int)

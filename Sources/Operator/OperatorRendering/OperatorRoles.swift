@@ -16,7 +16,7 @@ extension Roles {
   private var clusterRules: [PolicyRule] {
     let webhooks = FRRK8sWebhook.resource
     var rules: [PolicyRule] = [
-      // All namespaces, because an object in the wrong one gets a status, too.
+      // Cluster-wide, because an object in the wrong namespace also gets a status.
       .allow(Verbs.read, "metallbs", "addresspools", group: metalLBGroup),
       .allow(Verbs.update, "metallbs/status", "addresspools/status", group: metalLBGroup),
       .allow(["update"], "metallbs/finalizers", group: metalLBGroup),
@@ -32,7 +32,7 @@ extension Roles {
       .allow(
         ["create", "delete", "get", "patch"], webhooks.plural, group: webhooks.group,
         named: [ObjectName.frrK8sWebhookConfiguration]),
-      // Rights to list and to watch cannot be limited to a name.
+      // The list and watch verbs cannot be restricted to a name here.
       .allow(["list", "watch"], webhooks.plural, group: webhooks.group),
       .allow(["delete", "list"], "frrconfigurations", group: "frrk8s.metallb.io"),
     ]
@@ -41,7 +41,8 @@ extension Roles {
     return rules
   }
 
-  /// With `bind`, the operator gives the controller the rights of one role, which it does not have itself.
+  /// The rules for `nodeFailure`. With `bind`, the operator can grant the controller one role whose permissions it does
+  /// not have itself.
   private var nodeFailureRules: [PolicyRule] {
     let (own, writing) = ([NodeFailure.name], ["create", "delete", "get", "patch"])
     let access = ClusterRole.resource.group
@@ -90,7 +91,7 @@ extension Roles {
       .allow(
         Verbs.read, "bfdprofiles", "bgpadvertisements", "bgppeers", "communities",
         "ipaddresspools", "l2advertisements", group: metalLBGroup),
-      // The states in which speakers report a refusal by FRR.
+      // Speakers report in these objects when FRR rejects their configuration.
       .allow(Verbs.read, "configurationstates", group: metalLBGroup),
       .allow(Verbs.lease, "leases", group: "coordination.k8s.io"),
     ]

@@ -1,10 +1,10 @@
-/// The kind of cluster. The kinds differ in three points: the user of a Pod, access to the host's network, and the issuer
-/// of serving certificates.
+/// The kind of cluster. Platforms differ in three ways: the user that a Pod runs as, access to host networking, and the
+/// issuer of serving certificates.
 package enum Platform: String, Sendable, Hashable, CaseIterable {
   case kubernetes
   case openshift
 
-  /// A cluster with the API group of OpenShift's routes is OpenShift.
+  /// Detects OpenShift by the presence of its `route.openshift.io` API group.
   package init(apiGroups: some Sequence<String>) {
     self = apiGroups.contains("route.openshift.io") ? .openshift : .kubernetes
   }

@@ -4,7 +4,7 @@ import MetalLBAPI
 
 /// The parts that the Pods of both components have in common.
 extension RenderingInput {
-  /// Flags of both processes, up to those that differ.
+  /// Returns the leading flags that the controller and the speaker share.
   func commonArguments(_ generation: ImageGeneration) -> [String] {
     var arguments = ["--port=\(environment.ports.metrics)"]
     switch generation {
@@ -18,7 +18,7 @@ extension RenderingInput {
     return arguments
   }
 
-  /// The last flags of both processes.
+  /// Returns the TLS flags that come last for both the controller and the speaker.
   func tlsArguments(_ generation: ImageGeneration = .current) -> [String] {
     guard generation >= .secureMetrics else { return [] }
     return tlsFlags
@@ -39,7 +39,8 @@ extension RenderingInput {
     backend.environmentValue.map { [EnvVar(name: "METALLB_BGP_TYPE", value: $0)] } ?? []
   }
 
-  /// Liveness and readiness of controller or speaker. `host` is the address for the probes; `nil` means the Pod's.
+  /// Sets the liveness and readiness probes of the controller or the speaker. `host` is the address to probe, or `nil`
+  /// for the Pod's address.
   func setProbes(of container: inout Container, _ generation: ImageGeneration, host: String? = nil)
   {
     guard generation < .healthPort else {
@@ -51,22 +52,23 @@ extension RenderingInput {
     container.livenessProbe = livenessProbe("/metrics", port: port)
     container.readinessProbe = readinessProbe("/metrics", port: port)
     guard generation == .secureMetrics else { return }
-    // The kubelet may not read that page.
+    // The kubelet is not authorized to read the metrics endpoint.
     for probe in [\Container.livenessProbe, \.readinessProbe] {
       container[keyPath: probe]?.httpGet = nil
       container[keyPath: probe]?.tcpSocket = ["port": .integer(Int64(port))]
     }
   }
 
-  /// Restarts a process that is stuck. `host` is the address for the probe; `nil` means the Pod's. `port` is by default
-  /// that of controller and speakers.
+  /// Returns a probe that restarts a stuck process. `host` is the address to probe, or `nil` for the Pod's address.
+  /// `port` defaults to the health check port of the controller and the speakers.
   func livenessProbe(
     _ path: String = "/healthz", port: Int? = nil, host: String? = nil, scheme: String? = nil
   ) -> Probe {
     .http(endpoint(port, path, host, scheme), .liveness, initialDelay: 10, period: 10)
   }
 
-  /// It starts early and is frequent, because nothing is announced or assigned before the first success.
+  /// Returns a readiness probe that starts early and runs often, because nothing is announced or assigned until it
+  /// first succeeds.
   func readinessProbe(
     _ path: String = "/readyz", port: Int? = nil, host: String? = nil, scheme: String? = nil
   ) -> Probe {
@@ -79,8 +81,8 @@ extension RenderingInput {
     .init(path: path, port: .int(port ?? environment.ports.liveness), host: host, scheme: scheme)
   }
 
-  /// The certificate that OpenShift issues for the Service of the metrics. Optional, as a speaker has to announce even
-  /// before it can serve metrics.
+  /// Returns the volume for the certificate that OpenShift issues for the metrics Service. It is optional, because a
+  /// speaker must announce even before it can serve metrics.
   func servingCertificate(secret name: String) -> Volume {
     Volume(name: certificateMount.name, secret: .init(secretName: name, optional: true))
   }
@@ -110,7 +112,8 @@ extension SecurityContext {
 }
 
 extension PodSecurityContext {
-  /// On OpenShift, the namespace's range decides about the user of a Pod; elsewhere it is the user `nobody`.
+  /// Returns an unprivileged context. On OpenShift, the Pod's user comes from the namespace's UID range. Elsewhere it
+  /// is `nobody`.
   static func unprivileged(on platform: Platform) -> PodSecurityContext {
     switch platform {
     case .kubernetes:
@@ -128,7 +131,7 @@ extension PodSpec {
     affinity = configuration.affinity
   }
 
-  /// Linux, and what the user adds; a value of the user's for the same key wins.
+  /// Returns a selector for Linux nodes with the user's labels added. The user's value wins if the keys collide.
   static func nodeSelector(adding labels: [String: String]?) -> [String: String] {
     ["kubernetes.io/os": "linux"].merging(labels ?? [:]) { _, users in users }
   }

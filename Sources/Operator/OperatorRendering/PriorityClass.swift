@@ -1,28 +1,28 @@
 package import KubernetesAPI
 import MetalLBAPI
 
-/// The priority classes of Kubernetes for Pods that a node or a cluster needs.
+/// The built-in Kubernetes priority classes for Pods that are critical to a node or a cluster.
 ///
-/// Speakers and controller have one by default, together with a CPU request. Without the request, a busy Pod may take all
-/// CPU time from a speaker, whose addresses then do not answer and do not move either. Without the class, the request may
-/// keep a speaker pending on a full node. So a Pod has both or none.
+/// By default, the speakers and the controller have such a class and a CPU request. Without the request, a busy Pod can
+/// starve a speaker of CPU time, so that its addresses neither respond nor fail over. Without the class, the request
+/// can leave a speaker pending on a full node. A Pod therefore has both or neither.
 enum CriticalPriority: String {
   case node = "system-node-critical"
   case cluster = "system-cluster-critical"
 }
 
-/// Whether a namespace admits Pods with a ``CriticalPriority``. API servers can be told to reserve these classes for other
-/// namespaces, and quotas can limit them.
+/// Whether a namespace admits Pods with a ``CriticalPriority``. The API server can be configured to reserve these
+/// classes for other namespaces, and quotas can limit them.
 package enum PriorityVerdict: Sendable, Hashable {
   case admitted
-  /// Pods run without the class, for good: a full quota would admit another Pod whenever one ends. The text is the API
-  /// server's.
+  /// Pods run without the class permanently, because an exhausted quota would admit another Pod whenever one exits. The
+  /// value is the API server's message.
   case refused(String)
-  /// The answer is unknown. Pods run without the class, as no Pod at all would be worse.
+  /// The result is unknown. Pods run without the class, which is better than not running at all.
   case unknown
 
-  /// The annotation on a workload with the reason why its Pods run without the class. So the verdict survives a restart of the
-  /// operator.
+  /// The workload annotation that records why its Pods run without the class, so that the verdict survives a restart of
+  /// the operator.
   package static let annotation = "metallb.io/priority-class-refused"
 
   /// The verdict that is stored in a live workload. Nil when the API server has to be asked.
@@ -84,7 +84,7 @@ extension RenderingInput {
 }
 
 extension PodSpec {
-  /// The default CPU request of a container. Set the priority class first.
+  /// The default CPU request of a container. It depends on the priority class, so set that first.
   var standardResources: JSONValue? {
     priorityClassName.flatMap(CriticalPriority.init).map { _ in ["requests": ["cpu": "100m"]] }
   }

@@ -1,18 +1,18 @@
 import KubernetesAPI
 
 extension Probe {
-  /// The purpose of a probe, with the seconds of continuous failures that lead to an action.
+  /// The purpose of a probe. The raw value is how many seconds the probe must keep failing before the kubelet acts.
   enum Purpose: Int {
     case liveness = 60
     case readiness = 30
     case startup = 150
   }
 
-  /// Probes an HTTP endpoint with time-outs that distinguish a busy process from a dead one.
+  /// Returns an HTTP probe with timeouts that distinguish a busy process from a dead one.
   ///
-  /// An answer takes seconds on a node without free CPU time. There, a short time-out would restart healthy processes, and
-  /// a rolling update deletes all unready Pods at once, regardless of `maxUnavailable`. An ended process needs no probe, as
-  /// the kubelet notices that by itself.
+  /// On a node that is short of CPU time, a response can take seconds. A short timeout would then restart healthy
+  /// processes, and a rolling update deletes all unready Pods simultaneously, regardless of `maxUnavailable`. A process
+  /// that has exited needs no probe, because the kubelet detects that directly.
   static func http(
     _ get: HTTPGet, _ purpose: Purpose, initialDelay: Int? = nil, period: Int
   ) -> Probe {

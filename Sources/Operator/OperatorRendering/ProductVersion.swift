@@ -1,4 +1,4 @@
-/// The version of this product, for program, image, manifests, bundle and chart (semver.org 2.0.0).
+/// The version of the binary, image, manifests, bundle and chart (Semantic Versioning 2.0.0).
 package enum ProductVersion {
   package static let current = "1.1.0"
 }

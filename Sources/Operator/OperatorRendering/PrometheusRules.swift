@@ -20,10 +20,10 @@ enum PrometheusRules {
     var name: String
     var expression: String
     var severity = "warning"
-    /// The time for which the condition has to hold, in the notation of Prometheus. Nil fires at once.
+    /// How long the condition must hold, as a Prometheus duration. If nil, the alert fires immediately.
     var duration: String? = "1m"
     var summary: String
-    /// More details, and the command that shows the rest.
+    /// Further details, including the command to run for more information.
     var description: String
 
     func value(runbooksURL: String) -> JSONValue {
@@ -58,7 +58,8 @@ enum PrometheusRules {
         """),
   ]
 
-  /// During a rollout, two controllers report the same pool: the larger value counts.
+  /// The number of addresses in use. During a rollout, two controllers report the same pool, so the larger value is
+  /// used.
   private static let used = "max by (pool) (metallb_allocator_addresses_in_use_total)"
   private static let total = "max by (pool) (metallb_allocator_addresses_total)"
 
@@ -132,8 +133,8 @@ enum PrometheusRules {
         """),
   ]
 
-  /// The increase of a counter in ten minutes, by address. A counter that appears with its first event has no increase
-  /// yet, so its appearance counts as an increase.
+  /// Returns an expression for a counter's increase over ten minutes, by address. A counter that is created by its
+  /// first event shows no increase yet, so its appearance is also counted.
   private static func appeared(_ counter: String) -> String {
     "sum by (ip) (increase(\(counter)[10m]) > 0 or (\(counter) unless \(counter) offset 10m))"
   }

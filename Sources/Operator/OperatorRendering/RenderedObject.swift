@@ -10,9 +10,9 @@ package struct RenderedObject: Sendable, Hashable {
     self.value = value
   }
 
-  /// An object of a kind without a Swift type.
+  /// Creates an object of a kind that has no Swift type.
   ///
-  /// - Parameter members: those after `apiVersion` and `kind`.
+  /// - Parameter members: The fields that follow `apiVersion` and `kind`.
   init(_ resource: ResourceKind, _ members: KeyValuePairs<String, JSONValue>) {
     var value: JSONValue = [
       "apiVersion": .string(resource.apiVersion), "kind": .string(resource.kind),

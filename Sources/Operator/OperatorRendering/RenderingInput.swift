@@ -13,11 +13,11 @@ package struct RenderingInput: Sendable, Hashable {
   package var clusterOwner: OwnerReference?
   /// Whether speakers may have their default priority class.
   package var nodePriority = PriorityVerdict.admitted
-  /// The same for the controller.
+  /// Whether the controller may have its default priority class.
   package var clusterPriority = PriorityVerdict.admitted
-  /// Whether the cluster knows ``NodeFailure/policy``.
+  /// Whether the cluster supports ``NodeFailure/policy``.
   package var hasAdmissionPolicies = true
-  /// Whether nodes pull the image of the speakers, which restart later.
+  /// Whether to pull the speaker image onto the nodes before the speakers restart.
   package var pullsSpeakerImage = false
   /// Ports of the endpoints that move floating IPs, for network policies.
   package var floatingIPPorts: [Int] = []
@@ -35,8 +35,8 @@ package struct RenderingInput: Sendable, Hashable {
     self.clusterOwner = clusterOwner
   }
 
-  /// The usual ports of API servers: of the Service `kubernetes`, and of the servers themselves. Network plugins differ
-  /// in which of the two they compare with a policy.
+  /// The usual API server ports: that of the `kubernetes` Service and that of the servers themselves. Network plugins
+  /// differ in which of the two they match against a policy.
   package static let defaultAPIServerPorts = [443, 6443]
 
   var namespace: String { environment.namespace }

@@ -1,7 +1,7 @@
 import KubernetesAPI
 
-/// The roles of the service accounts, each with its binding, under upstream's names: with only the rights that the
-/// processes use. Secrets are readable in the namespace only.
+/// The roles and bindings of the service accounts, under upstream's names. They grant only the permissions that the
+/// processes use. Secrets can be read only within the namespace.
 struct Roles {
   let platform: Platform
   let namespace: String
@@ -43,7 +43,7 @@ struct Roles {
     accounts.map { Subject(kind: "ServiceAccount", name: $0, namespace: namespace) }
   }
 
-  /// OpenShift's own Prometheus needs rights in the namespace to find the targets of ServiceMonitors.
+  /// Returns the role that OpenShift's Prometheus needs in the namespace to discover the targets of ServiceMonitors.
   private func prometheusRoles() throws -> [RenderedObject] {
     guard platform == .openshift else { return [] }
     let name = "prometheus-k8s"
@@ -61,7 +61,7 @@ struct Roles {
     ]
   }
 
-  /// The rights of processes that authorize scrapers of their metrics through the API server.
+  /// Returns the role for processes that authorize metrics requests through the API server.
   private func reviewerRoles() throws -> [RenderedObject] {
     try clusterRole(
       "\(namespace):kube-rbac-proxy", binding: "kube-rbac-proxy",
@@ -83,7 +83,7 @@ extension PolicyRule {
   ]
 }
 
-/// Verbs that go together.
+/// Common sets of RBAC verbs.
 enum Verbs {
   static let read = ["get", "list", "watch"]
   static let readAndWrite = ["create", "delete", "get", "list", "patch", "update", "watch"]

@@ -6,9 +6,10 @@ package enum SecurityContextConstraints {
     group: "security.openshift.io", version: "v1", kind: "SecurityContextConstraints",
     plural: "securitycontextconstraints", isNamespaced: false)
 
-  /// Allows only the host's network and the speaker's capabilities. With FRR in the Pod, it also allows FRR's
-  /// capabilities, and the default ones of a container, which FRR needs to change to its own user. The role of the
-  /// speaker's service account permits its use.
+  /// Returns constraints that allow only host networking and the speaker's capabilities.
+  ///
+  /// With FRR in the Pod, they also allow FRR's capabilities and the default container capabilities, which FRR needs to
+  /// switch to its own user. The role of the speaker's service account permits the use of these constraints.
   static func speaker(_ input: RenderingInput) -> RenderedObject {
     let capabilities =
       input.runsFRRInSpeaker ? FRRContainers.capabilities : SpeakerDaemonSet.capabilities(input)

@@ -1,4 +1,5 @@
-/// A version by semver.org 2.0.0: `major.minor.patch`, an optional pre-release, and build metadata, which does not count.
+/// A Semantic Versioning 2.0.0 version: `major.minor.patch`, an optional pre-release, and build metadata, which is
+/// ignored in comparisons.
 package struct SemanticVersion: Sendable, Hashable, Comparable, CustomStringConvertible {
   private let numbers: [UInt64]
   private let prerelease: [Substring]
@@ -11,7 +12,7 @@ package struct SemanticVersion: Sendable, Hashable, Comparable, CustomStringConv
     description = "\(major).\(minor).\(patch)"
   }
 
-  /// `nil` for an invalid text. A leading `v` is not allowed.
+  /// Parses a version, or returns `nil` if it is invalid. A leading `v` is not allowed.
   package init?(_ text: String) {
     let release = text.prefix { $0 != "+" }
     let core = release.prefix { $0 != "-" }
@@ -49,7 +50,8 @@ package struct SemanticVersion: Sendable, Hashable, Comparable, CustomStringConv
     hasher.combine(prerelease)
   }
 
-  /// Numbers by value and before words, words by their characters.
+  /// Compares pre-release identifiers. Numbers are compared by value and precede other identifiers, which are compared
+  /// lexically.
   private static func precedes(_ left: Substring, _ right: Substring) -> Bool {
     switch (UInt64(left), UInt64(right)) {
     case (let left?, let right?): left < right

@@ -25,7 +25,8 @@ extension SpeakerDaemonSet {
     EnvVar(name: "FRR_RELOADER_PID_FILE", value: "/etc/frr_reloader/reloader.pid"),
   ]
 
-  /// The speaker's image contains the programs for the containers with FRR's image.
+  /// Returns an init container that copies a tool from the speaker's image for use in the containers that run FRR's
+  /// image.
   private static func copyTool(
     _ name: String, _ file: String, to directory: FRRContainers.Directory, _ input: RenderingInput
   ) -> Container {

@@ -108,15 +108,17 @@ enum SpeakerDaemonSet {
       + [EnvVar(name: "METALLB_POD_NAME", fieldPath: "metadata.name")]
   }
 
-  /// The default is left out, as this DaemonSet may also run upstream's speaker, which has no such variable.
+  /// Returns the variable for the gossip profile. It is omitted by default, because this DaemonSet may run upstream's
+  /// speaker, which has no such variable.
   private static func gossipProfile(_ input: RenderingInput) -> [EnvVar] {
     guard let profile = MetalLB.GossipProfile(anySpelling: input.spec.extensions?.gossipProfile)
     else { return [] }
     return [EnvVar(name: "METALLB_ML_PROFILE", value: profile.lowercase)]
   }
 
-  /// Packet sockets need NET_RAW, port 179 of the native BGP engine NET_BIND_SERVICE, real-time BFD SYS_NICE, and nftables
-  /// NET_ADMIN. The container does not declare port 179, because a speaker also runs on a node where another process uses it.
+  /// Returns the speaker's capabilities: NET_RAW for packet sockets, NET_BIND_SERVICE for port 179 of the native BGP
+  /// engine, SYS_NICE for real-time BFD, and NET_ADMIN for nftables. The container does not declare port 179, because a
+  /// speaker must also run on nodes where another process uses that port.
   static func capabilities(_ input: RenderingInput) -> [String] {
     let isNative = input.backend == .native
     return (hasHostRules(input) ? ["NET_ADMIN"] : []) + (isNative ? ["NET_BIND_SERVICE"] : [])
@@ -131,7 +133,7 @@ enum SpeakerDaemonSet {
     MetalLB.BFDScheduling(anySpelling: input.spec.extensions?.bfdScheduling) == .realtime
   }
 
-  /// Settings of the native engine, without defaults.
+  /// Returns the settings of the native BGP engine that differ from the defaults.
   private static func bgpVariables(_ input: RenderingInput) -> [EnvVar] {
     guard input.backend == .native else { return [] }
     var variables: [EnvVar] = []

@@ -1,18 +1,18 @@
 import KubernetesAPI
 
-/// The DaemonSet `speaker-image`, which brings a new image to the nodes before speakers restart with it.
+/// The DaemonSet `speaker-image`, which pulls a new image onto the nodes before the speakers restart with it.
 ///
-/// While a speaker is away, others answer in its place for 30 s, and routers keep its routes for 15 s. Pulling an image may take
-/// longer. The Pods do nothing, and exist only during an upgrade.
+/// While a speaker is down, other speakers answer on its behalf for 30 seconds and routers keep its routes for 15
+/// seconds. Pulling an image can take longer than that. These Pods do nothing and exist only during an upgrade.
 enum SpeakerImagePull {
   static func render(_ input: RenderingInput) -> DaemonSet {
     let name = ComponentName.speakerImage
     let speaker = SpeakerDaemonSet.render(input).spec?.template.spec
     var pod = PodSpec()
-    // It has the Secrets with which nodes pull the image.
+    // The speaker's service account has the image pull Secrets.
     pod.serviceAccountName = speaker?.serviceAccountName
     pod.automountServiceAccountToken = false
-    // As speakers, these Pods need no network plug-in.
+    // Like the speakers, these Pods do not depend on a network plugin.
     pod.hostNetwork = true
     pod.terminationGracePeriodSeconds = 1
     pod.nodeSelector = speaker?.nodeSelector

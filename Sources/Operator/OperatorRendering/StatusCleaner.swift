@@ -1,8 +1,8 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// The Deployment `statuscleaner` and the objects for its webhook. It validates `FRRConfiguration` objects, and removes
-/// the reports of deleted nodes.
+/// The Deployment `statuscleaner` and the objects for its webhook. It validates `FRRConfiguration` objects and removes
+/// the status objects of deleted nodes.
 enum StatusCleaner {
   static func deployment(_ input: RenderingInput) -> Deployment {
     var pod = PodSpec()
@@ -45,7 +45,7 @@ enum StatusCleaner {
     var container = Container(
       name: containerName, image: input.environment.images.effectiveFRRK8s)
     container.command = ["/statuscleaner"]
-    // OpenShift issues the certificate. Elsewhere the process does, and restarts with it.
+    // OpenShift issues the certificate. Elsewhere, the process issues it and then restarts to use it.
     let certificates =
       switch input.platform {
       case .kubernetes: "--restart-on-rotator-secret-refresh=true"

@@ -7,7 +7,7 @@ enum TLSNames {
   static let cipherSuites = Set(ianaNames.values).union([
     // The suites of TLS 1.3, which are always on.
     "TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256",
-    // No profile has OpenSSL's name of this one.
+    // No profile lists this suite under its OpenSSL name.
     "TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA",
     "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305", "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305",
   ])
@@ -15,8 +15,8 @@ enum TLSNames {
   /// TLS Supported Groups: P-256, P-384, P-521, X25519, and the hybrids with ML-KEM.
   static let curves: Set<UInt16> = [23, 24, 25, 29, 4587, 4588, 4589]
 
-  /// The IANA name of a suite that a profile names. `nil` for those that Go and BoringSSL lack, such as finite-field
-  /// Diffie-Hellman, which profiles list for other servers.
+  /// Returns the IANA name of a suite in a profile, or `nil` for suites that Go and BoringSSL do not support. Profiles
+  /// list those suites, such as finite-field Diffie-Hellman, for other servers.
   static func ianaName(_ name: String) -> String? {
     name.hasPrefix("TLS_") && cipherSuites.contains(name) ? name : ianaNames[name]
   }
@@ -44,14 +44,15 @@ enum TLSNames {
 }
 
 extension OperatorEnvironment.TLSOptions {
-  /// The options reduced to values that servers accept, as they do not start with others. No server, including
-  /// upstream's, accepts versions before 1.2, or suites with TLS 1.3 alone, whose suites are fixed.
+  /// The options, restricted to values that the servers accept, because they fail to start otherwise. No server,
+  /// including upstream's, accepts a version before TLS 1.2, or cipher suites with TLS 1.3 only, where the suites are
+  /// fixed.
   package var forServers: Self {
     var options = self
     switch minVersion {
     case "VersionTLS10", "VersionTLS11", "VersionTLS12": options.minVersion = "VersionTLS12"
     case "": options.cipherSuites = ""
-    // This includes versions that are newer than this program.
+    // This includes TLS versions that are newer than this binary.
     default: (options.minVersion, options.cipherSuites) = ("VersionTLS13", "")
     }
     return options

@@ -1,10 +1,10 @@
 package import KubernetesAPI
 
-/// The TLS security profile for all servers of an OpenShift cluster: `spec.tlsSecurityProfile` of
-/// `config.openshift.io/v1 APIServer cluster`.
+/// The cluster-wide TLS security profile of OpenShift: `spec.tlsSecurityProfile` of `config.openshift.io/v1 APIServer
+/// cluster`.
 ///
-/// It replaces the settings of the environment. `spec.tlsAdherence` limits the profile to some components, which always
-/// include MetalLB.
+/// It overrides the settings in the environment. `spec.tlsAdherence` limits the profile to certain components, which
+/// always include MetalLB.
 package enum TLSProfile {
   package static let resource = ResourceKind(
     group: "config.openshift.io", version: "v1", kind: "APIServer", plural: "apiservers",
@@ -34,7 +34,7 @@ package enum TLSProfile {
     return options
   }
 
-  // The profiles of OpenShift's API reference, without the suites that no server of ours has.
+  // The profiles from OpenShift's API reference, without the suites that none of our servers support.
   private static let tls13 = [
     "TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256",
   ]
@@ -56,9 +56,9 @@ package enum TLSProfile {
 /// The ConfigMap `metallb-tls-config`, from which the webhook server takes its TLS settings when it starts. It exists
 /// even when it is empty, as upstream's webhook server does not start without it.
 package enum TLSSettings {
-  /// It belongs to the installation, not to a MetalLB object.
+  /// Renders the ConfigMap, which belongs to the installation rather than to a MetalLB resource.
   ///
-  /// - Parameter owner: the operator's Deployment.
+  /// - Parameter owner: The operator's Deployment.
   package static func configMap(
     _ options: OperatorEnvironment.TLSOptions, namespace: String, owner: OwnerReference? = nil
   ) throws -> RenderedObject {

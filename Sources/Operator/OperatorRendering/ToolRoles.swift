@@ -1,13 +1,13 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// Roles for users, without a binding: the rights for `metallb status`, `explain`, `peers` and `rebalance`. They are no part of
-/// the role `view`, because a BGPPeer may contain a password.
+/// Unbound roles for users, with the permissions that `metallb status`, `explain`, `peers` and `rebalance` need. They
+/// are not aggregated into the `view` role, because a BGPPeer can contain a password.
 extension Roles {
   func toolRoles() throws -> [RenderedObject] {
     let view: [PolicyRule] = [
       .allow(Verbs.read, "events", "namespaces", "nodes", "pods", "services"),
-      // The configuration of the legacy era, and the ARP settings of kube-proxy.
+      // The legacy configuration, and the ARP settings of kube-proxy.
       .allow(Verbs.read, "configmaps", named: ["config", "kube-proxy"]),
       .allow(Verbs.read, "daemonsets", "deployments", group: "apps"),
       .allow(Verbs.read, "endpointslices", group: "discovery.k8s.io"),
@@ -17,14 +17,14 @@ extension Roles {
         "configurationstates", "ipaddresspools", "l2advertisements", "metallbs",
         "servicebgpstatuses", "servicel2statuses", group: metalLBGroup),
       .allow(Verbs.read, "bgpsessionstates", group: "frrk8s.metallb.io"),
-      // To check the servers for admission and conversion of these objects.
+      // Needed to check the admission and conversion webhooks for these objects.
       .allow(
         Verbs.read, "validatingwebhookconfigurations", group: "admissionregistration.k8s.io"),
       .allow(
         ["get"], "customresourcedefinitions", group: "apiextensions.k8s.io",
         named: WebhookServerNames.controller.convertedDefinitions),
     ]
-    // Questions to speakers are annotations of these objects.
+    // Queries to speakers are sent as annotations on these objects.
     let probe = [PolicyRule.allow(["get", "patch"], "configurationstates", group: metalLBGroup)]
     // Annotations on these objects ask their owners to give up addresses.
     let rebalance = [PolicyRule.allow(["patch"], "servicel2statuses", group: metalLBGroup)]

@@ -1,8 +1,8 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// The objects by which API servers find a webhook server: its Service, the Secret with its certificates, its
-/// registration. The conversions are in the CRDs.
+/// The objects through which the API server reaches a webhook server: its Service, its certificate Secret, and its
+/// webhook configuration. Conversion webhooks are configured in the CRDs.
 enum WebhookRegistrations {
   static let configurationResource = ResourceKind(
     group: "admissionregistration.k8s.io", version: "v1", kind: "ValidatingWebhookConfiguration",
@@ -15,7 +15,7 @@ enum WebhookRegistrations {
       (.controller, WebhookServerDeployment.labels),
     ].flatMap { names, pods in
       [
-        // It is empty: the server fills it in, and applying the manifest again removes nothing.
+        // The Secret is empty. The server populates it, and reapplying the manifest does not remove that data.
         try RenderedObject(
           Secret(metadata: ObjectMeta(name: names.secret, namespace: namespace))),
         try RenderedObject(service(names, pods: pods, namespace)),
@@ -36,7 +36,7 @@ enum WebhookRegistrations {
       metadata: ObjectMeta(name: names.service, namespace: namespace), spec: spec)
   }
 
-  /// The server adds its authority (`caBundle`).
+  /// Returns the webhook configuration. The server injects its CA certificate as `caBundle`.
   private static func configuration(
     _ names: WebhookServerNames, _ namespace: String
   ) -> RenderedObject {

@@ -2,8 +2,8 @@ import KubernetesAPI
 import MetalLBAPI
 
 extension Roles {
-  /// The rights of a webhook server: to write its certificates into a Secret, and its authority into registrations and
-  /// CRDs.
+  /// Returns the roles that let each webhook server write its certificates to a Secret and inject its CA certificate
+  /// into webhook configurations and CRDs.
   func webhookRoles() throws -> [RenderedObject] {
     let account = AccountName.webhookServer
     return try [
@@ -16,7 +16,7 @@ extension Roles {
           names.service, accounts: [account],
           [
             .allow(["get", "list", "update", "watch"], "secrets", named: [names.secret]),
-            // A deleted Secret is created again. The right to create cannot be limited to a name.
+            // A deleted Secret is recreated. The create verb cannot be restricted to a name.
             .allow(["create"], "secrets"),
           ])
     }
@@ -32,7 +32,7 @@ extension Roles {
             ["list"], "addresspools", "bfdprofiles", "bgpadvertisements", "bgppeers",
             "communities", "ipaddresspools", "l2advertisements", "metallbs", group: metalLBGroup),
           .allow(["list"], "configmaps"),
-          // If the MetalLB object names no backend, that of the running speakers counts.
+          // If the MetalLB resource does not specify a backend, that of the running speakers is used.
           .allow(["get"], "daemonsets", group: "apps", named: [ComponentName.speaker]),
         ])
   }

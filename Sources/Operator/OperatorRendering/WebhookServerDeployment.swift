@@ -1,10 +1,11 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// The Deployment `metallb-operator-webhook-server`: the controller, for its webhooks alone. It runs before and without
-/// a MetalLB object, so that even the first pools and peers are checked.
+/// The Deployment `metallb-operator-webhook-server`, which runs the controller binary only to serve webhooks. It does
+/// not depend on a MetalLB resource, so even the first pools and peers are validated.
 enum WebhookServerDeployment {
-  /// Labels and selector: those of upstream, whose Deployment with this name is taken over. They never change.
+  /// The labels and selector. They match those of upstream's Deployment with this name, which is taken over, and must
+  /// never change.
   static let labels = ["app": "metallb", "component": "webhook-server"]
 
   static func render(_ installation: Installation) -> Deployment {
@@ -16,7 +17,7 @@ enum WebhookServerDeployment {
   }
 
   private static func container(_ installation: Installation) -> Container {
-    // It never uses a different image of the controller, as upstream's needs other rights and flags.
+    // Ignore any override of the controller image, because upstream's image needs different permissions and flags.
     var container = Container(name: "webhook-server", image: installation.image.description)
     container.command = ["/controller"]
     container.args =
@@ -37,13 +38,14 @@ enum WebhookServerDeployment {
       .init(path: "/healthz", port: 17472), .liveness, initialDelay: 10, period: 10)
     container.readinessProbe = .http(
       .init(path: "/readyz", port: 17472), .readiness, initialDelay: 1, period: 2)
-    // API servers refuse changes when it does not answer in time.
+    // The API server rejects changes if the webhook does not respond in time.
     container.resources = ["requests": ["cpu": "50m", "memory": "20Mi"]]
     container.securityContext = .restricted()
     return container
   }
 
-  /// The TLS settings of this platform, from the operator. Optional, so that the server does not wait for the operator.
+  /// The platform's TLS settings, which the operator provides. They are optional, so that the server does not wait for
+  /// the operator.
   private static let tlsVariables = [
     "TLS_CIPHER_SUITES", "TLS_CURVE_PREFERENCES", "TLS_MIN_VERSION",
   ].map { name in

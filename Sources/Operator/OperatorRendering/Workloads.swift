@@ -1,15 +1,15 @@
 package import KubernetesAPI
 
-/// The objects that the operator applies for a MetalLB object.
+/// The objects that the operator applies for a MetalLB resource.
 ///
-/// A pure function from the MetalLB object, the operator's environment and the facts about the cluster to typed
-/// objects, rendered as JSON in the order in which they are to be applied: first security constraints and network
-/// policies, then mounted objects, then the workloads, and last monitors and the webhook, which would block changes
-/// before its server runs. The MetalLB object owns all objects in the namespace; an object of the installation owns the
-/// cluster-scoped ones. All have the inventory label.
+/// Rendering is a pure function of the MetalLB resource, the operator's environment and the cluster's properties. The
+/// objects are returned as JSON in the order in which they must be applied: security constraints and network policies,
+/// then mounted objects, then workloads, and finally monitors and the webhook, which would block changes until its
+/// server is running. The MetalLB resource owns all namespaced objects, and an object of the installation owns the
+/// cluster-scoped objects. All of them have the inventory label.
 ///
-/// Not included: roles and service accounts, which are a part of the installation; the Secret of the gossip, which the
-/// controller creates; and the ConfigMap `config`, which depends on pools and has its own renderer.
+/// The following are not included: roles and service accounts, which are part of the installation; the gossip Secret,
+/// which the controller creates; and the ConfigMap `config`, which depends on pools and has its own renderer.
 package enum Workloads {
   package static func render(_ input: RenderingInput) throws -> [RenderedObject] {
     var objects: [RenderedObject] = []

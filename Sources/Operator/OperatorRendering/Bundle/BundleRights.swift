@@ -1,7 +1,7 @@
 import KubernetesAPI
 
-/// The roles of an installation in the form of a ClusterServiceVersion: rules by service account, for the cluster and
-/// for the operator's namespace.
+/// The RBAC rules of an installation in the form that a ClusterServiceVersion needs: grouped by service account, and
+/// split into cluster-wide and namespaced rules.
 struct BundleRights {
   /// Rules of the whole cluster, by account.
   private(set) var cluster: [(account: String, rules: [JSONValue])] = []

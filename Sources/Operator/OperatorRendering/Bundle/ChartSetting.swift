@@ -1,15 +1,15 @@
 import KubernetesAPI
 
-/// A value of the Helm chart that upstream's chart does not have. `values.yaml`, `values.schema.json` and the chart's
-/// README are written from these.
+/// A value of this Helm chart that upstream's chart does not have. `values.yaml`, `values.schema.json` and the chart's
+/// README are generated from these settings.
 struct ChartSetting {
   var name: String
   var description: String
   /// The default. Nil for a group of values.
   var standard: JSONValue?
-  /// What a value may be, in the words of JSON Schema.
+  /// The JSON Schema that the value must satisfy.
   var schema: JSONValue = [:]
-  /// Whether templates cannot do without it.
+  /// Whether the templates require the value.
   var isRequired = false
   var members: [ChartSetting] = []
 

@@ -16,7 +16,7 @@ struct ClusterServiceVersion {
       "kind": "ClusterServiceVersion",
       "metadata": [
         "name": .string(Self.name),
-        // The lifecycle manager replaces it.
+        // Operator Lifecycle Manager (OLM) replaces this value.
         "namespace": "placeholder",
         "labels": .strings(architectures),
         "annotations": .strings(try annotations()),

@@ -3,7 +3,7 @@ import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
 
-/// What people read of the chart: `values.yaml` and `README.md`.
+/// The chart's documentation: `values.yaml` and `README.md`.
 extension HelmChart {
   static func values(settings: [ChartSetting]) -> String {
     let groups = settings.map { $0.lines().joined(separator: "\n") }
@@ -61,7 +61,7 @@ extension HelmChart {
     let definition = CustomResourceDefinitions.yaml.first { $0.plural == MetalLB.resource.plural }
     let versions = try JSONValue(yaml: definition?.text ?? "")[path: ["spec", "versions"]]
     let schema = versions?[0]?[path: ["schema", "openAPIV3Schema"]] ?? [:]
-    // The members of these fields are those of Kubernetes' own types.
+    // Skip the members of these fields, which are standard Kubernetes types.
     let fields = SchemaField.all(in: "spec", ofSchema: schema).filter {
       !$0.path.contains(/(affinity|resources|Tolerations\[0\])\./)
     }
@@ -91,7 +91,7 @@ extension HelmChart {
     }
   }
 
-  /// One row for each reason, in which whole groups of values stand for theirs.
+  /// Returns one table row per reason. Large groups of values are summarized instead of listed individually.
   private static func ignored(of values: [DocumentedValue]) -> [String] {
     var paths: [String: Set<String>] = [:]
     for value in values {

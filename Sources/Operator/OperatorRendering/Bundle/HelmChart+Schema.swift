@@ -3,12 +3,13 @@ import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
 
-/// `values.schema.json`. By it Helm refuses a misspelt value, or one of a wrong type, before it installs anything.
+/// Generates `values.schema.json`, which lets Helm reject misspelled or wrongly typed values before it installs
+/// anything.
 ///
-/// The schema of the MetalLB object is the one of its CRD. Values of upstream's chart that become fields of that object
-/// refer to it.
+/// The schema of the MetalLB resource comes from its CRD. Upstream chart values that map to fields of that resource
+/// refer to this schema.
 extension HelmChart {
-  /// A text. Numbers without a fraction are taken as well: `--set image.tag=7` gives one.
+  /// A string. Integers are also accepted, because `--set image.tag=7` produces one.
   static let text: JSONValue = ["type": ["string", "integer", "null"]]
   static let flag: JSONValue = ["type": ["boolean", "null"]]
   private static let texts: JSONValue = [
@@ -30,7 +31,7 @@ extension HelmChart {
     schema = closed(schema, isOpen: false)
     for setting in settings {
       var own = setting.completeSchema
-      // Upstream's chart has such a group, too.
+      // Merge in the members of the upstream chart's group with the same name.
       for (name, member) in schema[path: ["properties", setting.name, "properties"]]?.objectValue
         ?? [:]
       where own[path: ["properties", name]] == nil {
@@ -48,7 +49,7 @@ extension HelmChart {
     return sorted(schema)
   }
 
-  /// The form of a value of upstream's chart that has an effect.
+  /// Returns the schema of a supported upstream chart value.
   private static func form(of path: String, in object: JSONValue) -> JSONValue {
     if let field = fields[path] { return form(ofField: field, in: object) }
     if let variable = variables[path] {
@@ -67,18 +68,18 @@ extension HelmChart {
   }
 
   private static func form(ofField path: String, in object: JSONValue) -> JSONValue {
-    // Upstream's chart takes a list with commas for it.
+    // Upstream's chart accepts a comma-separated list here.
     if path.hasSuffix("alwaysBlock") { return texts }
     let place = path.split(separator: ".").flatMap { ["properties", String($0)] }
     guard let pattern = object[path: place + ["pattern"]]?.stringValue else {
       return ["$ref": .string("#/properties/spec/\(place.joined(separator: "/"))")]
     }
-    // In upstream's chart an empty text is none.
+    // In upstream's chart, an empty string means unset.
     return ["type": ["string", "null"], "pattern": .string("^$|\(pattern)")]
   }
 
-  /// Makes objects of all groups, in which only known names may be. The values of a subchart stay open: upstream's chart
-  /// hands them to it, and here they have no effect.
+  /// Turns every group into an object that allows only known keys. The subchart's values stay open, because upstream's
+  /// chart passes them through and they have no effect here.
   private static func closed(_ schema: JSONValue, isOpen: Bool) -> JSONValue {
     guard let members = schema["properties"]?.objectValue, schema["type"] == nil else {
       return schema
@@ -100,7 +101,7 @@ extension HelmChart {
     return orNull(strict(versions?[0]?[path: path] ?? [:]))
   }
 
-  /// A schema of a CRD in the words of JSON Schema. Kubernetes drops unknown fields without a word; here they are faults.
+  /// Converts a CRD schema to JSON Schema. Kubernetes silently prunes unknown fields, but this schema rejects them.
   private static func strict(_ schema: JSONValue) -> JSONValue {
     var result: JSONValue = [:]
     for key in ["description", "enum", "maximum", "minimum", "pattern", "required", "type"] {
@@ -121,7 +122,7 @@ extension HelmChart {
     return result
   }
 
-  /// A field that is null counts as absent, for Helm as for Kubernetes.
+  /// Allows null, which both Helm and Kubernetes treat as absent.
   private static func orNull(_ schema: JSONValue) -> JSONValue {
     var result = schema
     if let type = schema["type"] { result["type"] = .array((type.arrayValue ?? [type]) + ["null"]) }

@@ -1,10 +1,10 @@
 import KubernetesAPI
 
-/// The templates of the chart that are written by hand, in Helm's language.
+/// The chart's handwritten Helm templates.
 extension HelmChart {
   /// - Parameters:
-  ///   - variables: a template's `dict` of values that become variables of the operator.
-  ///   - fields: a template's `dict` of values that become fields of the MetalLB object.
+  ///   - variables: A template `dict` of the values that become environment variables of the operator.
+  ///   - fields: A template `dict` of the values that become fields of the MetalLB resource.
   static func helpers(variables: String, fields: String) -> String {
     #"""
     {{/* Returns the value at a path such as "speaker.frr.enabled" as JSON, or "null" if it is not set. */}}
@@ -130,7 +130,7 @@ extension HelmChart {
 
     """#
 
-  /// - Parameter names: of the CRDs, as a list.
+  /// - Parameter names: The names of the CRDs, as a list.
   static func definitionsJob(names: String) -> String {
     #"""
     {{/* Helm never upgrades CRDs, so this hook Job applies them after an installation and before each upgrade or rollback. */}}

@@ -3,12 +3,12 @@ import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
 
-/// The Helm chart: the same installation, with a `MetalLB` object from values. It supports the values of upstream's
-/// chart that have a counterpart here.
+/// The Helm chart, which contains the same installation plus a `MetalLB` resource built from values. It supports the
+/// upstream chart values that have an equivalent here.
 ///
-/// Helm installs the files in `crds/` once, and neither changes nor deletes them. So a Job applies the CRDs of each
-/// version (`metallb install-crds`), with the annotation that keeps Helm from deleting those that belong to a release
-/// of upstream's chart.
+/// Helm installs the files in `crds/` once and never updates or deletes them. A Job therefore applies the CRDs of each
+/// version (`metallb install-crds`). It adds the annotation that prevents Helm from deleting CRDs that belong to a
+/// release of upstream's chart.
 package enum HelmChart {
   /// All files, by path.
   package static func files() throws -> [OperatorBundle.File] {
@@ -52,7 +52,7 @@ package enum HelmChart {
 
   // MARK: Values
 
-  /// Values of upstream's chart that are variables of the operator.
+  /// The upstream chart values that map to environment variables of the operator.
   static let variables = [
     "tls.cipherSuites": "TLS_CIPHER_SUITES", "tls.curvePreferences": "TLS_CURVE_PREFERENCES",
     "tls.minVersion": "TLS_MIN_VERSION", "prometheus.metricsPort": "METRICS_PORT",
@@ -68,7 +68,7 @@ package enum HelmChart {
     "speaker.frr.metricsPort": "FRR_METRICS_PORT", "speaker.ignoreExcludeLB": "IGNORE_EXCLUDE_LB",
   ]
 
-  /// Values of upstream's chart that are fields of the MetalLB object.
+  /// The upstream chart values that map to fields of the MetalLB resource.
   static let fields: [String: String] = {
     var fields = [
       "loadBalancerClass": "loadBalancerClass", "controller.nodeSelector": "controllerNodeSelector",
@@ -132,7 +132,7 @@ package enum HelmChart {
     if object.resource == Deployment.resource, object.name.name == OperatorDeployment.name {
       let path = ["spec", "template", "spec", "containers"]
       var container = value[path: path]?[0] ?? [:]
-      // Variables from fields of the Pod stay; values set the others.
+      // Keep the variables that come from Pod fields. The others are set from values.
       let own = container["env"]?.arrayValue?.filter { $0["valueFrom"] != nil } ?? []
       container["env"] = .array(own + [["name": "chart-variables"]])
       value[path: path] = .array([container])

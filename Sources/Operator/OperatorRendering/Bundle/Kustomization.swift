@@ -1,11 +1,11 @@
 import KubernetesAPI
 import KubernetesYAML
 
-/// The files that make the folder of the manifest a base for kustomize.
+/// The files that make the manifest directory a kustomize base.
 ///
-/// kustomize changes names, namespaces and images, and those references to them that it knows. These files list the others:
-/// the rights to single webhook registrations and roles, the Service that converts objects, and the images in the operator's
-/// environment.
+/// kustomize rewrites names, namespaces and images, along with the references to them that it recognizes. These files
+/// declare the remaining references: RBAC rules that name specific webhook configurations and roles, the conversion
+/// webhook's Service, and the images in the operator's environment.
 package enum Kustomization {
   private static let references = "kustomize-references.yaml"
 

@@ -2,16 +2,15 @@ import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
 
-/// The bundle for the Operator Lifecycle Manager (format `registry+v1`): the same installation in the lifecycle
-/// manager's format. Its images are those of the installation.
+/// The installation, packaged as a `registry+v1` bundle for Operator Lifecycle Manager (OLM), with the same images.
 ///
-/// There is one bundle for each of the two catalogs. On OpenShift, the cluster chooses the user of a Pod. Elsewhere the
-/// bundle has to name it, because the image runs as root (speakers need that for NET_RAW). Nodes of OpenShift also have
-/// other free ports.
+/// There is one bundle for each of the two catalogs. On OpenShift, the cluster chooses the user that a Pod runs as.
+/// Elsewhere the bundle must specify the user, because the image runs as root, which speakers need for NET_RAW.
+/// OpenShift nodes also have different ports available.
 package enum OperatorBundle {
   /// One file of the bundle.
   package struct File: Sendable, Hashable {
-    /// Relative to the bundle's folder.
+    /// The path, relative to the bundle's directory.
     package var path: String
     package var text: String
   }
@@ -41,7 +40,7 @@ package enum OperatorBundle {
       isShippedAlone($0, among: objects, namespace: namespace)
     }.map { object in
       var value = object.value
-      // The lifecycle manager chooses the operator's namespace.
+      // OLM chooses the operator's namespace.
       value[path: ["metadata", "namespace"]] = nil
       return File(
         path: "manifests/\(object.name.name)_\(object.resource.kind.lowercased()).yaml",
@@ -50,9 +49,8 @@ package enum OperatorBundle {
     return files.sorted { $0.path < $1.path }
   }
 
-  /// Whether an object has a file of its own. The others are in the ClusterServiceVersion, or the lifecycle manager
-  /// creates them: Services and certificates of webhooks and their registrations, service accounts that have rights,
-  /// the namespace.
+  /// Returns whether an object gets its own file. Other objects are part of the ClusterServiceVersion or are created by
+  /// OLM: webhook Services, certificates and configurations, service accounts that have permissions, and the namespace.
   private static func isShippedAlone(
     _ object: RenderedObject, among objects: [RenderedObject], namespace: String
   ) -> Bool {
@@ -75,7 +73,8 @@ package enum OperatorBundle {
       && object.name.namespace == role.name.namespace
   }
 
-  /// Whether it binds accounts outside of the bundle, which a ClusterServiceVersion cannot give rights.
+  /// Returns whether the object binds service accounts outside the bundle, to which a ClusterServiceVersion cannot
+  /// grant permissions.
   private static func isForOthers(_ object: RenderedObject, namespace: String) -> Bool {
     guard object.resource == RoleBinding.resource else { return false }
     let subjects = object.value["subjects"]?.arrayValue ?? []
@@ -96,7 +95,7 @@ package enum OperatorBundle {
     ("operators.operatorframework.io.bundle.manifests.v1", "manifests/"),
     ("operators.operatorframework.io.bundle.metadata.v1", "metadata/"),
     ("operators.operatorframework.io.bundle.package.v1", ClusterServiceVersion.package),
-    // The first one is upstream's, so that its subscriptions still work.
+    // The first channel is upstream's, so that existing subscriptions keep working.
     ("operators.operatorframework.io.bundle.channels.v1", channels.joined(separator: ",")),
     ("operators.operatorframework.io.bundle.channel.default.v1", "stable"),
     ("operators.operatorframework.io.test.mediatype.v1", "scorecard+v1"),
@@ -117,7 +116,7 @@ package enum OperatorBundle {
     return lines.map { "\($0)\n" }.joined()
   }
 
-  /// The tests that the lifecycle manager's tool runs against a bundle.
+  /// The Operator SDK scorecard tests to run against the bundle.
   private static var scorecard: JSONValue {
     let image = "quay.io/operator-framework/scorecard-test:v1.41.0"
     let tests = [

@@ -41,7 +41,7 @@ struct OwnedDefinition {
     }
   }
 
-  /// Whether users write objects of it: kinds that only report have no spec.
+  /// Whether users create objects of this kind. Status-only kinds have no spec.
   var isWrittenByPeople: Bool {
     let versions = definition[path: ["spec", "versions"]]?.arrayValue ?? []
     return versions.contains { version in

@@ -2,7 +2,7 @@ import KubernetesAPI
 
 /// One field of a custom resource as its schema describes it.
 struct SchemaField: Sendable, Hashable {
-  /// Below `spec` or `status`; an item of a list is written `peers[0]`.
+  /// The path relative to `spec` or `status`. A list item is written as `peers[0]`.
   var path: String
   var description: String?
   /// `string`, `object` …; `nil` if the schema allows several.
@@ -10,7 +10,7 @@ struct SchemaField: Sendable, Hashable {
   /// Values of an enumeration.
   var values: [String]
 
-  /// All fields of one part, `spec` or `status`, of a version's schema, each before those inside it.
+  /// Returns all fields under `spec` or `status` in a version's schema. Each field comes before its nested fields.
   static func all(in part: String, ofSchema schema: JSONValue) -> [SchemaField] {
     guard let properties = schema[path: ["properties", part, "properties"]] else { return [] }
     return fields(properties, prefix: "")
@@ -32,7 +32,7 @@ struct SchemaField: Sendable, Hashable {
     }
   }
 
-  /// `bgpBackend` in words: `BGP Backend`.
+  /// The field's name as words. For example, `bgpBackend` becomes `BGP Backend`.
   var displayName: String {
     let name = path.split(separator: ".").last.map(String.init) ?? path
     return Self.words(name).map { word in
@@ -54,7 +54,8 @@ struct SchemaField: Sendable, Hashable {
     }
   }
 
-  /// Splits before a capital letter after a small one or a digit, and before the last of several capitals.
+  /// Splits a name before each uppercase letter that follows a lowercase letter or digit, and before the last of
+  /// several uppercase letters if it starts a new word.
   static func words(_ name: String) -> [String] {
     var words: [String] = []
     let letters = Array(name)
