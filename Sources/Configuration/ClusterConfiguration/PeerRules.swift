@@ -9,8 +9,9 @@ import NetworkAddresses
 /// | one router ID for each | session | node |
 /// | one local AS number for each | session | VRF of a node |
 ///
-/// A router has one session with an address of a node: each new connection ends the previous one, so two peers would end each
-/// other's sessions forever. A peer without a `sourceAddress` may use that of the other one.
+/// A router keeps one session per node address. Each new connection closes the previous one, so two such peers would
+/// keep resetting each other's sessions. A peer without a `sourceAddress` may end up using the same address as the
+/// other peer.
 struct PeerRules {
   enum Verdict {
     /// The peer has no node left, or the backend does not support it.

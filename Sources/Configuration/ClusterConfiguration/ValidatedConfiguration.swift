@@ -9,10 +9,10 @@ package import NetworkAddresses
 /// Namespaces, Secrets ─────────────┘  faults of one object   problems, warnings
 /// ```
 ///
-/// A `ConfigurationAssembler` turns ``ConfigurationSources`` into a ``ConfigurationAssessment``: this value, and the
-/// faults of all rejected objects. An invalid object never affects others. Controller, speakers, operator and webhooks use
-/// the same rules. Node selectors are kept as selectors, so that a new node does not change the configuration. Nodes are
-/// only used to find out whether two objects select the same one.
+/// A `ConfigurationAssembler` turns ``ConfigurationSources`` into a ``ConfigurationAssessment``, which contains this
+/// value and the errors of all rejected objects. An invalid object never affects other objects. The controller, the
+/// speakers, the operator and the webhooks all use the same rules. Node selectors are kept unresolved, so that a new
+/// node does not change the configuration. Nodes are used only to check whether two objects select the same node.
 ///
 /// Pools do not overlap, names are unique, and every selector, address and interface list is well formed.
 package struct ValidatedConfiguration: Sendable, Hashable {

@@ -18,13 +18,13 @@ package import Timekeeping
 /// its objects ───────┘   (one worker)                     └─▶ ConfigMap `config`
 /// ```
 ///
-/// Reconciliation is level-based: an event only triggers a reconcile, which reads the current state from the informers, renders the desired objects
-/// (`OperatorRendering`), and writes the differences. No object has a finalizer: without a MetalLB object, everything is
-/// removed, also at the start. Only the operator that holds the Lease writes; the others just watch. One that loses the Lease
-/// discards its state and becomes a candidate again.
+/// Reconciliation is level-based: an event only triggers a reconcile, which reads the current state from the informers,
+/// renders the desired objects (`OperatorRendering`), and writes the differences. There are no finalizers. Whenever no
+/// MetalLB resource exists, including at startup, everything is removed. Only the operator that holds the Lease writes,
+/// and the others just watch. An operator that loses the Lease discards its state and rejoins the election.
 ///
-/// Not included: health and metrics endpoints, which the process adds, and webhooks. They get their TLS settings from
-/// ``tls``.
+/// The health and metrics endpoints and the webhooks are not part of this type. The process adds them, and they get
+/// their TLS settings from ``tls``.
 package final class Operator: ServiceLifecycle.Service {
   private let client: APIClient
   private let options: OperatorOptions

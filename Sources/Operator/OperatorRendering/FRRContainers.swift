@@ -1,7 +1,7 @@
 import KubernetesAPI
 
-/// FRR and its sidecars, which run in the speaker's Pod with the backend `frr`, and in the Pod of frr-k8s with `frr-k8s`. They
-/// share the Pod's processes and a handful of directories:
+/// FRR and its sidecars. They run in the speaker's Pod with the `frr` backend, and in the frr-k8s Pod with the
+/// `frr-k8s` backend. They share the Pod's process namespace and several directories:
 ///
 /// ```
 /// speaker, frr-k8s ──frr.conf──▶ reloader ──vtysh──▶ frr ──vtysh──▶ frr-metrics
