@@ -4,7 +4,7 @@ import KubernetesYAML
 import MetalLBAPI
 import Testing
 
-/// What `helm get values --all` prints for somebody who has changed nothing (spec/operator 9).
+/// The output of `helm get values --all` for a release that overrides no values.
 @Suite struct ChartDefaultsTests {
   private static let probe = """
     {enabled: true, failureThreshold: 3, initialDelaySeconds: 10, periodSeconds: 10, successThreshold: 1, timeoutSeconds: 1, port: 17472}
@@ -122,12 +122,12 @@ import Testing
     """
 
   @Test(arguments: [dump, "metallb:\n" + dump.split(separator: "\n").map { "  \($0)\n" }.joined()])
-  func `The chart's own values are taken without a word`(text: String) throws {
+  func `The chart's default values produce no problems`(text: String) throws {
     let values = try ChartValues(yaml: text, namespace: "metallb-system")
     #expect(values.problems.map(\.description) == [])
     #expect(values.isUsable)
     #expect(values.objects == [])
-    // What the chart does by default: frr-k8s speaks BGP, and there are no network policies.
+    // By default, the chart uses frr-k8s for BGP and has no network policies.
     var spec = MetalLB.Spec()
     spec.bgpBackend = "frr-k8s"
     #expect(values.metalLB.spec == spec)
@@ -137,7 +137,7 @@ import Testing
     #expect(values.options == options)
   }
 
-  @Test func `The same with one value changed is about that value alone`() throws {
+  @Test func `Changing one default reports only that value`() throws {
     let text = Self.dump.replacing("tolerateMaster: true", with: "tolerateMaster: false")
     let values = try ChartValues(yaml: text, namespace: "metallb-system")
     #expect(values.problems.map(\.path) == ["speaker.tolerateMaster"])

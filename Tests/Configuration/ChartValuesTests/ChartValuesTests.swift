@@ -9,10 +9,10 @@ import Testing
     try ChartValues(yaml: text, namespace: "metallb-system")
   }
 
-  /// One documented value, and what it becomes.
+  /// A documented value and its expected translation.
   struct Row: CustomTestStringConvertible {
     var values: String
-    /// Of the MetalLB object's spec, as YAML.
+    /// The expected spec of the MetalLB resource, as YAML.
     var spec = "{}"
     var environment: [String: String] = [:]
     /// The paths of the values that have no effect.
@@ -84,7 +84,7 @@ import Testing
       values: "speaker: {gratuitousARPInterval: 60s}", spec: "speakerGratuitousARPInterval: 60s"),
     Row(values: "speaker: {frr: {enabled: true}}", spec: "bgpBackend: frr"),
     Row(values: "speaker: {frr: {metricsPort: 7473}}", environment: ["FRR_METRICS_PORT": "7473"]),
-    // Off by default: it says nothing.
+    // FRR is disabled by default, so this has no effect.
     Row(values: "speaker: {frr: {enabled: false}}"),
     Row(
       values: "frrk8s: {enabled: false}\nspeaker: {frr: {enabled: false}}",
@@ -118,7 +118,7 @@ import Testing
     Row(
       values: "controller: {livenessProbe: {port: 7472}, readinessProbe: {port: 7472}}",
       environment: ["OPERAND_LIVENESS_PORT": "7472"]),
-    // A chart around this one.
+    // Values nested under a parent chart.
     Row(values: "metallb: {loadBalancerClass: a/b}", spec: "loadBalancerClass: a/b"),
     Row(values: "charts: {metallb: {loadBalancerClass: a/b}}", spec: "loadBalancerClass: a/b"),
   ]
@@ -134,7 +134,7 @@ import Testing
       values.metalLB.namespacedName == NamespacedName(namespace: "metallb-system", name: "metallb"))
   }
 
-  /// Values as they stand in the charts' own files: they ask for nothing.
+  /// The default values from the charts' own files, which change nothing.
   @Test(arguments: [
     "imagePullSecrets: []", "nameOverride: ''", "fullnameOverride: ''", "rbac: {create: true}",
     "tls: {controllerMetricsTLSSecret: '', speakerMetricsTLSSecret: ''}",
@@ -180,7 +180,7 @@ import Testing
     """,
     "crds: {enabled: true, validationFailurePolicy: Fail}",
   ])
-  func `Says nothing about defaults`(values: String) throws {
+  func `Does not report default values`(values: String) throws {
     let values = try Self.read(values)
     #expect(values.problems == [])
     #expect(values.metalLB.spec == MetalLB.Spec())
@@ -245,7 +245,7 @@ import Testing
     ("crds: {enabled: false}", "crds.enabled"),
     ("crds: {validationFailurePolicy: Ignore}", "crds.validationFailurePolicy"),
   ])
-  func `Names what has no effect`(values: String, path: String) throws {
+  func `Reports values that have no effect`(values: String, path: String) throws {
     let values = try Self.read(values)
     #expect(values.problems.map(\.path) == [path])
     #expect(values.problems.map(\.reason) == [.withoutEffect])
@@ -297,7 +297,7 @@ import Testing
     ("manifests: {metallb: {addresses: []}}", "manifests.metallb.addresses", .invalid),
     ("configInline: x", "configInline", .invalid),
   ])
-  func `Refuses what cannot be meant`(
+  func `Rejects invalid and contradictory values`(
     values: String, path: String, reason: ChartProblem.Reason
   ) throws {
     let values = try Self.read(values)
@@ -306,7 +306,7 @@ import Testing
     #expect(!values.isUsable)
   }
 
-  @Test func `What is off asks for nothing, but typos are found in it all the same`() throws {
+  @Test func `Values of disabled features are ignored, but typos are still reported`() throws {
     let off = try Self.read(
       """
       prometheus:
@@ -319,14 +319,14 @@ import Testing
     #expect(off.options == ChartValues.InstallOptions())
   }
 
-  @Test func `Network policies are off as a whole`() throws {
-    // Denying everything and allowing nothing would cut off the controller.
+  @Test func `Disabling network policies also disables the default-deny policy`() throws {
+    // A default-deny policy without any allow policy would isolate the controller.
     let values = try Self.read("networkpolicies: {enabled: false, defaultDeny: true}")
     #expect(values.options.hasDenyPolicy == false)
     #expect(values.options.environment == ["DISABLE_NETWORK_POLICIES": "true"])
   }
 
-  @Test func `A repository without a tag gets one that is known, and this is said`() throws {
+  @Test func `A repository without a tag gets a known tag, which is reported`() throws {
     let values = try Self.read(
       """
       controller: {image: {repository: registry.local/metallb/controller}}
@@ -346,7 +346,7 @@ import Testing
     #expect(values.isUsable)
   }
 
-  @Test func `Puts images together`() throws {
+  @Test func `Combines repository and tag into an image reference`() throws {
     let values = try Self.read(
       """
       controller: {image: {repository: registry.local:5000/metallb/controller, tag: v0.15.2}}
@@ -361,7 +361,7 @@ import Testing
     #expect(try Self.read("networkpolicies: {defaultDeny: true}").options.hasDenyPolicy == true)
   }
 
-  @Test func `A release of upstream's alone does not choose its image`() throws {
+  @Test func `An upstream tag without a repository does not select the upstream image`() throws {
     let values = try Self.read(
       """
       controller: {image: {tag: v0.15.3}}
@@ -370,7 +370,7 @@ import Testing
       """)
     #expect(values.options.controllerImage == nil)
     #expect(values.options.speakerImage == nil)
-    // There is no other FRR.
+    // This project has no FRR image of its own, so these tags apply.
     #expect(values.options.frrImage == "quay.io/frrouting/frr:10.4.1")
     #expect(values.options.frrK8sImage == "quay.io/metallb/frr-k8s:v0.0.20")
     #expect(values.problems.map(\.reason) == [.withoutEffect, .withoutEffect])
@@ -380,7 +380,7 @@ import Testing
     #expect(values.isUsable)
   }
 
-  @Test func `Keeps the configuration of the ConfigMap era`() throws {
+  @Test func `Keeps legacy inline configuration`() throws {
     let values = try Self.read(
       "configInline: {address-pools: [{name: a, protocol: layer2, addresses: [192.0.2.0/28]}]}")
     let configMap = try #require(values.objects.first)
@@ -392,7 +392,7 @@ import Testing
         == ["address-pools": [["name": "a", "protocol": "layer2", "addresses": ["192.0.2.0/28"]]]])
   }
 
-  @Test func `Is no list`() {
+  @Test func `Rejects a list and malformed YAML`() {
     #expect(throws: ChartProblem.self) { try Self.read("[1]") }
     #expect(throws: YAMLReadingError.self) { try Self.read("a: {") }
   }

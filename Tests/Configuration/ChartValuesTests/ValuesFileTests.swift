@@ -16,7 +16,7 @@ import Testing
     }
   }
 
-  /// All of them say the same.
+  /// These files all contain the same values.
   static let releases = [
     Row("values alone", "loadBalancerClass: a/b\nspeaker: {logLevel: debug}"),
     Row(
@@ -151,7 +151,7 @@ import Testing
     #expect(values.metalLB.metadata.namespace == row.namespace ?? "metallb-system")
   }
 
-  @Test func `Pools beside a release are taken along, and what else is there is named`() throws {
+  @Test func `Pools in a release's file are kept, and other objects are reported`() throws {
     let values = try ChartValues(
       yaml: """
         {apiVersion: v1, kind: Namespace, metadata: {name: lb}}
@@ -172,7 +172,7 @@ import Testing
     #expect(values.isUsable)
   }
 
-  /// None of them is taken for empty.
+  /// None of these files may be treated as empty.
   static let refused = [
     Row("another kind", "{apiVersion: v1, kind: Pod, metadata: {name: a}}"),
     Row(
@@ -210,7 +210,7 @@ import Testing
     Row("a list", "[a]"),
   ]
 
-  @Test(arguments: refused) func `Refuses what has no values`(row: Row) {
+  @Test(arguments: refused) func `Rejects files that contain no values`(row: Row) {
     let values = try? ChartValues(yaml: row.text, namespace: "metallb-system")
     #expect(values?.isUsable != true)
   }

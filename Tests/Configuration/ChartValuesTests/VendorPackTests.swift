@@ -4,7 +4,7 @@ import KubernetesYAML
 import MetalLBAPI
 import Testing
 
-/// The examples of the vendor's page, word for word.
+/// The examples from the vendor's documentation, verbatim.
 @Suite struct VendorPackTests {
   private static let manifests = """
     manifests:
@@ -79,8 +79,9 @@ import Testing
     return try #require(document["address-pools"])
   }
 
-  /// `kubectl describe cm config --namespace metallb-system` is how the page tells people to look at their addresses.
-  @Test func `The manifest flavour is a pool for layer 2 in ConfigMap config`() throws {
+  /// The vendor's documentation has users check their addresses with `kubectl describe cm config --namespace
+  /// metallb-system`.
+  @Test func `The manifest flavor becomes a layer 2 pool in the ConfigMap config`() throws {
     let values = try ChartValues(yaml: Self.manifests, namespace: "elsewhere")
     #expect(values.problems == [])
     #expect(values.options.namespace == "metallb-system")
@@ -95,7 +96,7 @@ import Testing
       ])
   }
 
-  @Test func `The manifest flavour takes several addresses and images`() throws {
+  @Test func `The manifest flavor accepts several addresses and images`() throws {
     let text = """
       manifests:
         metallb:
@@ -118,7 +119,7 @@ import Testing
     #expect(images.objects == [])
   }
 
-  @Test func `The chart flavour is objects by name`() throws {
+  @Test func `The chart flavor defines objects by name`() throws {
     let values = try ChartValues(yaml: Self.charts, namespace: "metallb-system")
     #expect(values.problems == [])
     #expect(values.objects.count == 2)
@@ -139,7 +140,7 @@ import Testing
     ("communities", "Community", "metallb.io/v1beta1"),
     ("bfdprofiles", "BFDProfile", "metallb.io/v1beta1"),
   ])
-  func `Every kind of the pack is known`(plural: String, kind: String, version: String) throws {
+  func `Every kind in the pack is supported`(plural: String, kind: String, version: String) throws {
     let text =
       "charts: {metallb-full: {configuration: {\(plural): {one: {spec: {a: 1}}, two: null}}}}"
     let values = try ChartValues(yaml: text, namespace: "n")
@@ -153,13 +154,13 @@ import Testing
       ])
   }
 
-  @Test func `The chart flavour chooses FRR mode`() throws {
+  @Test func `The chart flavor can select FRR mode`() throws {
     let values = try ChartValues(yaml: Self.frr, namespace: "metallb-system")
     #expect(values.problems == [])
     #expect(values.metalLB.spec?.bgpBackend == "frr")
   }
 
-  @Test func `The labels of an airgapped installation reach the namespace`() throws {
+  @Test func `The labels of an air-gapped installation are applied to the namespace`() throws {
     let values = try ChartValues(yaml: Self.airgap, namespace: "elsewhere")
     #expect(values.options.namespace == "metallb-system")
     #expect(
@@ -175,7 +176,7 @@ import Testing
     #expect(values.isUsable)
   }
 
-  @Test func `A broken object is named`() throws {
+  @Test func `An invalid object is reported by its path`() throws {
     let text = """
       charts: {metallb-full: {configuration: {ipaddresspools: {one: x, two: {status: {}}}, bgppeers: x}}}
       """

@@ -30,7 +30,7 @@ import Testing
     try pools.map { try LegacyPool($0) }
   }
 
-  /// `name: addresses in the ConfigMap` or `name: -`, and the reason for a fault.
+  /// Formats each verdict as `name: addresses in the ConfigMap` or `name: -`, followed by the reason of any error.
   private static func outcome(_ admission: AddressPoolAdmission) -> [String] {
     admission.verdicts.map { verdict in
       let entry = verdict.entry?.addresses.joined(separator: ",") ?? "-"
@@ -39,7 +39,7 @@ import Testing
     }
   }
 
-  @Test func `Takes pools that get along, sorted by name`() {
+  @Test func `Accepts compatible pools, sorted by name`() {
     let admission = AddressPoolAdmission(
       pools: [
         Self.pool("c", ["10.0.2.0/24"]), Self.pool("a", ["10.0.0.1-10.0.0.9", "2001:db8::/64"]),
@@ -52,7 +52,7 @@ import Testing
     #expect(admission.document.pools.map(\.name) == ["a", "b", "c"])
   }
 
-  @Test func `Of two new pools that overlap the older one is taken`() throws {
+  @Test func `The older of two new overlapping pools is accepted`() throws {
     let admission = AddressPoolAdmission(
       pools: [
         Self.pool("a", ["10.0.0.0/24"], created: 2),
@@ -67,14 +67,14 @@ import Testing
     }
   }
 
-  @Test func `A new pool yields to an IPAddressPool, also to a younger one`() {
+  @Test func `A new pool loses to an IPAddressPool, even a newer one`() {
     let admission = AddressPoolAdmission(
       pools: [Self.pool("a", ["10.0.0.0/24"], created: 1)],
       ipAddressPools: [Self.current("b", ["10.0.0.0/16"], created: 2)], rendered: [])
     #expect(Self.outcome(admission) == ["a: - OverlappingAddresses"])
   }
 
-  @Test func `A pool in the ConfigMap does not yield to an IPAddressPool`() throws {
+  @Test func `A pool that is already in the ConfigMap does not lose to an IPAddressPool`() throws {
     let pool = Self.pool("a", ["10.0.0.0/24"], created: 3)
     let admission = AddressPoolAdmission(
       pools: [pool], ipAddressPools: [Self.current("b", ["10.0.0.0/16"], created: 2)],
@@ -89,7 +89,7 @@ import Testing
     #expect(Self.outcome(admission) == ["a: - DuplicateName"])
   }
 
-  @Test func `A broken IPAddressPool stands in nobody's way`() {
+  @Test func `An invalid IPAddressPool does not block other pools`() {
     let admission = AddressPoolAdmission(
       pools: [Self.pool("a", ["10.0.0.0/24"])],
       ipAddressPools: [Self.current("b", ["10.0.0.0/24", "x"])], rendered: [])
@@ -109,14 +109,14 @@ import Testing
     #expect(Self.outcome(admission) == ["a: 10.0.0.0/28 \(reason)", "b: 10.0.1.0/24"])
   }
 
-  @Test func `A pool that never was valid is left out`() {
+  @Test func `A pool that was never valid is excluded`() {
     let admission = AddressPoolAdmission(
       pools: [Self.pool("a", ["x"]), Self.pool("b", ["10.0.1.0/24"])], ipAddressPools: [],
       rendered: [])
     #expect(Self.outcome(admission) == ["a: - InvalidAddress", "b: 10.0.1.0/24"])
   }
 
-  @Test func `An edit into the addresses of others keeps the last version of the edited pool`()
+  @Test func `An edit that overlaps other pools keeps the last version of the edited pool`()
     throws
   {
     let b = Self.pool("b", ["10.0.1.0/24"], created: 5)
@@ -143,7 +143,7 @@ import Testing
     #expect(Self.outcome(admission) == ["b: 10.0.0.0/24"])
   }
 
-  @Test func `What was rendered reads as unchanged`() throws {
+  @Test func `A rendered pool is recognized as unchanged`() throws {
     var advertisement = AddressPool.BGPAdvertisement()
     advertisement.aggregationLength = 32
     advertisement.aggregationLengthV6 = 128
@@ -186,7 +186,7 @@ import Testing
     Advertised(entries: [
       Advertised.entry(24, v6: 112, localPref: 100), Advertised.entry(32, communities: ["0:65535"]),
     ]),
-    // The length for a family without addresses says nothing.
+    // The length is ignored for a family in which the pool has no addresses.
     Advertised(addresses: ["10.0.0.0/24"], entries: [Advertised.entry(v6: 1)]),
     Advertised(
       entries: [Advertised.entry(23)], field: "spec.bgpAdvertisements[0].aggregationLength"),

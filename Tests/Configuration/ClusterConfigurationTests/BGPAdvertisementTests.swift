@@ -128,7 +128,7 @@ struct BGPAdvertisementTests {
     return extensions
   }
 
-  @Test func `What upstream does not have is read`() throws {
+  @Test func `Extension fields are parsed`() throws {
     let assessment = assess(
       ConfigurationSources(
         ipAddressPools: [pool("a", ["10.0.0.0/24"])],
@@ -167,7 +167,7 @@ struct BGPAdvertisementTests {
   }
 
   @Test(arguments: rows)
-  func `An advertisement that breaks a rule is refused with place and remedy`(row: Row) {
+  func `An invalid advertisement is rejected with the field and a fix`(row: Row) {
     let assessment = assess(
       ConfigurationSources(
         ipAddressPools: [pool("a", ["10.0.0.0/24"])],
@@ -185,7 +185,7 @@ struct BGPAdvertisementTests {
     ("10.0.0.0/28", Int32(26), false), ("10.0.0.0/28", 28, true), ("10.0.0.0/28", 32, true),
     ("10.0.0.0-10.0.1.8", 24, true), ("10.0.0.1-10.0.0.9", 24, false),
   ])
-  func `An aggregate is no larger than the largest block of every entry (A5)`(
+  func `An aggregate may not exceed the largest block of any entry`(
     addresses: String, length: Int32, isTaken: Bool
   ) throws {
     let assessment = assess(
@@ -202,7 +202,7 @@ struct BGPAdvertisementTests {
     #expect(problem.description.hasSuffix("pool \"a\")"))
   }
 
-  // MARK: What a route has once
+  // MARK: Single-valued route attributes
 
   struct Pair: Sendable, CustomTestStringConvertible {
     var testDescription: String
@@ -216,7 +216,7 @@ struct BGPAdvertisementTests {
   static let rack2 = [LabelSelector(matchLabels: ["rack": "2"])]
   static let racks = [["rack": "1"], ["rack": "2"]]
 
-  /// The other one is for peers `p` and nodes of rack 1.
+  /// Each case is compared with an advertisement for peer `p` and the nodes of rack 1.
   static let pairs: [Pair] = [
     Pair(testDescription: "the same value", conflicts: false) { $0.localPref = 100 },
     Pair(testDescription: "another value", nodes: racks, conflicts: true) { $0.localPref = 200 },
@@ -273,7 +273,7 @@ struct BGPAdvertisementTests {
   ]
 
   @Test(arguments: pairs)
-  func `Of two that differ in LOCAL_PREF alone the younger is left out (A7)`(pair: Pair) {
+  func `The newer of two advertisements that differ only in LOCAL_PREF is excluded`(pair: Pair) {
     let first = bgpAdvertisement("z", created: 1) {
       $0.localPref = 100
       $0.peers = ["p"]
@@ -295,7 +295,7 @@ struct BGPAdvertisementTests {
   }
 
   @Test(arguments: ["med", "asPathPrepend", "linkBandwidth"])
-  func `Two that differ in another attribute that a route has once conflict as well`(
+  func `Advertisements that differ in another single-valued attribute also conflict`(
     field: String
   ) throws {
     let extensions = Self.extensions {
@@ -324,9 +324,9 @@ struct BGPAdvertisementTests {
         && fault.message.contains("pool \"a\""))
   }
 
-  // MARK: Names of communities
+  // MARK: Community names
 
-  @Test func `Names come before literals, and communities are sorted`() {
+  @Test func `Names take precedence over literals, and communities are sorted`() {
     let assessment = assess(
       ConfigurationSources(
         ipAddressPools: [pool("a", ["10.0.0.0/24"])],
@@ -339,7 +339,7 @@ struct BGPAdvertisementTests {
         == [.standard(1, 1), .standard(1, 2), .standard(9, 9), .large(1, 2, 3)])
   }
 
-  @Test func `A name belongs to the object that ranks first`() {
+  @Test func `The highest-ranked object owns a community name`() {
     let assessment = assess(
       ConfigurationSources(
         ipAddressPools: [pool("a", ["10.0.0.0/24"])],
@@ -370,7 +370,7 @@ struct BGPAdvertisementTests {
       "duplicate definition of community \"a\""
     ),
   ])
-  func `A Community object with a fault is left out`(
+  func `An invalid Community is excluded`(
     aliases: Aliases, reason: ConfigurationFault.Reason, fragment: String
   ) {
     let assessment = assess(ConfigurationSources(communities: [community("c", aliases)]))
@@ -380,7 +380,7 @@ struct BGPAdvertisementTests {
 
   // MARK: Echo
 
-  @Test func `FRR does not combine BFD echo and IPv6 addresses`() {
+  @Test func `FRR does not support BFD echo with IPv6 addresses`() {
     var sources = ConfigurationSources(
       ipAddressPools: [pool("a", ["10.0.0.0/24"]), pool("b", ["fd00::/64"])],
       bgpAdvertisements: [bgpAdvertisement("x")],
@@ -399,7 +399,7 @@ struct BGPAdvertisementTests {
 
   // MARK: Likely mistakes
 
-  @Test func `Names that are nobody's are warnings`() {
+  @Test func `Unknown pool and peer names cause warnings`() {
     let assessment = assess(
       ConfigurationSources(
         ipAddressPools: [pool("a", ["10.0.0.0/24"])],
@@ -414,7 +414,7 @@ struct BGPAdvertisementTests {
     #expect(assessment.warnings.last?.message.contains("\"q\"") == true)
   }
 
-  @Test func `Announcing to nobody is a warning, unless peers are not known`() {
+  @Test func `An advertisement without peers causes a warning, unless the peers are unknown`() {
     var sources = ConfigurationSources(
       ipAddressPools: [pool("a", ["10.0.0.0/24"])], bgpAdvertisements: [bgpAdvertisement("x")],
       bgpPeers: [])
@@ -432,7 +432,7 @@ struct BGPAdvertisementTests {
     let warnings = assess(sources).warnings
     #expect(warnings.map(\.reason) == [.familyNotCarried])
     #expect(warnings.first?.message.contains("IPv6") == true)
-    // One that no advertisement names does not help, and one that carries both does.
+    // A dual-stack peer resolves the warning, but only if an advertisement selects it.
     sources.bgpPeers?.append(
       peer("q") {
         $0.peerAddress = "192.0.2.2"

@@ -20,7 +20,7 @@ struct ConfigurationAdmissionTests {
     return ConfigurationAdmission(before: sources, after: after, object: object, isNew: isNew)
   }
 
-  @Test func `A valid object is admitted, beside one that was at fault before`() {
+  @Test func `A valid object is admitted even if another object is already invalid`() {
     let admission = Self.review { sources in
       let new = pool("c", ["10.0.2.0/24"], created: 3)
       sources.put(new, in: \.ipAddressPools)
@@ -41,7 +41,7 @@ struct ConfigurationAdmissionTests {
     #expect(denial.contains("overlaps with already defined CIDR \"10.0.1.0/24\""))
   }
 
-  @Test func `An older object may not push a younger one out`() throws {
+  @Test func `An older object may not displace a newer one`() throws {
     let admission = Self.review { sources in
       let changed = pool("a", ["10.0.0.0/16"], created: 1)
       sources.put(changed, in: \.ipAddressPools)
@@ -51,7 +51,7 @@ struct ConfigurationAdmissionTests {
     #expect(denial.hasPrefix("IPAddressPool metallb-system/b: "))
   }
 
-  @Test func `What is not there yet is a warning`() {
+  @Test func `A missing reference is only a warning`() {
     let admission = Self.review { sources in
       let new = bgpAdvertisement("x") {
         $0.communities = ["later"]
@@ -65,8 +65,8 @@ struct ConfigurationAdmissionTests {
     #expect(admission.warnings.first?.contains("\"later\"") == true)
   }
 
-  /// The files that people publish hold a pool, and after it what announces it.
-  @Test func `What the next object of a file settles is not said of a new one`() {
+  /// Published manifests typically contain a pool followed by its advertisement.
+  @Test func `A new object gets no warning that the next object in the file would resolve`() {
     let objects = ConfigurationSources(
       ipAddressPools: [pool("a", ["192.0.2.0/28"])],
       l2Advertisements: [advertisement("all") { $0.ipAddressPools = ["a"] }])
@@ -87,7 +87,7 @@ struct ConfigurationAdmissionTests {
     }
   }
 
-  @Test func `What stays wrong is said of a new object`() {
+  @Test func `A new object gets warnings that other objects cannot resolve`() {
     let admission = Self.review(isNew: true) { sources in
       let new = pool("c", ["10.0.2.9/24"], created: 3)
       sources.put(new, in: \.ipAddressPools)

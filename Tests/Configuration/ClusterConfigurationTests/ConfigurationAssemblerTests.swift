@@ -10,7 +10,7 @@ import Testing
 struct ConfigurationAssemblerTests {
   // MARK: Ranking
 
-  @Test func `Of two pools that overlap the older one stays, the younger is left out whole`() throws
+  @Test func `When two pools overlap, the older is kept and the newer is excluded entirely`() throws
   {
     let assessment = assess(
       ConfigurationSources(ipAddressPools: [
@@ -24,7 +24,7 @@ struct ConfigurationAssemblerTests {
     #expect(assessment.mayMissAddresses)
   }
 
-  @Test func `Pools of one second are ranked by name`() {
+  @Test func `Pools created in the same second are ranked by name`() {
     let assessment = assess(
       ConfigurationSources(ipAddressPools: [
         pool("b", ["10.0.0.0/24"], created: 1), pool("a", ["10.0.0.0/25"], created: 1),
@@ -43,7 +43,7 @@ struct ConfigurationAssemblerTests {
     #expect(assessment.problems.first?.object.reference.kind == "IPAddressPool")
   }
 
-  @Test func `A name belongs to the source that ranks first`() {
+  @Test func `The highest-ranked source owns a pool name`() {
     let assessment = assess(
       ConfigurationSources(
         ipAddressPools: [pool("a", ["10.0.0.0/24"])],
@@ -79,9 +79,9 @@ struct ConfigurationAssemblerTests {
     #expect(assessment.problems.map(\.object.reference.name) == ["a", "c"])
   }
 
-  // MARK: One bad object
+  // MARK: Invalid objects
 
-  @Test func `One bad pool leaves the others alone`() {
+  @Test func `An invalid pool does not affect other pools`() {
     let assessment = assess(
       ConfigurationSources(ipAddressPools: [
         pool("a", ["10.0.0.0/24"]), pool("b", ["nonsense"]), pool("c", ["10.0.2.0/24"]),
@@ -91,7 +91,7 @@ struct ConfigurationAssemblerTests {
     #expect(assessment.problems.first?.consequence == .excluded)
   }
 
-  @Test func `A pool that turns bad stays as it was, until it is good again or gone`() {
+  @Test func `A pool that becomes invalid keeps its last version until it is fixed or deleted`() {
     var assembler = ConfigurationAssembler()
     let good = pool("a", ["10.0.0.0/24"])
     let bad = pool("a", ["10.0.0.0/24", "x"])
@@ -108,7 +108,7 @@ struct ConfigurationAssemblerTests {
     #expect(afterwards.problems.map(\.consequence) == [.excluded])
   }
 
-  @Test func `An edit into another pool's addresses is not taken`() {
+  @Test func `An edit that overlaps another pool is not applied`() {
     var assembler = ConfigurationAssembler()
     let other = pool("a", ["10.0.0.0/24"], created: 1)
     _ = assembler.assemble(
@@ -122,7 +122,7 @@ struct ConfigurationAssemblerTests {
     #expect(assessment.problems.map(\.consequence) == [.lastValidVersion])
   }
 
-  @Test func `A pool that is recreated does not inherit from its namesake`() {
+  @Test func `A recreated pool does not inherit the last valid version of its predecessor`() {
     var assembler = ConfigurationAssembler()
     _ = assembler.assemble(ConfigurationSources(ipAddressPools: [pool("a", ["10.0.0.0/24"])]))
     var bad = pool("a", ["x"])
@@ -131,7 +131,7 @@ struct ConfigurationAssemblerTests {
     #expect(assessment.poolNames == [])
   }
 
-  @Test func `A ConfigMap that turns unreadable keeps its pools`() {
+  @Test func `A ConfigMap that becomes unreadable keeps its pools`() {
     var assembler = ConfigurationAssembler()
     let text = "address-pools: [{name: a, protocol: layer2, addresses: [10.0.0.0/24]}]"
     _ = assembler.assemble(ConfigurationSources(legacy: configMap(text)))
@@ -145,7 +145,7 @@ struct ConfigurationAssemblerTests {
     #expect(assembler.assemble(ConfigurationSources(legacy: configMap("{}"))).poolNames == [])
   }
 
-  @Test func `A bad entry of the ConfigMap keeps its last valid version, the others change`() {
+  @Test func `An invalid ConfigMap entry keeps its last valid version while others are updated`() {
     var assembler = ConfigurationAssembler()
     func text(_ b: String) -> String {
       "address-pools:\n- {name: a, protocol: layer2, addresses: [\(b)]}\n- \(b == "x" ? "{name: b}" : "{name: b, protocol: layer2, addresses: [10.9.0.0/24]}")"
@@ -162,7 +162,7 @@ struct ConfigurationAssemblerTests {
     #expect(assessment.problems.map(\.consequence) == [.lastValidVersion, .lastValidVersion])
   }
 
-  @Test func `A fault outside of the pools does not concern addresses`() {
+  @Test func `An error outside the pools does not indicate missing addresses`() {
     let assessment = assess(
       ConfigurationSources(legacy: configMap("peers: [{my-asn: 1}]")))
     #expect(assessment.reasons == [.invalidDocument])
@@ -172,7 +172,7 @@ struct ConfigurationAssemblerTests {
   // MARK: Advertisements
 
   @Test
-  func `Names and selectors attach, neither means every pool, legacy pools announce themselves`() {
+  func `Advertisements select pools by name, by selector or by default, but never legacy pools`() {
     let assessment = assess(
       ConfigurationSources(
         ipAddressPools: [
@@ -209,7 +209,7 @@ struct ConfigurationAssemblerTests {
     #expect(assessment.warnings == [])
   }
 
-  @Test func `Advertisements that say the same are attached once, unless they carry preferences`() {
+  @Test func `Equal advertisements are attached once, unless they have node preferences`() {
     let preferring: (inout L2Advertisement.Spec) -> Void = {
       $0.preferredNodeSelectors = [.init(weight: 10, preference: LabelSelector())]
     }
@@ -271,7 +271,7 @@ struct ConfigurationAssemblerTests {
   ]
 
   @Test(arguments: badAdvertisements)
-  func `An advertisement that breaks a rule is left out and named`(row: BadAdvertisement) {
+  func `An invalid advertisement is excluded and reported`(row: BadAdvertisement) {
     let assessment = assess(
       ConfigurationSources(
         ipAddressPools: [pool("a", ["10.0.0.0/24"])],
@@ -285,7 +285,7 @@ struct ConfigurationAssemblerTests {
       ])
   }
 
-  @Test func `An advertisement that turns bad stays as it was`() {
+  @Test func `An advertisement that becomes invalid keeps its last version`() {
     var assembler = ConfigurationAssembler()
     let pools = [pool("a", ["10.0.0.0/24"])]
     _ = assembler.assemble(
@@ -300,7 +300,7 @@ struct ConfigurationAssemblerTests {
 
   // MARK: Warnings
 
-  @Test func `Typos and pools that nobody announces are warned about`() {
+  @Test func `Typos and unadvertised pools cause warnings`() {
     let assessment = assess(
       ConfigurationSources(
         ipAddressPools: [pool("a", ["10.0.0.0/24"]), pool("bad", ["x"])],
@@ -321,7 +321,7 @@ struct ConfigurationAssemblerTests {
     #expect(assessment.warnings.last?.object.reference.name == "a")
   }
 
-  @Test func `Node selectors that match no node are warned about, where nodes are known`() {
+  @Test func `Node selectors that match no node cause a warning if the nodes are known`() {
     let zone = { (name: String) in LabelSelector(matchLabels: ["zone": name]) }
     var sources = ConfigurationSources(
       ipAddressPools: [pool("a", ["10.0.0.0/24"])],
@@ -335,7 +335,7 @@ struct ConfigurationAssemblerTests {
     let warned = assess(sources).warnings
     #expect(warned.map(\.reason) == [.noNodeSelected, .noNodeSelected])
     #expect(warned.map(\.object.reference.name) == ["nowhere", "astray"])
-    // None is known, or none has come yet.
+    // The nodes are unknown, or none has joined yet.
     for nodes in [nil, []] as [[[String: String]]?] {
       sources.nodes = nodes
       #expect(assess(sources).warnings == [])
@@ -344,7 +344,7 @@ struct ConfigurationAssemblerTests {
 }
 
 struct ValidatedConfigurationTests {
-  @Test func `The pool of an address is found, and no pool for what is between`() throws {
+  @Test func `Looking up an address finds its pool, or none for addresses between pools`() throws {
     let configuration = assess(
       ConfigurationSources(ipAddressPools: [
         pool("b", ["10.0.0.10-10.0.0.19", "fd00::/64"]),
@@ -369,10 +369,10 @@ struct ValidatedConfigurationTests {
     #expect(configuration.pool(named: "c") == nil)
   }
 
-  // MARK: Owners
+  // MARK: Ownership
 
   @Test(arguments: [(nil, true), ("Keep", true), ("Move", false)] as [(String?, Bool)])
-  func `Addresses stay during a restart unless told otherwise`(
+  func `Addresses stay on their node during a restart by default`(
     onRestart: String?, stays: Bool
   ) throws {
     let parsed = try ParsedL2Advertisement(
@@ -399,7 +399,7 @@ struct ValidatedConfigurationTests {
     #expect(parsed.needsCamelCaseSupport == needsSupport)
   }
 
-  @Test func `Advertisements that disagree about owners are named`() {
+  @Test func `Advertisements with different ownership settings are reported`() {
     let balanced = advertisement("b") {
       $0.extensions = .init()
       $0.extensions?.ownership = "Balanced"
@@ -421,7 +421,7 @@ struct ValidatedConfigurationTests {
     ("https://user:password@cloud.example/", false), ("https:///ip", false),
     ("https://a b/", false),
   ])
-  func `A hook is called over HTTPS alone, and holds no secret`(url: String, isValid: Bool) {
+  func `A hook URL must use HTTPS and must not contain credentials`(url: String, isValid: Bool) {
     let hooked = advertisement("a") {
       $0.extensions = .init()
       $0.extensions?.floatingIPHook = .init(url: url)
@@ -432,7 +432,7 @@ struct ValidatedConfigurationTests {
     #expect(assessment.reasons == (isValid ? [] : [.invalidExtension]))
   }
 
-  @Test func `Addresses that nothing moves are warned of`() {
+  @Test func `Disabling address resolution without a hook causes a warning`() {
     let silent = advertisement("a") {
       $0.extensions = .init()
       $0.extensions?.addressResolution = "Disabled"

@@ -6,7 +6,7 @@ import Testing
 
 @testable import ClusterConfiguration
 
-/// The ConfigMap's BGP, read live.
+/// BGP configuration that is read directly from the legacy ConfigMap.
 struct LegacyBGPTests {
   static let full = """
     peers:
@@ -25,7 +25,7 @@ struct LegacyBGPTests {
     bfd-profiles: [{name: fast, receive-interval: 50}]
     """
 
-  @Test func `Peers, profiles, names and advertisements are taken`() throws {
+  @Test func `Peers, profiles, community names and advertisements are accepted`() throws {
     let assessment = assess(ConfigurationSources(legacy: configMap(Self.full)))
     #expect(assessment.problems == [])
     #expect(assessment.warnings == [])
@@ -43,7 +43,7 @@ struct LegacyBGPTests {
     #expect(advertisements.first?.last?.aggregationLength == 24)
   }
 
-  @Test func `Objects never announce its pools, and its names come first`() {
+  @Test func `Advertisements never select ConfigMap pools, and ConfigMap names take precedence`() {
     let assessment = assess(
       ConfigurationSources(
         bgpAdvertisements: [bgpAdvertisement("x")],
@@ -60,7 +60,7 @@ struct LegacyBGPTests {
     ("communities: [nowhere]", .unknownCommunity),
     ("communities: [\"1:2:3\"]", .invalidCommunity),
   ])
-  func `An advertisement at fault is left out, the addresses stay`(
+  func `An invalid advertisement is excluded, but the pool's addresses remain`(
     entry: String, reason: ConfigurationFault.Reason
   ) {
     let assessment = assess(
@@ -78,7 +78,7 @@ struct LegacyBGPTests {
     #expect(assessment.configuration.pools.map(\.bgpAdvertisements.count) == [1])
   }
 
-  @Test func `A peer at fault is left out and named, the others stay`() {
+  @Test func `An invalid peer is excluded and reported, and the other peers remain`() {
     let assessment = assess(
       ConfigurationSources(
         legacy: configMap(
@@ -94,7 +94,7 @@ struct LegacyBGPTests {
       assessment.problems.map(\.object.entry) == ["peers[0]", "peers[1]"])
   }
 
-  @Test func `A text that turns bad leaves everything as it was`() {
+  @Test func `A document that becomes invalid leaves the configuration unchanged`() {
     var assembler = ConfigurationAssembler()
     let before = assembler.assemble(ConfigurationSources(legacy: configMap(Self.full)))
     let after = assembler.assemble(ConfigurationSources(legacy: configMap("peers: [")))

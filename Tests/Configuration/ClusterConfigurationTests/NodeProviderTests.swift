@@ -54,14 +54,14 @@ import ClusterConfiguration
     Row(label: "node.k8s.ovh/type", .ovh),
     Row(label: "kubernetes.io/hostname", .onPremises),
   ])
-  func `Is told by the provider id, else by labels`(row: Row) {
+  func `The provider is detected from the provider ID, or otherwise from labels`(row: Row) {
     var spec = Node.Spec()
     spec.providerID = row.identifier
     let node = Node(metadata: ObjectMeta(name: "n", labels: row.labels), spec: spec)
     #expect(NodeProvider(node) == row.provider)
   }
 
-  @Test func `Nodes of OVH's OpenStack are OVH's`() {
+  @Test func `OpenStack nodes with OVH labels are detected as OVH`() {
     var spec = Node.Spec()
     spec.providerID = "openstack:///0a1b"
     let node = Node(
@@ -76,7 +76,7 @@ import ClusterConfiguration
     (.ovh, "notes vRack"), (.openStack, "notes spoofing"), (.proxmox, "yes"), (.vmware, "yes"),
     (.vultr, "yes"), (.onPremises, "yes"), (.unlisted, "unknown unlikely"),
   ])
-  func `Support is that of the documented table`(provider: NodeProvider, expected: String) {
+  func `Support matches the documented table`(provider: NodeProvider, expected: String) {
     let (answer, text) =
       switch provider.support {
       case .works: ("yes", "")

@@ -14,7 +14,7 @@ import Testing
     return Node(metadata: ObjectMeta(name: name), spec: spec, status: status)
   }
 
-  @Test func `An address that several Nodes report is none of them`() throws {
+  @Test func `An address that several Nodes report is not attributed to any of them`() throws {
     let nodes = NodeAddresses([
       node("a", "10.0.0.1", "203.0.113.1"), node("b", "10.0.0.2", "203.0.113.1"), node("c"),
     ])
@@ -22,7 +22,7 @@ import Testing
     #expect(nodes[try #require(IPAddress("10.0.0.2"))] == "b")
   }
 
-  @Test func `Pools with addresses of nodes, Pods or Services are valid, and warned of`() throws {
+  @Test func `Pools with node, Pod or Service addresses are valid but cause a warning`() throws {
     let names = [
       "fine": "192.0.2.0/28", "nodes": "10.0.0.0/28", "pods": "10.244.1.7", "web": "10.96.0.0/16",
     ]

@@ -4,14 +4,14 @@ import Testing
 
 @testable import ClusterConfiguration
 
-/// Peers that one node cannot have together.
+/// Peers that cannot coexist on one node.
 struct PeerRulesTests {
   struct Pair: Sendable, CustomTestStringConvertible {
     var testDescription: String
-    /// The field at fault with FRR, and with the native backend.
+    /// The field that is reported as invalid with FRR and, in `native`, with the native backend.
     var frr: String?
     var native: String?
-    /// What is left of the younger one: the labels of a node that only it selects.
+    /// The labels of a node that only the newer peer selects, and on which it therefore still applies.
     var rest: [String: String]?
     var nodes: [[String: String]]?
     var first: BGPPeer
@@ -37,7 +37,7 @@ struct PeerRulesTests {
         description, frr: both, native: both, rest: rest, nodes: nodes, first, second)
     }
 
-    /// Beside a peer for all nodes that says nothing special.
+    /// Pairs a peer with a default peer that selects all nodes.
     init(
       _ description: String, both: String?, nodes: [[String: String]]? = [[:]],
       _ second: (inout BGPPeer.Spec) -> Void
@@ -136,7 +136,7 @@ struct PeerRulesTests {
   ]
 
   @Test(arguments: pairs, [ConfigurationSources.Backend.native, .frr])
-  func `Of two peers for one session the younger one is left out where both would have it`(
+  func `The newer of two peers for the same session is excluded on the nodes that both select`(
     pair: Pair, backend: ConfigurationSources.Backend
   ) throws {
     let field = backend == .frr ? pair.frr : pair.native

@@ -137,7 +137,7 @@ struct PeerValidationTests {
   }
 
   @Test(arguments: rows)
-  func `A peer that breaks a rule is refused with place and remedy`(row: Row) {
+  func `An invalid peer is rejected with the field and a fix`(row: Row) {
     let assessment = assess(
       ConfigurationSources(bgpPeers: [row.peer, peer("b")], secrets: Self.secrets))
     #expect(assessment.reasons == [row.reason])
@@ -167,7 +167,7 @@ struct PeerValidationTests {
     Timers(hold: "900ms", expected: .init(hold: .zero, keepalive: .zero)),
     Timers(hold: "3.7s", expected: .init(hold: .seconds(3), keepalive: .seconds(1))),
   ])
-  func `One timer follows from the other`(timers: Timers) {
+  func `A missing hold or keepalive time is derived from the other`(timers: Timers) {
     let assessment = assess(
       ConfigurationSources(bgpPeers: [
         peer("a") {
@@ -178,7 +178,7 @@ struct PeerValidationTests {
     #expect(assessment.configuration.peers.first?.timers == timers.expected)
   }
 
-  @Test func `Every field arrives`() throws {
+  @Test func `Every field is carried over to the configured peer`() throws {
     let assessment = assess(
       ConfigurationSources(
         bgpPeers: [
@@ -233,7 +233,7 @@ struct PeerValidationTests {
 
   @Test(
     arguments: [(nil, .seconds(15)), (true, .seconds(15)), (false, nil)] as [(Bool?, Duration?)])
-  func `Graceful restart has three states, and the native engine uses it unless told not to`(
+  func `Graceful restart has three states, and the native engine enables it by default`(
     isEnabled: Bool?, restartTime: Duration?
   ) throws {
     let sources = ConfigurationSources(bgpPeers: [
@@ -244,11 +244,11 @@ struct PeerValidationTests {
     #expect(peer.restartTime == restartTime)
   }
 
-  /// `kubectl create secret --from-file`, an editor, or another system made the Secret.
+  /// Secrets as created by `kubectl create secret --from-file`, an editor, or another system.
   @Test(
     arguments: ["aHVudGVyMg==", "aHVudGVyMgo=", "aHVudGVyMg0K", "IGh1bnRlcjIgCgo="],
     [ConfigurationSources.Backend.native, .frr])
-  func `A line break at the end of a password does not count, for any backend`(
+  func `A trailing newline in a password is ignored with every backend`(
     value: String, backend: ConfigurationSources.Backend
   ) {
     let sources = ConfigurationSources(
@@ -257,7 +257,7 @@ struct PeerValidationTests {
     #expect(assess(sources).configuration.peers.map(\.password) == [BGPPassword("hunter2")])
   }
 
-  @Test func `Who reads no Secrets misses none`() throws {
+  @Test func `A component that does not read Secrets does not report them as missing`() throws {
     let assessment = assess(
       ConfigurationSources(bgpPeers: [
         peer("a") { $0.passwordSecret = SecretReference(name: "gone") }
@@ -267,7 +267,7 @@ struct PeerValidationTests {
     #expect(assessment.configuration.peers.map(\.password) == [nil])
   }
 
-  @Test func `A peer whose Secret goes away keeps its password until it changes for good`() {
+  @Test func `A peer keeps its last password when its Secret is deleted`() {
     var assembler = ConfigurationAssembler()
     var sources = ConfigurationSources(
       bgpPeers: [peer("a") { $0.passwordSecret = SecretReference(name: "good") }],
@@ -286,7 +286,7 @@ struct PeerValidationTests {
     ("receiveInterval", UInt32(9)), ("transmitInterval", 60_001), ("detectMultiplier", 1),
     ("echoInterval", 5), ("minimumTtl", 255),
   ])
-  func `A BFD profile out of range is left out, and so are its peers`(field: String, value: UInt32)
+  func `An out-of-range BFD profile is excluded along with its peers`(field: String, value: UInt32)
   {
     let bad = profile("p") {
       switch field {

@@ -128,7 +128,7 @@ struct PoolValidationTests {
   }
 
   @Test(arguments: rows)
-  func `A pool that breaks a rule is refused with place and remedy`(row: Row) throws {
+  func `An invalid pool is rejected with the field and a fix`(row: Row) throws {
     let fault = try #require(throws: ConfigurationFault.self) { try ParsedPool(row.pool) }
     #expect(fault.reason == row.reason)
     #expect(fault.field == row.field)
@@ -149,7 +149,7 @@ struct PoolValidationTests {
     arguments: [
       "a", "A-b.c_d", "example.com/name", String(repeating: "x", count: 63), "1/2", "a.b/c",
     ])
-  func `Label keys that the API takes are taken`(key: String) {
+  func `Label keys that Kubernetes accepts are accepted`(key: String) {
     #expect(throws: Never.self) {
       try ParsedPool(Self.selecting(Requirement(key: key, operator: "Exists")))
     }
@@ -159,7 +159,7 @@ struct PoolValidationTests {
     arguments: [
       "-a", "a-", "a/b/c", "/a", "a/", "Ex.com/a", "a..b/c", "ä", String(repeating: "x", count: 64),
     ])
-  func `Label keys that the API refuses are refused`(key: String) {
+  func `Label keys that Kubernetes rejects are rejected`(key: String) {
     #expect(throws: ConfigurationFault.self) {
       try ParsedPool(Self.selecting(Requirement(key: key, operator: "Exists")))
     }
@@ -184,11 +184,11 @@ struct PoolValidationTests {
   }
 
   @Test(arguments: ["10.0.0.0/8", "192.0.2.7", "192.0.2.7-192.0.2.9", "2001:db8::/64", "240.0.0.1"])
-  func `Other addresses leave no doubt`(text: String) throws {
+  func `Ordinary addresses cause no warning`(text: String) throws {
     #expect(try ParsedPool(pool("a", [text])).doubtfulAddresses.isEmpty)
   }
 
-  @Test func `Only a priority matches every Service`() throws {
+  @Test func `An allocation with only a priority matches every Service`() throws {
     let parsed = try ParsedPool(
       pool("a", ["10.0.0.0/24"], allocation: Allocation(priority: 5)))
     var none = NamespaceSelection([])
@@ -197,7 +197,7 @@ struct PoolValidationTests {
     #expect(configured.serviceAllocation == .init(priority: 5))
   }
 
-  @Test func `Names and selected namespaces are one set, which may be empty`() throws {
+  @Test func `Listed and selected namespaces are merged into one set, which may be empty`() throws {
     var existing = NamespaceSelection([
       namespace("x", ["team": "red"]), namespace("y", ["team": "blue"]),
     ])

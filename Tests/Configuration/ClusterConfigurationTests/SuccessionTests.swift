@@ -7,7 +7,8 @@ import Testing
 
 @testable import ClusterConfiguration
 
-/// From a user's ConfigMap to objects: what both say counts once, and nothing that the ConfigMap said is lost on the way.
+/// Migration from a user's ConfigMap to objects. Equal definitions are treated as one, and nothing in the ConfigMap is
+/// lost along the way.
 struct SuccessionTests {
   static let text = """
     peers:
@@ -34,7 +35,7 @@ struct SuccessionTests {
 
   typealias Step = (inout ConfigurationSources) -> Void
 
-  /// One step an object, in the order in which the converter prints them.
+  /// Returns one step per object, in the order in which the converter prints them.
   static func steps(_ conversion: LegacyConversion) -> [Step] {
     var steps: [Step] = []
     steps += conversion.peers.map { object in { $0.bgpPeers = ($0.bgpPeers ?? []) + [object] } }
@@ -46,13 +47,13 @@ struct SuccessionTests {
     return steps
   }
 
-  /// A configuration as packets show it: whoever configured it.
+  /// The observable effect of a configuration, regardless of its sources.
   struct Meaning: Equatable {
     var pools: [ConfiguredPool]
     var peers: [ConfiguredPeer]
 
-    /// Whether every address of the other one is given out and announced, and every peer is there. Of several
-    /// advertisements of a pool one may be seen before the next.
+    /// Returns whether all of the other configuration's addresses are assignable and announced, and all its peers
+    /// exist. A pool's advertisements may be observed one at a time, so one is enough.
     func isAsGood(as other: Self) -> Bool {
       peers == other.peers && pools.map(\.name) == other.pools.map(\.name)
         && pools.map(\.ranges) == other.pools.map(\.ranges)
@@ -88,7 +89,7 @@ struct SuccessionTests {
   }
 
   @Test
-  func `Objects beside the ConfigMap, one after the other, and then without it, change nothing`()
+  func `Adding the converted objects one by one and then deleting the ConfigMap changes nothing`()
     throws
   {
     var assembler = ConfigurationAssembler()
@@ -106,7 +107,7 @@ struct SuccessionTests {
     for step in Self.steps(try Self.conversion()) {
       step(&sources)
       let assessment = assembler.assemble(sources)
-      // The peer may come before the profile that it names in the new way.
+      // A peer may be created before the converted profile that it refers to.
       #expect(assessment.problems.filter { !$0.fault.isMissingReference } == [])
       #expect(Meaning(assessment.configuration) == meaning)
     }
@@ -122,7 +123,7 @@ struct SuccessionTests {
     }
   }
 
-  @Test func `The deletion may be seen before the objects, which come in any order (long)`() throws
+  @Test func `The deletion may be observed before objects that arrive in any order (long)`() throws
   {
     let steps = Self.steps(try Self.conversion())
     var generator = SeededGenerator(seed: 7)
@@ -146,7 +147,7 @@ struct SuccessionTests {
     }
   }
 
-  @Test func `What is deleted by mistake stays in force, is named, and makes way for objects`() {
+  @Test func `Deleted entries stay in effect, are reported, and are superseded by objects`() {
     var assembler = ConfigurationAssembler()
     let before = assembler.assemble(ConfigurationSources(legacy: configMap(Self.text)))
     for _ in 1...2 {
@@ -157,7 +158,7 @@ struct SuccessionTests {
       #expect(gone.problems.first?.fault.isPassing == true)
       #expect(gone.problems.first?.fault.message.contains("pool \"silver\"") == true)
     }
-    // Something else of the same name, and something else in its addresses.
+    // Different objects that reuse the entries' names or addresses.
     let sources = ConfigurationSources(
       ipAddressPools: [
         pool("silver", ["10.9.0.0/24"]), pool("new", ["10.0.2.7"]),
@@ -166,13 +167,13 @@ struct SuccessionTests {
     let replaced = assembler.assemble(sources)
     #expect(replaced.poolNames == ["gold-pool", "new", "silver"])
     #expect(replaced.configuration.peers.map(\.name) == ["peer1", "tor"])
-    // What made way does not come back.
+    // Superseded entries do not come back.
     let none = assembler.assemble(ConfigurationSources())
     #expect(none.poolNames == [])
     #expect(none.configuration.peers.map(\.name) == ["peer1"])
   }
 
-  @Test func `An empty text says that nothing stays, and so does a ConfigMap that is back`() {
+  @Test func `Restoring the ConfigMap with an empty document discards the departed entries`() {
     var assembler = ConfigurationAssembler()
     _ = assembler.assemble(ConfigurationSources(legacy: configMap(Self.text)))
     _ = assembler.assemble(ConfigurationSources())
@@ -181,7 +182,7 @@ struct SuccessionTests {
     #expect(assembler.assemble(ConfigurationSources()) == ConfigurationAssessment())
   }
 
-  @Test func `What the operator takes over stays until its objects are seen`() throws {
+  @Test func `Entries of an adopted ConfigMap remain until their objects are observed`() throws {
     var assembler = ConfigurationAssembler()
     let before = assembler.assemble(
       ConfigurationSources(bgpPeers: [], legacy: configMap(Self.text)))
@@ -200,16 +201,16 @@ struct SuccessionTests {
     }
     let after = assembler.assemble(sources)
     #expect(after.problems == [])
-    // From here on it is the operator's, who takes out what no AddressPool says any more.
+    // The operator now owns the ConfigMap, and removes entries that no longer have an AddressPool.
     sources.ipAddressPools = []
     rendered.data = ["config": "{}"]
     sources.legacy = rendered
     #expect(assembler.assemble(sources).poolNames == [])
   }
 
-  // MARK: What is the same
+  // MARK: Equality of entries and objects
 
-  /// One object beside the text, and the field where it is found to differ; nil for none.
+  /// An object to add alongside the ConfigMap, and the field in which it differs, or nil if it is equal.
   struct Row: Sendable, CustomTestStringConvertible {
     var rule: String
     var field: String?
@@ -370,7 +371,7 @@ struct SuccessionTests {
   ]
 
   @Test(arguments: rows)
-  func `An object beside an entry is the same, or is named where it differs`(row: Row) throws {
+  func `An object either equals an entry or is reported with the differing field`(row: Row) throws {
     let before = ConfigurationSources(bgpPeers: [], legacy: configMap(Self.text))
     var after = before
     row.put(&after)
@@ -390,7 +391,7 @@ struct SuccessionTests {
     #expect(!assessment.problems.contains { "\($0)".contains(#/\b[xy]\b/#) })
   }
 
-  @Test func `An AddressPool can go too when an IPAddressPool says the same`() {
+  @Test func `An AddressPool can also be deleted once an equal IPAddressPool exists`() {
     let addressPool = Self.classic()
     let both = assess(
       ConfigurationSources(ipAddressPools: [Self.silver()], addressPools: [addressPool]))

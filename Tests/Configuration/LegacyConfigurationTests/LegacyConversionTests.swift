@@ -34,7 +34,7 @@ struct LegacyConversionTests {
     return try LegacyConversion(try LegacyDocument(parsing: text), options: options)
   }
 
-  @Test func `Every entry becomes its object, in upstream's names and order`() throws {
+  @Test func `Every entry is converted to an object, with upstream's names and order`() throws {
     let conversion = try Self.convert(Self.full)
     let objects = try conversion.objects()
     #expect(
@@ -69,7 +69,7 @@ struct LegacyConversionTests {
           "aggregationLength": 32, "localPref": 100, "communities": ["vpn", "2:2"],
           "ipAddressPools": ["gold-pool"],
         ],
-        // Its IPv4 prefixes are those of the first, which decides about them.
+        // It has the same IPv4 prefixes as the first advertisement, whose LOCAL_PREF wins.
         ["aggregationLengthV6": 64, "localPref": 100, "ipAddressPools": ["gold-pool"]],
         ["ipAddressPools": ["silver"]],
       ])
@@ -83,7 +83,7 @@ struct LegacyConversionTests {
     try expectGolden(conversion.notes.map { "\($0)\n" }.joined(), "renaming-notes.txt")
   }
 
-  @Test func `Passwords go into Secrets on request, and into no note`() throws {
+  @Test func `Passwords are moved to Secrets on request and never appear in notes`() throws {
     let conversion = try Self.convert(Self.full) {
       $0.makesSecrets = true
       $0.namespace = "lb"
@@ -97,7 +97,7 @@ struct LegacyConversionTests {
     #expect(!(try conversion.yamlText().contains("hunter2")))
   }
 
-  @Test func `The text begins with a comment and holds no empty document`() throws {
+  @Test func `The output begins with a comment and contains no empty document`() throws {
     let text = try Self.convert(Self.full).yamlText()
     #expect(text.hasPrefix("# "))
     #expect(!text.hasSuffix("---\n"))
@@ -105,7 +105,7 @@ struct LegacyConversionTests {
   }
 
   @Test
-  func `Of several LOCAL_PREFs for the same prefixes the first counts, as routers heard them`()
+  func `The first of several LOCAL_PREF values for the same prefixes wins, as it did on routers`()
     throws
   {
     let conversion = try Self.convert(
@@ -167,7 +167,7 @@ struct LegacyConversionTests {
   ]
 
   @Test(arguments: eras)
-  func `Every generation is converted`(era: Era) throws {
+  func `Every version of the format is converted`(era: Era) throws {
     let conversion = try Self.convert(era.text)
     #expect(try conversion.objects().map { $0["kind"]?.stringValue } == era.kinds)
     #expect(conversion.pools.first?.spec.addresses == era.addresses)
@@ -178,7 +178,7 @@ struct LegacyConversionTests {
     ("my pool_2", "my-pool-2"), ("gold-", "gold"), ("gold_", "gold"), ("Ä-x", "x"),
     (String(repeating: "x", count: 70), String(repeating: "x", count: 63)),
   ])
-  func `A name is kept, or made one that objects may have`(old: String, new: String) throws {
+  func `A name is kept or converted to a valid object name`(old: String, new: String) throws {
     let conversion = try Self.convert(
       "address-pools: [{name: \"\(old)\", protocol: layer2, addresses: [10.0.0.0/24]}]")
     #expect(conversion.pools.map(\.metadata.name) == [new])
@@ -186,7 +186,7 @@ struct LegacyConversionTests {
     #expect(conversion.renamedPools == (old == new ? [:] : [old: new]))
   }
 
-  @Test func `Names that become the same are told apart`() throws {
+  @Test func `Names that collide after conversion are made unique`() throws {
     let conversion = try Self.convert(
       """
       address-pools:
@@ -204,11 +204,11 @@ struct LegacyConversionTests {
     - {name: a, protocol: layer2, addresses: [10.0.1.0/24]}
     """,
   ])
-  func `A name that cannot be mended is refused`(text: String) {
+  func `A name that cannot be converted is rejected`(text: String) {
     #expect(throws: LegacyProblem.self) { try Self.convert(text) }
   }
 
-  @Test func `AddressPools are converted with the rest`() throws {
+  @Test func `AddressPools are converted along with the document`() throws {
     var bgp = AddressPool(
       metadata: ObjectMeta(name: "b", namespace: "x"),
       spec: .init(protocol: "bgp", addresses: ["10.2.0.0/24"]))
@@ -224,7 +224,7 @@ struct LegacyConversionTests {
     #expect(conversion.bgpAdvertisements.map(\.spec?.communities) == [["1:1"]])
   }
 
-  @Test func `Unknown keys are skipped on request, and named`() {
+  @Test func `Unknown keys are skipped on request and reported`() {
     let text = """
       peeers: []
       address-pools: [{name: a, protocol: layer2, addresses: [10.0.0.0/24], autoAssign: false}]
@@ -238,7 +238,7 @@ struct LegacyConversionTests {
       Set(reading.skippedKeys.map(\.path)) == [
         "peeers", "address-pools[0].autoAssign", "peers[0].node-selectors[0].labels",
       ])
-    // Where they are faults, each entry names its first, and the document its own.
+    // When unknown keys are errors, each entry reports its first one, and so does the document.
     #expect(
       LegacyDocument.read(text).problems.map(\.path) == [
         "peers[0].node-selectors[0].labels", "address-pools[0].autoAssign", "peeers",

@@ -7,7 +7,7 @@ import Testing
 @testable import LegacyConfiguration
 
 struct LegacyDocumentReadingTests {
-  @Test func `The oldest generation: cidr, advertisements, no protocol`() throws {
+  @Test func `Reads the oldest format, with cidr and advertisements but no protocol`() throws {
     let document = try LegacyDocument(
       parsing: """
         peers:
@@ -32,8 +32,8 @@ struct LegacyDocumentReadingTests {
           ]))
   }
 
-  /// A cloud provider's integration writes every key of a peer, also those that nobody set.
-  @Test func `An empty text is an unset key`() throws {
+  /// One cloud provider's integration writes every key of a peer, including unset keys.
+  @Test func `An empty string is treated as an unset key`() throws {
     let document = try LegacyDocument(
       parsing: """
         peers:
@@ -59,11 +59,11 @@ struct LegacyDocumentReadingTests {
     ("bfd-profiles:", true), ("", false), ("text", false), ("address-pools", false),
     ("apiVersion: v1", false), ("address-pools: [", false), ("- peers", false),
   ])
-  func `A document is told by its keys`(text: String, isDocument: Bool) {
+  func `A document is recognized by its keys`(text: String, isDocument: Bool) {
     #expect(LegacyDocument.isDocument(text) == isDocument)
   }
 
-  @Test func `Comments, community names and a pool after a lone dash`() throws {
+  @Test func `Reads comments, community names, and a pool that follows a bare dash`() throws {
     let document = try LegacyDocument(
       parsing: """
         # Rest of config omitted for brevity
@@ -145,11 +145,11 @@ struct LegacyDocumentReadingTests {
   ]
 
   @Test(arguments: generations)
-  func `Pools of every generation become one model`(row: Row) throws {
+  func `Pools in every version of the format are read into the same model`(row: Row) throws {
     #expect(try LegacyDocument(parsing: "address-pools: [\(row.yaml)]").pools == [row.pool])
   }
 
-  @Test func `Every key of a peer and of a BFD profile`() throws {
+  @Test func `Reads every key of a peer and of a BFD profile`() throws {
     let document = try LegacyDocument(
       parsing: """
         peers:
@@ -260,7 +260,7 @@ struct LegacyDocumentReadingTests {
   }
 
   @Test(arguments: faults)
-  func `A fault is named with its place and how to write it`(fault: Fault) throws {
+  func `An error is reported with its location and a fix`(fault: Fault) throws {
     var problem = try #require(throws: LegacyProblem.self) {
       try LegacyDocument(parsing: fault.yaml)
     }
@@ -269,7 +269,7 @@ struct LegacyDocumentReadingTests {
     #expect(problem == fault.expected)
   }
 
-  @Test(.timeLimit(.minutes(3))) func `A document whose aliases multiply is refused`() {
+  @Test(.timeLimit(.minutes(3))) func `A YAML alias bomb is rejected`() {
     var text = "a0: &a0 x\n"
     for level in 1...12 {
       let aliases = Array(repeating: "*a\(level - 1)", count: 10).joined(separator: ", ")
@@ -278,7 +278,7 @@ struct LegacyDocumentReadingTests {
     #expect(LegacyDocument.read(text).problems.map(\.reason) == [.invalidYAML])
   }
 
-  @Test func `One bad entry does not take the others with it`() {
+  @Test func `An invalid entry does not affect other entries`() {
     let reading = LegacyDocument.read(
       """
       address-pools:
@@ -292,11 +292,11 @@ struct LegacyDocumentReadingTests {
   }
 
   @Test(arguments: ["", "{}", "# nothing\n", "---\n", "null", "address-pools:\npeers: ~"])
-  func `An empty document configures nothing and is no fault`(text: String) {
+  func `An empty document is valid and configures nothing`(text: String) {
     #expect(LegacyDocument.read(text) == LegacyReading(document: LegacyDocument()))
   }
 
-  @Test func `No error text and no description holds a password`() {
+  @Test func `Error messages and descriptions never contain a password`() {
     let text = """
       peers:
       - {my-asn: 1, peer-asn: 2, peer-address: 10.0.0.1, password: [hunter2]}
@@ -311,7 +311,7 @@ struct LegacyDocumentReadingTests {
 }
 
 struct LegacyPoolKindsTests {
-  @Test func `A layer2 pool is a pool and its advertisement`() {
+  @Test func `A layer2 pool converts to an IPAddressPool and an L2Advertisement`() {
     let pool = LegacyPool(
       name: "a", protocol: .layer2, addresses: ["10.0.0.0/24"], autoAssign: false,
       avoidBuggyIPs: true)
@@ -328,7 +328,7 @@ struct LegacyPoolKindsTests {
     #expect(pool.l2Advertisement(namespace: "n") == nil)
   }
 
-  @Test func `Reserved addresses are cut out of the ranges that hold them`() throws {
+  @Test func `Reserved addresses are removed from the ranges that contain them`() throws {
     let pool = LegacyPool(
       name: "a", protocol: .layer2,
       addresses: ["10.0.0.0/24", "10.0.1.255/32", "10.0.1.0/25", "fd00::/120", "nonsense"],

@@ -5,7 +5,7 @@ import Testing
 @testable import LegacyConfiguration
 
 struct LegacyDocumentTextTests {
-  @Test func `The whole layout: keys in order, lists level with their key`() throws {
+  @Test func `Keys are written in order, and lists are not indented below their key`() throws {
     var peer = LegacyPeer(myASN: 64512, peerASN: 64513, peerAddress: "10.9.0.1")
     peer.sourceAddress = "10.9.0.2"
     peer.peerPort = 1179
@@ -83,11 +83,11 @@ struct LegacyDocumentTextTests {
         """)
   }
 
-  @Test func `Nothing at all is an empty mapping`() throws {
+  @Test func `An empty document is written as an empty mapping`() throws {
     #expect(try LegacyDocument().yamlText() == "{}\n")
   }
 
-  @Test func `AddressPools come out sorted by name, with their defaults left out`() throws {
+  @Test func `AddressPools are written sorted by name, without default values`() throws {
     let objects = [
       AddressPool(
         metadata: ObjectMeta(name: "b"),
@@ -119,7 +119,7 @@ struct LegacyDocumentTextTests {
         """)
   }
 
-  @Test func `An advertisement always shows its keys, null for what is not set`() throws {
+  @Test func `An advertisement always has all its keys, with null for unset values`() throws {
     let pool = LegacyPool(
       name: "p", protocol: .bgp, addresses: ["10.0.0.0/24"],
       advertisements: .listed([LegacyAdvertisement(localPref: 0)]))
@@ -135,7 +135,7 @@ struct LegacyDocumentTextTests {
         """))
   }
 
-  @Test func `A layer2 pool with BGP advertisements is refused`() throws {
+  @Test func `A layer2 pool with BGP advertisements is rejected`() throws {
     var pool = AddressPool(
       metadata: ObjectMeta(name: "p"), spec: .init(protocol: "layer2", addresses: ["10.0.0.0/24"]))
     pool.spec.bgpAdvertisements = [AddressPool.BGPAdvertisement()]
@@ -157,7 +157,7 @@ struct LegacyDocumentTextTests {
       ".inf", "\u{1}",
       "\u{85}", "10.0.0.1-10.0.0.9", "a-b", "12e34", "on",
     ])
-  func `A text reads back as the same text`(text: String) throws {
+  func `A string survives a round trip`(text: String) throws {
     let pool = LegacyPool(name: text, protocol: .layer2, addresses: [text])
     let reading = LegacyDocument.read(try LegacyDocument(pools: [pool]).yamlText())
     guard !text.isEmpty else { return }

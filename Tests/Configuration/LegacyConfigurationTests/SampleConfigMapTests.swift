@@ -15,7 +15,7 @@ import Testing
     return LegacyDocument.read(try #require(data))
   }
 
-  @Test func `The basic configuration reads without a word`() throws {
+  @Test func `The basic configuration is read without problems`() throws {
     let reading = try read("config-bgp.yaml")
     #expect(reading.problems.isEmpty)
     let peer = try #require(reading.document.peers.first)
@@ -28,7 +28,7 @@ import Testing
     #expect(pool.advertisements == .listed([LegacyAdvertisement(aggregationLength: 32)]))
   }
 
-  @Test func `The production example reads without a word`() throws {
+  @Test func `The production example is read without problems`() throws {
     let reading = try read("config-production.yaml")
     #expect(reading.problems.isEmpty)
     #expect(reading.document.communities == [LegacyCommunity(name: "vpn-only", value: "1234:1")])

@@ -24,7 +24,7 @@ import Testing
     var testDescription: String
     var v1beta2: JSONValue
     var v1beta1: JSONValue
-    /// What the annotation holds.
+    /// The expected contents of the annotation.
     var extras: JSONValue?
   }
 
@@ -130,7 +130,7 @@ import Testing
   ]
 
   @Test(arguments: rows)
-  func `A peer goes to v1beta1 and back whole`(row: Row) throws {
+  func `A peer survives a round trip through v1beta1`(row: Row) throws {
     for others: JSONValue? in [nil, ["example.org/a": "b"]] {
       let original = Self.peer(Self.v1beta2, row.v1beta2, annotations: others)
       let old = try BGPPeerConversion.convert(original, to: Self.v1beta1)
@@ -142,7 +142,7 @@ import Testing
     }
   }
 
-  @Test func `What a client of v1beta1 changes counts, the rest is kept`() throws {
+  @Test func `Changes by a v1beta1 client take effect, and other fields are preserved`() throws {
     let original = Self.peer(
       Self.v1beta2,
       [
@@ -164,7 +164,7 @@ import Testing
       ])
   }
 
-  /// Clients in Go write the zero of a field that they do not set.
+  /// Go clients write the zero value for fields that they do not set.
   @Test func `Timers that are not set survive a client that writes zeros`() throws {
     let original = Self.peer(
       Self.v1beta2, ["myASN": 1, "peerASN": 2, "peerAddress": "192.0.2.1"])
@@ -174,7 +174,7 @@ import Testing
     #expect(try BGPPeerConversion.convert(old, to: Self.v1beta2) == original)
   }
 
-  @Test func `A peer that was written as v1beta1 keeps what it says`() throws {
+  @Test func `A peer that was created as v1beta1 keeps its values`() throws {
     let old = Self.peer(
       Self.v1beta1,
       ["myASN": 1, "peerASN": 2, "peerAddress": "192.0.2.1", "nodeSelectors": [[:]]])
@@ -186,7 +186,7 @@ import Testing
     #expect(try BGPPeerConversion.convert(new, to: Self.v1beta2) == new)
   }
 
-  @Test func `What is no peer is refused`() {
+  @Test func `Unknown kinds and versions are rejected`() {
     let peer = Self.peer(Self.v1beta1, ["myASN": 1])
     #expect(throws: BGPPeerConversionError.unknownVersion("metallb.io/v1")) {
       try BGPPeerConversion.convert(peer, to: "metallb.io/v1")

@@ -5,7 +5,7 @@ import MetalLBAPI
 import Testing
 
 @Suite struct CustomResourceDefinitionsTests {
-  /// A kind, its Swift type's fields, and members of its schema that have no Swift twin on purpose.
+  /// A kind, the fields of its Swift type, and the schema fields that intentionally have no Swift counterpart.
   struct Row: CustomTestStringConvertible, Sendable {
     var resource: ResourceKind
     var fields: @Sendable () throws -> Set<String>
@@ -57,7 +57,7 @@ import Testing
     #expect(inSchema == inType)
   }
 
-  /// The leaves of a schema in the notation of `FieldProbe`. Empty objects are no fields.
+  /// Collects the leaves of a schema in the notation of `FieldProbe`. Empty objects do not count as fields.
   static func collect(_ schema: JSONValue, at path: String, into fields: inout Set<String>) {
     if schema["x-kubernetes-preserve-unknown-fields"] == true && schema["properties"] == nil
       || schema["x-kubernetes-int-or-string"] == true
@@ -79,7 +79,7 @@ import Testing
     }
   }
 
-  @Test func `Both versions of AddressPool differ in the ignored name only`() throws {
+  @Test func `The two versions of AddressPool differ only in the ignored name field`() throws {
     let versions = try #require(
       try Self.definition(of: "addresspools")["spec"]?["versions"]?.arrayValue)
     #expect(versions.map { $0["name"]?.stringValue } == ["v1beta1", "v1alpha1"])
@@ -178,7 +178,7 @@ import Testing
       CustomResourceDefinitions.yaml.map(\.plural) == Self.rows.map(\.resource.plural).sorted())
   }
 
-  @Test func `The conversion of BGPPeer is asked of the installation's own namespace`() throws {
+  @Test func `The BGPPeer conversion webhook is in the installation's namespace`() throws {
     let definitions = try CustomResourceDefinitions.yaml(namespace: "elsewhere")
       .map { try JSONValue(yaml: $0) }
     let services = definitions.compactMap {
@@ -190,13 +190,13 @@ import Testing
       ])
   }
 
-  /// Where somebody applied members of an object and then applies it empty, server-side apply makes it null, which a schema
-  /// refuses: `helm rollback` to a chart without values does just that.
+  /// If a manager applies members of an object and later applies the object empty, server-side apply sets it to null,
+  /// which the schema rejects. `helm rollback` to a chart without values does exactly that.
   @Test(
     arguments: [
       "bfdprofiles", "bgpadvertisements", "communities", "l2advertisements", "metallbs",
     ])
-  func `An object that was applied whole can be applied empty`(plural: String) async throws {
+  func `An object applied with fields can later be applied empty`(plural: String) async throws {
     let schema = try #require(
       try Self.definition(of: plural)["spec"]?["versions"]?[0]?["schema"]?["openAPIV3Schema"])
     let spec = try #require(schema[path: ["properties", "spec"]])
@@ -217,7 +217,7 @@ import Testing
     check(spec, "spec")
   }
 
-  @Test func `The fields of BGPPeer v1beta1 are a part of those of v1beta2`() throws {
+  @Test func `The fields of BGPPeer v1beta1 are a subset of those of v1beta2`() throws {
     let versions = try #require(
       try Self.definition(of: "bgppeers")["spec"]?["versions"]?.arrayValue)
     #expect(versions.map { $0["name"]?.stringValue } == ["v1beta2", "v1beta1"])

@@ -1,9 +1,10 @@
 import KubernetesAPI
 
-/// Finds out which fields a type reads: decodes it from a source that has every field, and notes what
-/// was asked for. Lists hold one element, maps one member named `*`.
+/// Discovers the fields of a type by decoding it from a source that has every field and recording what is requested.
+/// Lists have one element, and maps have one member named `*`.
 final class FieldProbe {
-  /// `spec.ports[].port: integer`; free-form parts are `any`, and nothing is noted below them.
+  /// The fields, such as `spec.ports[].port: integer`. Free-form values have the type `any`, and their contents are not
+  /// recorded.
   private(set) var fields: Set<String> = []
 
   static func fields<Value: Decodable>(of type: Value.Type) throws -> Set<String> {
@@ -84,7 +85,7 @@ private struct ProbingKeyed<Key: CodingKey>: KeyedDecodingContainerProtocol {
   let probe: FieldProbe
   let path: String
   var codingPath: [any CodingKey] { [] }
-  /// Only dictionaries ask which keys there are.
+  /// Only dictionaries enumerate their keys.
   var allKeys: [Key] { Key(stringValue: "*").map { [$0] } ?? [] }
 
   private func decoder(_ key: Key) -> ProbingDecoder {

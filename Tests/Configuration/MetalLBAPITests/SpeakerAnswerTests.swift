@@ -2,7 +2,7 @@ import MetalLBAPI
 import Testing
 
 @Suite struct SpeakerAnswerTests {
-  @Test func `An answer with more routes than it has room for keeps the first ones`() throws {
+  @Test func `A response with too many routes keeps the first ones`() throws {
     var sessions = ["a", "b"].map { SpeakerAnswer.Session(peer: $0, state: "Established") }
     for index in sessions.indices {
       sessions[index].sent = 1_000
@@ -21,7 +21,7 @@ import Testing
     }
   }
 
-  @Test func `What cannot be shortened any more is sent as it is`() {
+  @Test func `A response that cannot be shortened further is sent unchanged`() {
     var answer = SpeakerAnswer(id: String(repeating: "a", count: SpeakerAnswer.limit))
     answer.peers = [SpeakerAnswer.Session(peer: "a", state: "Idle")]
     #expect(answer.text.utf8.count > SpeakerAnswer.limit)

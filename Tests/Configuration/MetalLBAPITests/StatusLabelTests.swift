@@ -2,8 +2,8 @@ import MetalLBAPI
 import Testing
 
 @Suite struct StatusLabelTests {
-  /// Names of Nodes have up to 253 characters, values of labels 63.
-  @Test func `A node of any name has a value of its own`() {
+  /// Node names can have up to 253 characters, but label values only 63.
+  @Test func `Node names of any length get distinct, valid label values`() {
     #expect(StatusLabel.value(ofNode: "worker-1.example.com") == "worker-1.example.com")
     let domain = String(repeating: "rack.", count: 20) + "example.com"
     let values = ["a", "b"].map { StatusLabel.value(ofNode: domain + "." + $0) }

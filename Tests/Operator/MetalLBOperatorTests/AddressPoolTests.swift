@@ -5,7 +5,7 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// AddressPools and the ConfigMap that they become.
+/// AddressPools and the ConfigMap that is rendered from them.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct AddressPoolTests {
   @Test func `Pools become the ConfigMap, before or after the MetalLB object`() async throws {
     try await withOperatorFixture { fixture in
@@ -162,7 +162,7 @@ import Testing
     }
   }
 
-  @Test func `A bad pool is told so, and what worked goes on`() async throws {
+  @Test func `An invalid pool is reported, and working pools are unaffected`() async throws {
     try await withOperatorFixture { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB()
@@ -194,7 +194,7 @@ import Testing
             - 192.0.2.0/28
 
           """)
-        // Making room lets the other one in.
+        // Shrinking one pool allows the other to be accepted.
         _ = try await fixture.client.patch(
           AddressPool.self, "gold", namespace: fixture.namespace,
           .merge(["spec": ["addresses": ["192.0.2.0/29"]]]))
@@ -223,7 +223,7 @@ import Testing
     }
   }
 
-  @Test(.needsClusterOfItsOwn) func `A cluster without IPAddressPools is fine`() async throws {
+  @Test(.needsClusterOfItsOwn) func `The IPAddressPool CRD is optional`() async throws {
     try await withOperatorFixture(without: "ipaddresspools", isAlone: true) { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB()
@@ -255,7 +255,7 @@ import Testing
     }
   }
 
-  @Test func `A user's ConfigMap is left alone until it may be taken over`() async throws {
+  @Test func `A user's ConfigMap is not modified until it can be adopted`() async throws {
     try await withOperatorFixture { fixture in
       let text = """
         address-pools:
@@ -285,7 +285,7 @@ import Testing
         try await fixture.cluster.eventually(AddressPool.self, "gold", "names what is missing") {
           $0?.status?.conditions?.first?.message.contains("pool \"silver\"") ?? false
         }
-        // A namesake is not enough.
+        // A pool with the same name is not enough.
         try await fixture.createPool("silver", ["192.0.2.32/28"])
         try await fixture.cluster.eventually(AddressPool.self, "silver", "says what differs") {
           $0?.status?.conditions?.first?.message.contains("192.0.2.16/28") ?? false
@@ -313,8 +313,8 @@ import Testing
     }
   }
 
-  /// It has a name of its own, and would no longer be read beside a `config`.
-  @Test func `A Helm chart's ConfigMap is left to configure MetalLB`() async throws {
+  /// The chart's ConfigMap has a different name, and would be ignored if a ConfigMap `config` existed.
+  @Test func `A Helm chart's ConfigMap keeps configuring MetalLB`() async throws {
     try await withOperatorFixture { fixture in
       let name = "release-metallb"
       _ = try await fixture.client.create(
@@ -341,7 +341,7 @@ import Testing
     }
   }
 
-  @Test func `A classic operator's ConfigMap with peers is taken over once objects say all of it`()
+  @Test func `A legacy operator's ConfigMap with peers is adopted once objects replace all of it`()
     async throws
   {
     try await withOperatorFixture { fixture in
@@ -378,7 +378,7 @@ import Testing
           receive-interval: 150
 
         """
-      // As the classic operator's last versions wrote it.
+      // Create the ConfigMap as the last versions of the legacy operator did.
       _ = try await fixture.client.create(
         ConfigMap(
           metadata: ObjectMeta(name: "config", namespace: namespace), data: ["config": text]),
@@ -446,7 +446,7 @@ import Testing
     }
   }
 
-  @Test func `A user's ConfigMap survives the MetalLB object`() async throws {
+  @Test func `A user's ConfigMap survives the deletion of the MetalLB object`() async throws {
     try await withOperatorFixture { fixture in
       _ = try await fixture.client.create(
         ConfigMap(

@@ -29,7 +29,7 @@ import Testing
     ],
   ]
 
-  /// What a server makes of it: defaults, status, canonical quantities, managed fields.
+  /// Returns the object as the API server stores it, with defaults, status, canonical quantities and managed fields.
   private static func live(_ change: (inout JSONValue) -> Void = { _ in }) -> JSONValue {
     var object = desired
     object[path: ["metadata", "uid"]] = "2"
@@ -89,11 +89,11 @@ import Testing
     AppliedState.isCurrent(live, desired: desired, manager: "metallb-operator")
   }
 
-  @Test func `Defaults, status and canonical quantities are no difference`() {
+  @Test func `Defaults, status and canonical quantities are not differences`() {
     #expect(isCurrent(Self.live()))
   }
 
-  @Test func `Without our field manager nothing is current`() {
+  @Test func `An object without our field manager is never up to date`() {
     #expect(!AppliedState.isCurrent(Self.live(), desired: Self.desired, manager: "other"))
     #expect(!isCurrent(Self.desired))
   }
@@ -145,11 +145,11 @@ import Testing
     },
     Edit(testDescription: "all items gone") { $0[path: container] = [] },
   ])
-  func `A change by hand is a difference`(edit: Edit) {
+  func `A manual edit is a difference`(edit: Edit) {
     #expect(!isCurrent(Self.live(edit.change)))
   }
 
-  @Test func `What others added is none of ours`() {
+  @Test func `Fields that other managers added are ignored`() {
     let live = Self.live { object in
       object[path: ["metadata", "labels", "theirs"]] = "x"
       object[path: ["metadata", "annotations"]] = ["theirs": "x"]
@@ -162,7 +162,7 @@ import Testing
     #expect(isCurrent(live))
   }
 
-  @Test func `A field that is rendered no more is a difference`() {
+  @Test func `A field that is no longer rendered is a difference`() {
     var desired = Self.desired
     desired[path: ["metadata", "labels"]] = nil
     #expect(!isCurrent(Self.live(), desired))
@@ -171,13 +171,13 @@ import Testing
     #expect(!isCurrent(Self.live(), desired))
   }
 
-  @Test func `A field that is rendered anew is a difference, also with the same value`() {
+  @Test func `A newly rendered field is a difference, even with the same value`() {
     var desired = Self.desired
     desired[path: ["spec", "revisionHistoryLimit"]] = 10
     #expect(!isCurrent(Self.live(), desired))
   }
 
-  @Test func `A field that somebody else took is a difference`() {
+  @Test func `A field that another manager took over is a difference`() {
     let live = Self.live { object in
       guard case .array(var entries) = object[path: ["metadata", "managedFields"]] else { return }
       entries[0][path: ["fieldsV1", "f:metadata", "f:labels"]] = nil
@@ -186,7 +186,7 @@ import Testing
     #expect(!isCurrent(live))
   }
 
-  @Test func `Numbers that look like quantities are texts elsewhere`() {
+  @Test func `Values outside resource lists are not compared as quantities`() {
     let desired: JSONValue = ["kind": "ConfigMap", "data": ["a": "1000m"]]
     let live: JSONValue = [
       "kind": "ConfigMap", "data": ["a": "1"],
@@ -221,7 +221,7 @@ import Testing
     "fieldsV1": ["f:status": [:]],
   ]
 
-  @Test func `Hands the predecessor's fields over once`() throws {
+  @Test func `Transfers the predecessor's fields once`() throws {
     let fields = ManagedFields(Self.object(Self.predecessor, Self.ours, Self.status))
     #expect(fields.hasPredecessor)
     let entries = try #require(fields.takingOver(by: "metallb-operator", isFirst: false))
@@ -237,14 +237,14 @@ import Testing
         .takingOver(by: "metallb-operator", isFirst: false) == nil)
   }
 
-  @Test func `Needs fields of our own to hand them to`() {
+  @Test func `Transfers fields only after our manager has applied the object`() {
     #expect(
       ManagedFields(Self.object(Self.predecessor)).takingOver(
         by: "metallb-operator", isFirst: false) == nil)
     #expect(!ManagedFields(Self.object(Self.ours, Self.status)).hasPredecessor)
   }
 
-  @Test func `Knows what only upstream wrote`() {
+  @Test func `Recognizes objects that only upstream's operator wrote`() {
     #expect(ManagedFields(Self.object(Self.predecessor)).isPredecessorOnly)
     #expect(!ManagedFields(Self.object(Self.predecessor, Self.ours)).isPredecessorOnly)
     #expect(!ManagedFields([:]).isPredecessorOnly)

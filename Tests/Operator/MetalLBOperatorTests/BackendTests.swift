@@ -7,7 +7,7 @@ import Testing
 
 @testable import MetalLBOperator
 
-/// What the backends of BGP make of an installation, with upstream's images and with ours.
+/// Installations with each BGP backend, using upstream's images and ours.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct BackendTests {
   private static let upstream = [
     "CONTROLLER_IMAGE": "example.org/controller:v0.16.1",
@@ -37,7 +37,7 @@ import Testing
       let speaker = try await fixture.client.get(
         DaemonSet.self, "speaker", namespace: fixture.namespace)
       #expect(BGPBackend(speaker: speaker) == backend)
-      // A new process looks at everything anew; its answer to a pool shows that it has.
+      // A new process reconciles everything again. Its event for a new pool shows that it has finished.
       let before = fixture.writes.count
       try await fixture.withOperator(Self.upstream) {
         try await fixture.createPool("silver", ["x"])
@@ -64,7 +64,7 @@ import Testing
     }
   }
 
-  @Test func `What FRR refuses on a node shows on the MetalLB object until FRR takes it`()
+  @Test func `A configuration that FRR rejects is reported in the status until FRR accepts it`()
     async throws
   {
     try await withOperatorFixture { fixture in
@@ -111,7 +111,7 @@ import Testing
     }
   }
 
-  @Test(.needsClusterOfItsOwn) func `Leaving frr-k8s leaves nothing of it`() async throws {
+  @Test(.needsClusterOfItsOwn) func `Switching from frr-k8s removes its objects`() async throws {
     try await withOperatorFixture(isAlone: true) { fixture in
       let webhook = FRRK8sWebhook.resource
       try await fixture.withOperator(Self.upstream) {
@@ -120,7 +120,7 @@ import Testing
           webhook, ObjectName.frrK8sWebhookConfiguration
         ) { $0 != nil }
         try await fixture.eventuallyExists(DaemonSet.self, "frr-k8s")
-        // Nobody serves it here, and what follows is not about it.
+        // Nothing serves the webhook here, and the rest of the test does not need it.
         let configuration = try await fixture.client.get(
           webhook, ObjectName.frrK8sWebhookConfiguration)
         #expect(configuration["webhooks"]?[0]?["failurePolicy"] == "Fail")
@@ -141,7 +141,7 @@ import Testing
         ) { $0 == nil }
         try await fixture.cluster.eventuallyGone(FRRConfiguration.self, "metallb-a")
         try await fixture.cluster.eventuallyGone(FRRConfiguration.self, "metallb-b")
-        // An old speaker writes once more before it goes.
+        // An old speaker writes once more before it exits.
         _ = try await fixture.client.create(
           FRRConfiguration(
             metadata: ObjectMeta(name: "metallb-a", namespace: fixture.namespace),
@@ -156,7 +156,7 @@ import Testing
   }
 
   @Test(.needsClusterOfItsOwn)
-  func `Speakers go on until frr-k8s can announce in their place`() async throws {
+  func `Speakers keep running until frr-k8s can announce in their place`() async throws {
     try await withOperatorFixture(isAlone: true) { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB()
@@ -234,7 +234,7 @@ import Testing
     }
   }
 
-  /// What speakers of two nodes wrote, and what a user did.
+  /// Creates the FRRConfigurations of the speakers on two nodes, and one of a user.
   private func createConfigurations(_ namespace: String, _ fixture: OperatorFixture) async throws {
     for (name, node) in [("metallb-a", "a"), ("metallb-b", "b"), ("metallb-mine", "c")] {
       let selector = LabelSelector(matchLabels: ["kubernetes.io/hostname": node])
@@ -246,13 +246,13 @@ import Testing
   }
 
   @Test(.needsClusterOfItsOwn, arguments: [true, false])
-  func `Removal leaves nothing of what speakers told frr-k8s`(isWatched: Bool) async throws {
+  func `Uninstalling deletes the speakers' FRRConfigurations`(isWatched: Bool) async throws {
     try await withOperatorFixture(isAlone: true) { fixture in
       let client = fixture.client
       let external = fixture.cluster.uniqueName("frr-k8s")
       _ = try await client.create(Namespace(metadata: ObjectMeta(name: external)))
       let variables = Self.upstream.merging(
-        // Without the object, nobody but the environment knows.
+        // Without the MetalLB resource, only the environment specifies the namespace.
         isWatched ? [:] : ["FRRK8S_EXTERNAL_NAMESPACE": external]
       ) { $1 }
       try await fixture.createMetalLB { spec in
@@ -285,7 +285,7 @@ import Testing
   }
 
   @Test(.needsClusterOfItsOwn)
-  func `What speakers of somebody else told frr-k8s is not touched`() async throws {
+  func `FRRConfigurations of another installation's speakers are not deleted`() async throws {
     try await withOperatorFixture(isAlone: true) { fixture in
       let labels = ["app": "metallb", "component": "speaker"]
       var pod = PodSpec()
@@ -301,7 +301,7 @@ import Testing
       try await fixture.withOperator {
         try await fixture.createPool("gold", ["192.0.2.0/28"])
         try await fixture.eventuallyPool("gold", accepted: "True", reason: "Accepted")
-        // By now the installation waits in the queue, if it has not been looked at yet.
+        // By now, the installation has been either reconciled or enqueued.
         try await fixture.createPool("silver", ["192.0.2.16/28"])
         try await fixture.eventuallyPool("silver", accepted: "True", reason: "Accepted")
       }
@@ -311,7 +311,7 @@ import Testing
     }
   }
 
-  @Test func `Contradicting settings are named and nothing is touched`() async throws {
+  @Test func `Conflicting settings are reported and nothing is changed`() async throws {
     try await withOperatorFixture { fixture in
       let variables = Self.upstream.merging(["FRRK8S_HTTPS_METRICS_PORT": "9120"]) { $1 }
       try await fixture.withOperator(variables) {
@@ -339,7 +339,7 @@ import Testing
     Speakers(testDescription: "of all nodes", name: "metallb-n1", node: nil, isSpeakers: false),
     Speakers(testDescription: "of another name", name: "n1", node: "n1", isSpeakers: false),
   ])
-  func `Knows what a speaker told frr-k8s`(row: Speakers) {
+  func `Recognizes FRRConfigurations that a speaker wrote`(row: Speakers) {
     let selector = row.node.map { LabelSelector(matchLabels: ["kubernetes.io/hostname": $0]) }
     let object = FRRConfiguration(
       metadata: ObjectMeta(name: row.name), spec: .init(nodeSelector: selector))

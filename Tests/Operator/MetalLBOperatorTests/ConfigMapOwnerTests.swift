@@ -19,7 +19,7 @@ import Testing
     ])
   }
 
-  /// AddressPools as the text has them.
+  /// Returns AddressPools that match the document's entries.
   private static func sources(_ names: String...) -> ConfigurationSources {
     let addresses = ["gold": "10.0.0.0/24", "silver": "10.0.1.0/24"]
     return ConfigurationSources(
@@ -33,14 +33,14 @@ import Testing
 
   private static let adopt: JSONValue = ["metallb.io/adopt": "true"]
 
-  @Test func `What nobody wrote, or we, is ours`() throws {
+  @Test func `The operator owns a ConfigMap that is missing or that it rendered`() throws {
     #expect(ConfigMapOwner(nil, sources: Self.sources()) == .operators)
     let rendered = try Self.configMap(
       labels: ["metallb.io/rendered-by": "metallb-operator"], text: Self.text)
     #expect(ConfigMapOwner(rendered, sources: Self.sources()) == .operators)
   }
 
-  @Test func `What upstream's operator wrote is taken over when nothing is lost`() throws {
+  @Test func `A ConfigMap of upstream's operator is adopted if nothing would be lost`() throws {
     let owner: JSONValue = [
       "apiVersion": "metallb.io/v1beta1", "kind": "MetalLB", "name": "metallb", "uid": "1",
     ]
@@ -56,7 +56,7 @@ import Testing
     }
   }
 
-  @Test func `What a user wrote is the user's`() throws {
+  @Test func `A ConfigMap that a user wrote belongs to the user`() throws {
     #expect(ConfigMapOwner(try Self.configMap(), sources: Self.sources()) == .users)
     #expect(
       ConfigMapOwner(
@@ -72,7 +72,7 @@ import Testing
     - {name: silver, protocol: layer2, addresses: [10.0.1.0/24]}
     """
 
-  @Test func `Nothing of it is lost by taking it over`() throws {
+  @Test func `Adoption waits until no entry would be lost`() throws {
     let object = try Self.configMap(annotations: Self.adopt, text: Self.text)
     #expect(
       ConfigMapOwner(object, sources: Self.sources("gold"))
@@ -85,7 +85,7 @@ import Testing
         == .adopted)
   }
 
-  @Test func `What cannot be read is not lost either`() throws {
+  @Test func `An unreadable ConfigMap is not adopted`() throws {
     let object = try Self.configMap(annotations: Self.adopt, text: "address-pools: 5")
     guard case .adoptionPending = ConfigMapOwner(object, sources: Self.sources()) else {
       Issue.record("took over what it cannot read")
@@ -93,7 +93,7 @@ import Testing
     }
   }
 
-  @Test func `What an object says otherwise is not taken over`() throws {
+  @Test func `A ConfigMap is not adopted while an object differs from its entry`() throws {
     let object = try Self.configMap(annotations: Self.adopt, text: Self.text)
     var sources = Self.sources("gold", "silver")
     sources.addressPools[0].spec.addresses = ["10.0.0.0/25"]
@@ -115,7 +115,7 @@ import Testing
     #expect(ConfigMapOwner(object, sources: sources) == .adopted)
   }
 
-  @Test func `IPAddressPools stand for entries once they are announced as these`() throws {
+  @Test func `IPAddressPools replace entries once they are advertised in the same way`() throws {
     let object = try Self.configMap(
       annotations: Self.adopt,
       text: "address-pools: [{name: gold, protocol: layer2, addresses: [10.0.0.0/24]}]")

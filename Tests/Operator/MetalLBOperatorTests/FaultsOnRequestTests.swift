@@ -5,10 +5,10 @@ import LabCluster
 import MetalLBAPI
 import Testing
 
-/// The operator against a server that goes wrong.
+/// Runs the operator against an API server with injected faults.
 @Suite(.timeLimit(.minutes(3)), .faultsOnRequest)
 struct FaultsOnRequestTests {
-  @Test func `429, 500 and lost answers delay an installation, and do not stop it`() async throws {
+  @Test func `HTTP 429, HTTP 500 and lost responses only delay an installation`() async throws {
     try await withOperatorFixture { fixture in
       let writes = ["create", "update", "patch", "delete"]
       let here = [fixture.namespace]

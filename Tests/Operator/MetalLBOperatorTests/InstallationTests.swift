@@ -7,7 +7,7 @@ import Testing
 
 @testable import MetalLBOperator
 
-/// The life of one MetalLB object.
+/// The lifecycle of a MetalLB resource.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct InstallationTests {
   @Test func `A MetalLB object becomes a running MetalLB`() async throws {
     try await withOperatorFixture { fixture in
@@ -33,7 +33,7 @@ import Testing
         let metalLB = try await fixture.client.get(
           MetalLB.self, "metallb", namespace: fixture.namespace)
         let states = metalLB.status?.conditions?.map { "\($0.type)=\($0.status)" }
-        // In a cluster that tests share, the speakers of others speak against the platform.
+        // In a shared cluster, the speakers of other tests affect the platform condition.
         #expect(
           states?.dropLast() == [
             "Available=True", "Upgradeable=True", "Progressing=False", "Degraded=False",
@@ -58,7 +58,7 @@ import Testing
     "waiting": ["reason": "ImagePullBackOff", "message": "not found"]
   ]
 
-  @Test func `The speakers' next image is awaited where their nodes can have it`() {
+  @Test func `The operator waits for the new speaker image while nodes can still pull it`() {
     let (creating, running): (JSONValue, JSONValue) = (
       ["waiting": ["reason": "ContainerCreating"]], ["running": [:]]
     )
@@ -112,7 +112,7 @@ import Testing
     }
   }
 
-  @Test func `Zero speakers are not a running MetalLB`() async throws {
+  @Test func `MetalLB is not available without any speakers`() async throws {
     try await withOperatorFixture { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB { $0.nodeSelector = ["role": "edge"] }
@@ -157,7 +157,7 @@ import Testing
     }
   }
 
-  @Test func `What was left while no operator ran is removed at the start`() async throws {
+  @Test func `Objects left over while no operator ran are deleted at startup`() async throws {
     try await withOperatorFixture { fixture in
       let leftover = ConfigMap(
         metadata: ObjectMeta(
@@ -197,7 +197,7 @@ import Testing
             && template?.metadata.annotations == ["a": "b"]
             && template?.spec.containers?.first?.args?.contains("--log-level=info") ?? false
         }
-        // Removing the knob removes the field.
+        // Removing the setting removes the field.
         _ = try await fixture.client.patch(
           MetalLB.self, "metallb", namespace: fixture.namespace,
           .merge(["spec": ["controllerConfig": nil]]))
@@ -210,7 +210,7 @@ import Testing
     }
   }
 
-  @Test func `An object that cannot be rendered is refused and nothing that runs is touched`()
+  @Test func `An object that cannot be rendered is rejected, and running workloads are unchanged`()
     async throws
   {
     try await withOperatorFixture { fixture in
@@ -235,7 +235,7 @@ import Testing
     }
   }
 
-  @Test func `An operator that comes before its CRDs waits for them`() async throws {
+  @Test func `An operator that starts before its CRDs exist waits for them`() async throws {
     try await withOperatorFixture(without: "metallbs") { fixture in
       try await fixture.withOperator {
         let definition = try #require(

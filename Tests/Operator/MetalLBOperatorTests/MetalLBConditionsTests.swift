@@ -65,7 +65,7 @@ import Testing
     #expect(conditions.allSatisfy { $0.lastTransitionTime == Self.start })
   }
 
-  @Test func `A transition time changes with its status only`() {
+  @Test func `A transition time changes only when the status changes`() {
     let before = MetalLBConditions(workloads: .running(.waiting("x")))
       .conditions(generation: 1, previous: [], now: Self.start)
     let still = MetalLBConditions(workloads: .running(.waiting("y")))
@@ -84,7 +84,7 @@ import Testing
     #expect(state.conditions(generation: 1, previous: first, now: Self.later) == first)
   }
 
-  @Test func `A platform that is too old is said and blocks nothing`() throws {
+  @Test func `An outdated Kubernetes version is reported but does not block anything`() throws {
     let version = try #require(KubernetesVersion(["major": "1", "minor": "25+"]))
     let conditions = MetalLBConditions(
       workloads: .running(.ready), platform: PlatformVerdict(PlatformFacts(version: version))

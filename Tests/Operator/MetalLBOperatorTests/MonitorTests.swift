@@ -5,7 +5,7 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// What the operator tells the Prometheus operator.
+/// The objects that the operator creates for the Prometheus Operator.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct MonitorTests {
   @Test(.needsClusterOfItsOwn) func `Monitors come and go with their switches`() async throws {
     try await withOperatorFixture(isAlone: true) { fixture in
@@ -23,7 +23,7 @@ import Testing
           $0?.status?.conditions?.contains { $0.type == "Degraded" && $0.status == "False" }
             ?? false
         }
-        // By hand, as every other object.
+        // Like any other object, a monitor is restored after a manual deletion.
         try await fixture.client.delete(
           Monitors.serviceMonitor, "speaker-monitor", namespace: fixture.namespace)
         try await eventually(Monitors.serviceMonitor, "speaker-monitor", exists: true, fixture)
@@ -43,7 +43,7 @@ import Testing
     }
   }
 
-  @Test func `A cluster without the Prometheus operator is told so`() async throws {
+  @Test func `A missing Prometheus Operator is reported in the status`() async throws {
     try await withOperatorFixture { fixture in
       try await fixture.withOperator(["DEPLOY_SERVICEMONITORS": "true"]) {
         try await fixture.createMetalLB()

@@ -7,7 +7,7 @@ import OperatorRendering
 import Testing
 import Timekeeping
 
-/// The right to take Pods of dead nodes out of their Services, which exists only while somebody wants it.
+/// The permission to remove the Pods of dead nodes from their Services, which exists only while the option is enabled.
 @Suite(.serialized, .timeLimit(.minutes(3)), .needsClusterOfItsOwn) struct NodeFailureTests {
   private static let name = "metallb-node-failure"
 
@@ -17,7 +17,7 @@ import Timekeeping
     }
   }
 
-  /// The patch of a Pod's status that this account may make, or the error.
+  /// Patches a Pod's status. Returns the error if the patch is denied, or nil if it is allowed.
   private func refusal(
     _ pod: Pod, _ change: JSONValue, _ client: APIClient
   ) async throws -> KubernetesError? {
@@ -31,7 +31,7 @@ import Timekeeping
     }
   }
 
-  /// Asks an API server that follows a change after a moment, and says nothing when it has.
+  /// Polls a condition, because the API server applies some changes after a delay and does not signal when it has.
   private func eventually(_ condition: () async throws -> Bool) async throws {
     for _ in 0..<300 {
       if try await condition() { return }
@@ -40,7 +40,7 @@ import Timekeeping
     Issue.record("the API server has not followed within 30 s")
   }
 
-  /// A Pod that runs on a node, as its kubelet reports it.
+  /// Creates a running Pod on a node, with the status that its kubelet would report.
   private func createPod(_ fixture: OperatorFixture) async throws -> Pod {
     var spec = PodSpec()
     spec.nodeName = "w1"
@@ -84,7 +84,7 @@ import Timekeeping
           Deployment.self, "controller", "there are two"
         ) { $0?.spec?.replicas == 2 }
         #expect(deployment?.spec?.template.spec.topologySpreadConstraints?.count == 1)
-        // API servers follow a new policy after a moment. Until then they take the change, so the next one has to differ.
+        // A new policy takes effect after a delay. Until then patches are accepted, so each attempt must be different.
         var attempt = 0
         try await eventually {
           attempt += 1
@@ -111,10 +111,10 @@ import Timekeeping
         #expect(!marked.isReady)
         let back: JSONValue = ["status": ["conditions": [["type": "Ready", "status": "True"]]]]
         #expect(try await refusal(pod, back, controller) != nil)
-        // Others are not limited by the policy.
+        // The policy does not restrict other users.
         #expect(try await refusal(pod, back, fixture.client) == nil)
 
-        // By hand, as every other object.
+        // Like any other object, the policy is restored after a manual deletion.
         try await fixture.client.delete(NodeFailure.policy, Self.name)
         try await eventuallyRights(true, fixture)
 
@@ -132,7 +132,7 @@ import Timekeeping
     }
   }
 
-  @Test func `The right goes with the MetalLB object`() async throws {
+  @Test func `The permission is removed with the MetalLB object`() async throws {
     try await withOperatorFixture(isAlone: true) { fixture in
       try await ShippedInstallationTests().install(.kubernetes, fixture)
       let account = try await ShippedInstallationTests().client(of: "manager-account", fixture)
@@ -146,7 +146,7 @@ import Timekeeping
   }
 
   @Test(.faultsOnRequest)
-  func `A cluster without admission policies is told so, and nobody gets the right`() async throws {
+  func `Missing admission policies are reported, and the permission is not granted`() async throws {
     try await withOperatorFixture(isAlone: true) { fixture in
       for kind in [NodeFailure.policy, NodeFailure.policyBinding] {
         try fixture.cluster.inject(.status(404), ["\(kind.plural).\(kind.group)"])

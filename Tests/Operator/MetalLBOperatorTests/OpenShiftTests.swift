@@ -5,15 +5,15 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// What the settings of an OpenShift cluster make of an installation. They have fixed names.
+/// How OpenShift's cluster-wide settings affect an installation. The settings objects have fixed names.
 @Suite(.serialized, .timeLimit(.minutes(3)), .needsClusterOfItsOwn) struct OpenShiftTests {
-  @Test func `A change of the TLS profile reaches the Pods at once`() async throws {
+  @Test func `A change of the TLS profile is applied to the Pods immediately`() async throws {
     try await withOperatorFixture(isAlone: true) { fixture in
       try await fixture.becomeOpenShift()
       try await create(TLSProfile.resource, "cluster", [:], fixture)
       try await fixture.createMetalLB()
       try await fixture.withOperator(["TLS_MIN_VERSION": "VersionTLS13"]) {
-        // An empty profile is the intermediate one, whatever the operator's environment says.
+        // An empty profile means Intermediate, regardless of the operator's environment.
         try await fixture.cluster.eventually(Deployment.self, "controller", "TLS 1.2") {
           arguments($0).contains("--tls-min-version=VersionTLS12")
         }
@@ -29,7 +29,7 @@ import Testing
         try await fixture.cluster.eventually(ConfigMap.self, "metallb-tls-config") {
           $0?.data?["TLS_MIN_VERSION"] == "VersionTLS13"
         }
-        // It is the webhook server's too, which stays.
+        // The ConfigMap remains, because the webhook server also uses it.
         try await fixture.client.delete(MetalLB.self, "metallb", namespace: fixture.namespace)
         try await fixture.cluster.eventuallyGone(Deployment.self, "controller")
         try await fixture.eventuallyExists(ConfigMap.self, "metallb-tls-config")
@@ -92,7 +92,7 @@ import Testing
           providers($0) == ["Other", "FRR"]
         }
         try await fixture.eventuallyCondition("Degraded", "False")
-        // By hand, as for every other object.
+        // Like any other manual change, this one is reverted.
         _ = try await fixture.client.patch(
           network, "cluster",
           .merge(["spec": ["additionalRoutingCapabilities": ["providers": ["Other"]]]]))

@@ -16,13 +16,13 @@ import Timekeeping
 struct OperatorFixture {
   let cluster: TestCluster
   let writes = WriteCounter()
-  /// What the operators measure.
+  /// The operators' metrics.
   let metrics = PrometheusRegistry.described()
 
   var client: APIClient { cluster.client }
   var namespace: String { cluster.namespace }
 
-  /// How many requests that change something the operators made.
+  /// Counts the operators' write requests.
   final class WriteCounter: Sendable {
     private let writes = Atomic(0)
     var count: Int { writes.load(ordering: .sequentiallyConsistent) }
@@ -31,7 +31,7 @@ struct OperatorFixture {
 
   static let image = "example.org/metallb:v1@sha256:\(String(repeating: "0", count: 64))"
 
-  /// Runs an operator while `body` runs; as an administrator, or with a client of its own.
+  /// Runs an operator while `body` runs, either as an administrator or with the given client.
   func withOperator<Result>(
     _ variables: [String: String] = [:], identity: String = "one", isElected: Bool = false,
     as user: APIClient? = nil,
@@ -53,7 +53,7 @@ struct OperatorFixture {
     let user = user ?? client
     let counting = user.guardingWrites { [writes] in writes.increment() }
     let service = Operator(
-      // Under election the guard is the operator's own.
+      // With leader election, the operator installs its own write guard.
       client: isElected ? user : counting,
       options: options, metrics: metrics,
       logger: Logger(label: "operator") { _ in SwiftLogNoOpLogHandler() })
@@ -77,7 +77,7 @@ struct OperatorFixture {
         metadata: ObjectMeta(name: name, namespace: namespace ?? self.namespace), spec: spec))
   }
 
-  /// Creates a MetalLB object, and lets its workloads run.
+  /// Creates a MetalLB resource and reports its workloads as ready.
   func installMetalLB() async throws {
     try await createMetalLB()
     try await eventuallyCondition("Progressing", "True")
@@ -97,8 +97,8 @@ struct OperatorFixture {
         metadata: ObjectMeta(name: name, namespace: namespace ?? self.namespace), spec: spec))
   }
 
-  /// What kubelets and workload controllers would report once all Pods run. Where a cluster has its own,
-  /// the test cannot go on.
+  /// Writes the status that kubelets and workload controllers would report once all Pods run. Cancels the test on a
+  /// cluster that has its own controllers.
   func reportWorkloadsReady() async throws {
     if cluster.kind == .external { try Test.cancel("the cluster itself says what is ready") }
     let deployment = try await client.get(Deployment.self, "controller", namespace: namespace)
@@ -111,7 +111,7 @@ struct OperatorFixture {
     try await reportReady("speaker")
   }
 
-  /// What the controller of DaemonSets would report once its Pods run.
+  /// Writes the status that the DaemonSet controller would report once the Pods run.
   private func reportReady(_ name: String) async throws {
     let daemonSet = try await eventuallyExists(DaemonSet.self, name)
     try await patchStatus(
@@ -123,7 +123,7 @@ struct OperatorFixture {
       ])
   }
 
-  /// Creates a Pod as that controller would, whose only container is in this state.
+  /// Creates a Pod as the DaemonSet controller would, with its only container in the given state.
   func createPod(_ name: String, of owner: DaemonSet, state: JSONValue) async throws {
     guard let template = owner.spec?.template else { return }
     var metadata = template.metadata
@@ -140,7 +140,7 @@ struct OperatorFixture {
     try await patchStatus(Pod.self, pod, ["containerStatuses": [status]])
   }
 
-  /// The same for frr-k8s.
+  /// Reports the frr-k8s workloads as ready.
   func reportFRRK8sReady() async throws {
     let cleaner = try await eventuallyExists(Deployment.self, "statuscleaner")
     try await reportReady("frr-k8s")
@@ -152,7 +152,7 @@ struct OperatorFixture {
       ])
   }
 
-  /// A CRD for a kind that others define, which takes any object.
+  /// Returns a CRD for a third-party kind that accepts any object.
   static func openKind(_ kind: ResourceKind) -> String {
     """
     apiVersion: apiextensions.k8s.io/v1
@@ -203,7 +203,7 @@ struct OperatorFixture {
     return try #require(object)
   }
 
-  /// Waits until the text of the ConfigMap is this; `nil` for no ConfigMap.
+  /// Waits until the ConfigMap contains the given text or, for `nil`, does not exist.
   func eventuallyConfig(_ text: String?, _ what: String = "") async throws {
     try await cluster.eventually(ConfigMap.self, "config", what) { configMap in
       configMap?.data?["config"] == text
@@ -255,7 +255,7 @@ struct OperatorFixture {
   }
 }
 
-/// A cluster with the kinds of MetalLB, and the accounts of its Pods.
+/// Runs `body` with a cluster that has MetalLB's CRDs and the service accounts of its Pods.
 func withOperatorFixture(
   without plural: String? = nil, isAlone: Bool = false,
   _ body: (OperatorFixture) async throws -> Void
@@ -264,7 +264,7 @@ func withOperatorFixture(
     for crd in CustomResourceDefinitions.yaml where crd.plural != plural {
       try await cluster.installCRDs(yaml: crd.text)
     }
-    // The installation brings them, and no Pod is admitted without.
+    // The installation normally creates these accounts, and Pods are not admitted without them.
     for name in [ComponentName.speaker, ComponentName.controller] {
       _ = try await cluster.client.create(
         ServiceAccount(metadata: ObjectMeta(name: name, namespace: cluster.namespace)))

@@ -8,7 +8,7 @@ import Testing
 import WebhookServer
 import WebhookTesting
 
-/// MetalLB and AddressPool objects that users try to store.
+/// Admission of MetalLB and AddressPool objects.
 @Suite(.timeLimit(.minutes(3))) struct OperatorWebhooksTests {
   static func webhooks(_ cluster: TestCluster) throws -> OperatorWebhooks {
     OperatorWebhooks(
@@ -20,7 +20,7 @@ import WebhookTesting
         ]))
   }
 
-  /// A cluster with the kinds, whose admission asks the operator's webhooks.
+  /// Runs `body` with a cluster that has the CRDs and calls the operator's admission webhooks.
   func withWebhooks(
     namespaces: [String] = [], _ body: (TestCluster) async throws -> Void
   ) async throws {
@@ -35,7 +35,7 @@ import WebhookTesting
     }
   }
 
-  // MARK: MetalLB (spec/operator 1.5)
+  // MARK: MetalLB
 
   struct BadSpec: CustomTestStringConvertible, Sendable {
     var spec: JSONValue
@@ -139,7 +139,7 @@ import WebhookTesting
   ]
 
   @Test(arguments: misspelt)
-  func `A misspelt affinity is refused, as kubectl asks for it`(
+  func `A misspelled affinity is rejected under the strict validation that kubectl requests`(
     kind: String, affinity: JSONValue
   ) async throws {
     try await withWebhooks { cluster in
@@ -157,7 +157,7 @@ import WebhookTesting
     }
   }
 
-  @Test func `What the operator will not act upon is stored with a warning`() async throws {
+  @Test func `An object that the operator will ignore is stored with a warning`() async throws {
     try await withTestCluster { cluster in
       let judge = try Self.webhooks(cluster).handlers[ValidatingWebhookName.metalLB.path]
       func warnings(_ name: String, _ namespace: String, _ spec: JSONValue) async throws -> [String]
@@ -182,7 +182,7 @@ import WebhookTesting
     }
   }
 
-  @Test func `An object of the wrong shape is a bad request`() async throws {
+  @Test func `A malformed object is a bad request`() async throws {
     try await withTestCluster { cluster in
       let handlers = try Self.webhooks(cluster).handlers
       for (path, handler) in handlers {
@@ -196,7 +196,7 @@ import WebhookTesting
     }
   }
 
-  // MARK: AddressPool (spec/operator 2.6)
+  // MARK: AddressPool
 
   struct BadPool: Sendable {
     var spec: JSONValue
@@ -215,31 +215,31 @@ import WebhookTesting
   }
 
   static let badPools: [BadPool] = [
-    // 1
+    // Malformed addresses.
     BadPool(["protocol": "layer2", "addresses": ["ten"]], "spec.addresses[0]"),
     BadPool(["protocol": "layer2", "addresses": ["10.0.0.0/33"]], "spec.addresses[0]"),
     BadPool(["protocol": "layer2", "addresses": ["10.0.0.9-10.0.0.1"]], "spec.addresses[0]"),
     BadPool(["protocol": "layer2", "addresses": ["10.0.0.1-x"]], "spec.addresses[0]"),
-    // 2
+    // BGP advertisements in a layer 2 pool.
     BadPool(
       [
         "protocol": "layer2", "addresses": ["10.0.0.0/24"],
         "bgpAdvertisements": [["localPref": 7]],
       ], "bgp"),
-    // 3
+    // Duplicate advertisements.
     BadPool(BadPool.bgp("10.0.0.0/24", [.object([:]), .object([:])]), "spec.bgpAdvertisements[1]"),
-    // 4
+    // Duplicate communities.
     BadPool(
       BadPool.bgp("10.0.0.0/24", [["communities": ["1:2", "1:2"]]]),
       "spec.bgpAdvertisements[0].communities"),
-    // 5
+    // Aggregation lengths that are out of range.
     BadPool(BadPool.bgp("10.0.0.0/24", [["aggregationLength": 33]]), "aggregationLength"),
     BadPool(BadPool.bgp("2001:db8::/64", [["aggregationLengthV6": 129]]), "aggregationLengthV6"),
-    // 6
+    // An aggregate that is larger than the pool.
     BadPool(BadPool.bgp("10.0.0.0/28", [["aggregationLength": 26]]), "aggregationLength"),
-    // 7
+    // An invalid community.
     BadPool(BadPool.bgp("10.0.0.0/24", [["communities": ["1:65536"]]]), "1:65536"),
-    // 9
+    // Overlaps with existing pools.
     BadPool(["protocol": "layer2", "addresses": ["192.0.2.128/25"]], "/first"),
     BadPool(["protocol": "layer2", "addresses": ["198.51.100.1"]], "/modern"),
   ]
@@ -254,7 +254,7 @@ import WebhookTesting
           "spec": spec,
         ]
       }
-      // Names of AddressPools are taken in all namespaces.
+      // AddressPool names must be unique across all namespaces.
       let badName = cluster.uniqueName("bad")
       _ = try await client.create(
         object("first", ["protocol": "layer2", "addresses": ["192.0.2.0/24"]]),
@@ -283,7 +283,7 @@ import WebhookTesting
       _ = try await client.patch(
         AddressPool.resource, "first", namespace: cluster.namespace,
         .merge(["spec": ["addresses": ["192.0.2.0/25", "203.0.113.5"]]]))
-      // The older version is judged alike.
+      // The older API version is validated in the same way.
       var old = AddressPool.resource
       old.version = "v1alpha1"
       let refusal = await #expect(throws: KubernetesError.self) {
@@ -295,7 +295,7 @@ import WebhookTesting
     }
   }
 
-  @Test func `A pool that is at fault already can still be labelled and deleted`() async throws {
+  @Test func `A pool that is already invalid can still be labeled and deleted`() async throws {
     try await withTestCluster { cluster in
       try await cluster.installCRDs(
         yaml: CustomResourceDefinitions.yaml.first { $0.plural == "addresspools" }?.text ?? "")
@@ -320,7 +320,7 @@ import WebhookTesting
     }
   }
 
-  @Test func `A MetalLB object that is at fault already can still be labelled, and not changed`()
+  @Test func `A MetalLB object that is already invalid can be labeled but not otherwise changed`()
     async throws
   {
     try await withTestCluster { cluster in
@@ -347,7 +347,7 @@ import WebhookTesting
     }
   }
 
-  @Test func `A name that another namespace has already is refused`() async throws {
+  @Test func `A name that is already used in another namespace is rejected`() async throws {
     try await withTestCluster { cluster in
       try await cluster.installCRDs(
         yaml: CustomResourceDefinitions.yaml.first { $0.plural == "addresspools" }?.text ?? "")

@@ -4,7 +4,7 @@ import KubernetesTesting
 import MetalLBAPI
 import Testing
 
-/// The platform check at work. It is about the whole cluster, so that it needs one for itself.
+/// The platform check against an API server. It inspects the whole cluster, so it needs a dedicated cluster.
 @Suite(.serialized, .timeLimit(.minutes(3)), .needsClusterOfItsOwn)
 struct PlatformSurveyTests {
   private func createNode(_ name: String, _ identifier: String?, _ client: APIClient) async throws {
@@ -13,7 +13,7 @@ struct PlatformSurveyTests {
     _ = try await client.create(Node(metadata: ObjectMeta(name: name), spec: spec))
   }
 
-  @Test func `A cloud without layer 2 is said on the object and keeps nothing from running`()
+  @Test func `A cloud without layer 2 support is reported but does not block the installation`()
     async throws
   {
     try await withOperatorFixture(isAlone: true) { fixture in
@@ -32,7 +32,7 @@ struct PlatformSurveyTests {
     }
   }
 
-  @Test func `What comes and goes changes the answer`() async throws {
+  @Test func `The condition follows changes in the cluster`() async throws {
     try await withOperatorFixture(isAlone: true) { fixture in
       try await createNode("node-1", nil, fixture.client)
       try await fixture.withOperator {

@@ -8,7 +8,7 @@ import Testing
     var testDescription: String
     var status: PlatformVerdict.Status
     var reason: MetalLBReason
-    /// Texts that the message has, in this order.
+    /// The strings that the message must contain, in order.
     var texts: [String] = []
     var loadBalancerClass: String?
     var facts: @Sendable (inout PlatformFacts) throws -> Void
@@ -186,7 +186,7 @@ import Testing
     },
   ]
 
-  @Test(arguments: rows) func `Says whether it works and what to do`(row: Row) throws {
+  @Test(arguments: rows) func `Reports platform support and what to do`(row: Row) throws {
     var facts = PlatformFacts()
     try row.facts(&facts)
     let verdict = PlatformVerdict(facts, loadBalancerClass: row.loadBalancerClass)
@@ -200,7 +200,7 @@ import Testing
     }
   }
 
-  @Test func `Says on which nodes addresses do not behave like a host`() {
+  @Test func `Reports the nodes that have no host rules`() {
     let verdict = PlatformVerdict(
       PlatformFacts(), hostRulesObstacles: ["n1, n2: kube-proxy runs in IPVS mode"])
     #expect(verdict.status == .supported)

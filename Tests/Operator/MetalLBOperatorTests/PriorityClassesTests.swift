@@ -7,11 +7,11 @@ import Testing
 import WebhookServer
 import WebhookTesting
 
-/// The priority classes of Kubernetes, in namespaces that admit them and in others.
+/// The built-in priority classes, in namespaces that do and do not admit them.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct PriorityClassesTests {
   private static let refusal = "insufficient quota to match these scopes"
 
-  /// Refuses Pods with a priority class while `body` runs, as a quota may.
+  /// Rejects Pods with a priority class while `body` runs, as a quota might.
   private func withQuota<Result: Sendable>(
     _ fixture: OperatorFixture, _ body: () async throws -> Result
   ) async throws -> Result {
@@ -33,7 +33,7 @@ import WebhookTesting
     try await fixture.eventuallyExists(DaemonSet.self, "speaker")
   }
 
-  @Test func `Speakers take precedence where the namespace admits it`() async throws {
+  @Test func `Speakers get their priority class if the namespace admits it`() async throws {
     try await withOperatorFixture { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB()
@@ -45,7 +45,7 @@ import WebhookTesting
     }
   }
 
-  @Test func `Where a quota forbids the class, MetalLB runs without it, says so, and stays so`()
+  @Test func `If a quota forbids the class, MetalLB reports it and keeps running without it`()
     async throws
   {
     try await withOperatorFixture { fixture in
@@ -64,12 +64,12 @@ import WebhookTesting
           }
         }
       }
-      // The quota has room again, for one Pod or for all: nobody can tell.
+      // The quota has room again, but the operator cannot determine whether there is room for all Pods.
       try await fixture.withOperator {
         try await fixture.reportWorkloadsReady()
         try await fixture.eventuallyCondition("Available", "True")
         #expect(try await speaker(fixture).spec?.template.spec.priorityClassName == nil)
-        // Somebody knows, and says so.
+        // A user sets the class explicitly.
         _ = try await fixture.client.patch(
           MetalLB.self, "metallb", namespace: fixture.namespace,
           .merge(["spec": ["speakerConfig": ["priorityClassName": "system-node-critical"]]]))
@@ -81,7 +81,7 @@ import WebhookTesting
     }
   }
 
-  @Test func `Pods that a quota keeps away later come without the class`() async throws {
+  @Test func `Pods that a quota blocks later are recreated without the class`() async throws {
     try await withOperatorFixture { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB()

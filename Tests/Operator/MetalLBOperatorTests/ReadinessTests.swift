@@ -99,7 +99,7 @@ import Testing
     try expectGolden(lines.joined(), "progress-messages.txt")
   }
 
-  @Test func `Speakers without a node are not running`() {
+  @Test func `Speakers that have no node are not reported as ready`() {
     let speaker = Self.daemonSet(desired: 0, current: 0, ready: 0, updated: nil)
     func readiness(_ controller: Deployment) -> Readiness {
       Readiness([.deployment("controller", controller), .daemonSet("speaker", speaker)])

@@ -5,7 +5,7 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// What the operator does about changes that others make, and about errors.
+/// How the operator handles external changes and errors.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct RepairTests {
   @Test func `Objects that are deleted by hand return`() async throws {
     try await withOperatorFixture { fixture in
@@ -23,7 +23,7 @@ import Testing
     }
   }
 
-  @Test func `Objects that are changed by hand are brought in line`() async throws {
+  @Test func `Manual changes to objects are reverted`() async throws {
     try await withOperatorFixture { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB()
@@ -45,7 +45,7 @@ import Testing
         try await fixture.cluster.eventually(ConfigMap.self, "metallb-excludel2", "data returns") {
           $0?.data?["excludel2.yaml"]?.contains("^lo$") ?? false
         }
-        // What others add stays.
+        // Fields that others add are kept.
         _ = try await fixture.client.patch(
           Deployment.self, "controller", namespace: fixture.namespace,
           .merge(["metadata": ["annotations": ["theirs": "x"]], "spec": ["replicas": 2]]),
@@ -79,7 +79,7 @@ import Testing
         try await fixture.eventuallyPool("gold", accepted: "True", reason: "Accepted")
         try await fixture.eventuallyExists(ConfigMap.self, "config")
       }
-      // A new process looks at everything anew; the answer to a new pool shows that it has.
+      // A new process reconciles everything again. The status of a new pool shows that it has finished.
       let before = fixture.writes.count
       try await fixture.withOperator(variables) {
         try await fixture.createPool("silver", ["x"])
@@ -91,12 +91,12 @@ import Testing
         try await fixture.eventuallyPool("wood", accepted: "False", reason: "InvalidAddress")
         try await fixture.eventuallyEvent("InvalidAddress", about: "wood")
       }
-      // The status of either pool, and an event for each.
+      // One status update and one event for each pool.
       #expect(fixture.writes.count - before == 4)
     }
   }
 
-  @Test func `What is rendered no longer is removed`() async throws {
+  @Test func `Objects that are no longer rendered are deleted`() async throws {
     try await withOperatorFixture { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB()
@@ -126,7 +126,7 @@ import Testing
           "Degraded", "True", reason: "FailedToSyncMetalLBResources")
         #expect(degraded.message.hasPrefix("FailedToSyncMetalLBResources: "))
         #expect(degraded.message.contains("immutable"))
-        // The others are not held up.
+        // The other objects are still applied.
         try await fixture.eventuallyExists(DaemonSet.self, "speaker")
         try await fixture.client.delete(obstacle)
         try await fixture.eventuallyCondition("Degraded", "False")
@@ -135,7 +135,7 @@ import Testing
     }
   }
 
-  /// Upstream's older operator, and its manifests without an operator.
+  /// The field managers of upstream's older operator, and of its manifests applied without an operator.
   @Test(arguments: ["manager", "kubectl-client-side-apply"])
   func `Fields that another installation wrote are taken over`(manager: String) async throws {
     try await withOperatorFixture { fixture in
@@ -188,7 +188,7 @@ import Testing
     }
   }
 
-  @Test func `Leftovers of upstream's operator go, those of others stay`() async throws {
+  @Test func `Leftovers of upstream's operator are deleted, but not other objects`() async throws {
     try await withOperatorFixture { fixture in
       let owner = OwnerReference(
         apiVersion: "metallb.io/v1beta1", kind: "MetalLB", name: "metallb",

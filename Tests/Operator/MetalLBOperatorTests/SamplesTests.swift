@@ -7,7 +7,8 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// The samples mean something sensible: together, where people may apply them together, and each era alone.
+/// Checks that the samples are valid, both in the combinations that users may apply and individually for each legacy
+/// format.
 @Suite struct SamplesTests {
   private static let folder = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "../../../samples").standardized
@@ -38,7 +39,7 @@ import Testing
       legacy: configMaps.first, addressPools: try objects(documents))
   }
 
-  @Test func `All of them configure one cluster without a fault or a warning`() throws {
+  @Test func `All samples together configure a cluster without errors or warnings`() throws {
     let documents = try Self.documents("")
     var assembler = ConfigurationAssembler()
     let assessment = assembler.assemble(try Self.sources(documents))
@@ -51,7 +52,7 @@ import Testing
     #expect(admission.verdicts.allSatisfy { $0.fault == nil && $0.entry != nil })
   }
 
-  @Test func `The plain ones give any Service an address that every node announces`() throws {
+  @Test func `The basic sample assigns any Service an address that any node can announce`() throws {
     let documents = try Self.documents(file: "ipaddresspool.yaml")
     let pools: [IPAddressPool] = try Self.objects(documents)
     let advertisements: [L2Advertisement] = try Self.objects(documents)
@@ -68,7 +69,7 @@ import Testing
     #expect(service.spec?.selector == deployment.spec?.template.metadata.labels)
   }
 
-  @Test func `Every MetalLB object among them can be rendered`() throws {
+  @Test func `Every sample MetalLB object can be rendered`() throws {
     let image = try ImageReference("example.org/metallb:v1")
     let environment = OperatorEnvironment(
       namespace: "metallb-system", images: .init(controller: image, speaker: image))
@@ -85,7 +86,7 @@ import Testing
     ("addresspool-bgp.yaml", 1), ("addresspools-v1alpha1.yaml", 3), ("config-bgp.yaml", 1),
     ("config-production.yaml", 2),
   ])
-  func `Each configuration of an earlier era is taken as it stands`(
+  func `Every legacy sample is accepted unchanged`(
     file: String, pools: Int
   ) throws {
     var assembler = ConfigurationAssembler()

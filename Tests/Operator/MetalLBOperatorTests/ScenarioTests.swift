@@ -7,9 +7,9 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// Scenarios of upstream's suites that belong to no other suite; `Scenarios.md` says where the rest is.
+/// Scenarios from upstream's test suites that fit no other suite. `Scenarios.md` lists where the others are tested.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct ScenarioTests {
-  /// Images that have every backend.
+  /// Images that support every backend.
   private static let upstream = [
     "CONTROLLER_IMAGE": "example.org/controller:v0.16.1",
     "SPEAKER_IMAGE": "example.org/speaker:v0.16.1",
@@ -43,7 +43,7 @@ import Testing
           containers($0) == ["speaker"]
         }
         try await fixture.cluster.eventuallyGone(ConfigMap.self, "frr-startup")
-        // Without a wish of its own it keeps what runs.
+        // If the resource specifies no backend, the running backend is kept.
         try await setBackend(nil, fixture)
         try await fixture.cluster.eventually(MetalLB.self, "metallb", "the wish is looked at") {
           $0?.status?.conditions?.allSatisfy { $0.observedGeneration == 4 } ?? false
@@ -65,7 +65,7 @@ import Testing
           if label == "first" { try await fixture.createMetalLB { $0.bgpBackend = "frr" } }
           let map = try await fixture.eventuallyExists(ConfigMap.self, "frr-startup")
           try await fixture.eventuallyCondition("Progressing", "True")
-          // Makes it look at everything once more, and answer.
+          // Trigger another full reconcile with a visible result.
           _ = try await fixture.client.patch(
             MetalLB.self, "metallb", namespace: fixture.namespace,
             .merge(["spec": ["logLevel": label == "first" ? "debug" : "warn"]]))
@@ -162,7 +162,7 @@ import Testing
         let ports = policy.spec?.egress?.flatMap { $0.ports ?? [] }.compactMap(\.port) ?? []
         #expect(ports.contains(.int(16443)), "\(ports)")
       }
-      // An administrator may know one more, and cuts nobody off with a wrong one.
+      // An administrator can add a port. A wrong port does not block the discovered ports.
       try await fixture.withOperator(["KUBERNETES_API_PORT": "8443"]) {
         _ = try await fixture.cluster.eventually(NetworkPolicy.self, "controller") {
           $0?.spec?.egress?.first?.ports?.map(\.port) == [.int(443), .int(8443), .int(16443)]

@@ -20,7 +20,7 @@ import Testing
 
   private let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
-  @Test func `Each change ends what runs before it starts the next`() async throws {
+  @Test func `Each change stops the running services before starting new ones`() async throws {
     let (settings, change) = AsyncStream.makeStream(of: Int.self)
     let (events, tell) = AsyncStream.makeStream(of: String.self)
     let follower = SettingsFollower(settings, logger: logger) { settings in
@@ -32,7 +32,7 @@ import Testing
         try await group.run()
         tell.finish()
       }
-      // Two at once, before the first has started.
+      // Two changes arrive before the first service has started.
       change.yield(1)
       change.yield(2)
       var seen: [String] = []
@@ -49,7 +49,7 @@ import Testing
     }
   }
 
-  @Test func `It ends without ever having had settings`() async throws {
+  @Test func `Shuts down even if it never received settings`() async throws {
     let (settings, change) = AsyncStream.makeStream(of: Int.self)
     defer { change.finish() }
     let (events, tell) = AsyncStream.makeStream(of: String.self)
@@ -66,7 +66,7 @@ import Testing
     }
   }
 
-  @Test func `What fails ends it`() async throws {
+  @Test func `A failing service stops the follower`() async throws {
     let (settings, change) = AsyncStream.makeStream(of: Int.self)
     change.yield(-1)
     let follower = SettingsFollower(settings, logger: logger) { settings in

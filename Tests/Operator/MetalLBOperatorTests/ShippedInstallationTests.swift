@@ -9,12 +9,12 @@ import OperatorRendering
 import Testing
 import WebhookServer
 
-/// The manifest that is shipped, and the rights that it gives.
+/// The shipped manifest and the permissions that it grants.
 @Suite(.serialized, .timeLimit(.minutes(3)), .needsClusterOfItsOwn)
 struct ShippedInstallationTests {
-  /// Applies a manifest as `kubectl apply --server-side` does, refusing unknown fields.
+  /// Applies a manifest like `kubectl apply --server-side`, rejecting unknown fields.
   ///
-  /// - Parameter registersWebhooks: makes the API server call webhooks, which somebody has to serve then.
+  /// - Parameter registersWebhooks: Whether to register the webhooks, which the test must then serve.
   func install(
     _ platform: Platform, _ fixture: OperatorFixture, registersWebhooks: Bool = false
   ) async throws {
@@ -72,7 +72,7 @@ struct ShippedInstallationTests {
     }
   }
 
-  @Test func `Its rights suffice for the whole life of a MetalLB object`() async throws {
+  @Test func `The operator's permissions cover a MetalLB object's whole lifecycle`() async throws {
     try await withOperatorFixture(isAlone: true) { fixture in
       try await install(.kubernetes, fixture)
       let account = try await client(of: "manager-account", fixture)
@@ -99,7 +99,7 @@ struct ShippedInstallationTests {
     }
   }
 
-  @Test func `Its rights suffice to see that objects say what a classic ConfigMap says`()
+  @Test func `The operator's permissions allow comparing objects with a legacy ConfigMap`()
     async throws
   {
     try await withOperatorFixture(isAlone: true) { fixture in
@@ -150,7 +150,7 @@ struct ShippedInstallationTests {
     }
   }
 
-  @Test func `Its rights do not reach beyond the namespace`() async throws {
+  @Test func `The permissions do not extend beyond the namespace`() async throws {
     try await withOperatorFixture(isAlone: true) { fixture in
       try await install(.kubernetes, fixture)
       for name in ["manager-account", "controller", "speaker"] {
@@ -166,7 +166,7 @@ struct ShippedInstallationTests {
     }
   }
 
-  @Test func `Its rights suffice to judge pools of every namespace`() async throws {
+  @Test func `The operator's permissions allow validating pools in every namespace`() async throws {
     try await withOperatorFixture(isAlone: true) { fixture in
       try await install(.kubernetes, fixture)
       let webhooks = OperatorWebhooks(
@@ -207,7 +207,7 @@ struct ShippedInstallationTests {
   @Test(arguments: [
     ("manager-account", WebhookServerNames.operator), ("webhook-server", .controller),
   ])
-  func `The rights of a webhook server suffice to be recognised`(
+  func `A webhook server's permissions allow injecting its CA certificate`(
     account: String, names: WebhookServerNames
   ) async throws {
     try await withOperatorFixture(isAlone: true) { fixture in
@@ -241,8 +241,8 @@ struct ShippedInstallationTests {
     }
   }
 
-  /// kustomize renames registrations, and rights to them only when it is told to.
-  @Test func `A registration without a right to it is named`() async throws {
+  /// kustomize renames webhook configurations, but updates the RBAC rules that name them only if configured to.
+  @Test func `Missing permission for a webhook configuration is reported`() async throws {
     try await withOperatorFixture(isAlone: true) { fixture in
       try await install(.kubernetes, fixture)
       let (answers, tell) = AsyncStream<String>.makeStream()
@@ -265,9 +265,9 @@ struct ShippedInstallationTests {
     }
   }
 
-  /// The manifest, the chart, GitOps tools and the operator apply one and the same. What an API server completes inside of fields
-  /// that are owned as a whole must be written out for that.
-  @Test func `Two who apply the same are not in conflict`() async throws {
+  /// The manifest, the chart, GitOps tools and the operator all apply the same objects. To avoid conflicts, values that
+  /// the API server defaults inside atomic fields must be set explicitly.
+  @Test func `Two field managers that apply the same objects do not conflict`() async throws {
     try await withOperatorFixture(isAlone: true) { fixture in
       let image = try ImageReference(OperatorFixture.image)
       var spec = MetalLB.Spec()
@@ -290,7 +290,7 @@ struct ShippedInstallationTests {
       }
       for object in objects where !Monitors.kinds.contains(object.resource) {
         var value = object.value
-        // Nobody has this uid.
+        // No object has this UID.
         value[path: ["metadata", "ownerReferences"]] = nil
         _ = try await fixture.client.apply(
           value, object.resource, fieldManager: "kubectl", force: true)
@@ -303,7 +303,7 @@ struct ShippedInstallationTests {
     }
   }
 
-  @Test func `An API server takes the examples of the bundle`() async throws {
+  @Test func `The API server accepts the bundle's examples`() async throws {
     let installation = Installation(
       platform: .openshift, image: try ImageReference(OperatorFixture.image))
     let version = try #require(
@@ -346,7 +346,7 @@ struct ShippedInstallationTests {
         try await fixture.cluster.eventually(DaemonSet.self, "speaker") {
           $0?.spec?.template.metadata.annotations["openshift.io/required-scc"] == "metallb-speaker"
         }
-        // By hand, as for every other object.
+        // Like any other object, it is restored after a manual deletion.
         try await fixture.client.delete(resource, "metallb-speaker")
         try await fixture.cluster.eventually(resource, "metallb-speaker") { $0 != nil }
         try await fixture.client.delete(MetalLB.self, "metallb", namespace: fixture.namespace)

@@ -6,7 +6,7 @@ import MetalLBOperator
 import PrometheusMetrics
 import Testing
 
-/// One MetalLB object counts, and one operator acts.
+/// Only one MetalLB resource takes effect, and only one operator is active.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct SingletonTests {
   @Test func `A wrong name is answered and deploys nothing`() async throws {
     try await withOperatorFixture { fixture in
@@ -32,7 +32,7 @@ import Testing
         let before = try await fixture.client.get(
           MetalLB.self, "metallb", namespace: fixture.namespace)
         try await fixture.client.delete(MetalLB.self, "wrong", namespace: fixture.namespace)
-        // An answer to another object shows that the deletion was seen.
+        // The status of another object shows that the deletion has been processed.
         try await fixture.createMetalLB("another")
         try await fixture.eventuallyCondition("Degraded", "True", of: "another")
         let after = try await fixture.client.get(
@@ -46,7 +46,7 @@ import Testing
   @Test(.needsClusterOfItsOwn) func `Another namespace is answered and deploys nothing`()
     async throws
   {
-    // By the operators of all other tests, too, in a cluster that they share.
+    // In a shared cluster, the operators of all other tests would also update the object.
     try await withOperatorFixture(isAlone: true) { fixture in
       let other = fixture.cluster.uniqueName("elsewhere")
       _ = try await fixture.client.create(Namespace(metadata: ObjectMeta(name: other)))
@@ -63,7 +63,7 @@ import Testing
     }
   }
 
-  @Test(.needsClusterOfItsOwn) func `An object that has an operator of its own is left to it`()
+  @Test(.needsClusterOfItsOwn) func `An object that another operator manages is not modified`()
     async throws
   {
     try await withOperatorFixture(isAlone: true) { fixture in
@@ -87,7 +87,7 @@ import Testing
     }
   }
 
-  @Test func `Of two operators one acts, and the other takes its place`() async throws {
+  @Test func `One of two operators is active, and the other takes over from it`() async throws {
     try await withOperatorFixture { fixture in
       try await fixture.withOperator(identity: "one", isElected: true) {
         try await fixture.cluster.eventually(Lease.self, OperatorOptions.leaseName) {
@@ -116,14 +116,14 @@ import Testing
     }
   }
 
-  @Test func `What it does is counted`() async throws {
+  @Test func `Reconciles and leadership are recorded in metrics`() async throws {
     try await withOperatorFixture { fixture in
       try await fixture.withOperator(isElected: true) {
         try await fixture.createMetalLB("wrong")
         try await fixture.eventuallyCondition("Degraded", "True", of: "wrong")
         try await fixture.createMetalLB()
         try await fixture.eventuallyCondition("Progressing", "True")
-        // One worker: what it wrote about the second object came after it was done with the first.
+        // There is one worker, so the second object's status was written after the first reconcile finished.
         let page = fixture.metrics.render()
         #expect(page.contains("metallb_operator_leader_bool 1"))
         let lines = page.split(separator: "\n")

@@ -4,9 +4,9 @@ import KubernetesTesting
 import OperatorRendering
 import Testing
 
-/// What the operator makes for itself goes with its Deployment: an uninstallation takes its rights first.
+/// The operator's own objects are deleted with its Deployment, because uninstalling removes its permissions first.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct UninstallationTests {
-  @Test func `The Lease and the settings of webhook servers go with the operator`() async throws {
+  @Test func `The Lease and the TLS settings are deleted with the operator`() async throws {
     try await withOperatorFixture { fixture in
       let template: JSONValue = [
         "metadata": ["labels": ["a": "b"]],

@@ -4,7 +4,7 @@ import KubernetesTesting
 import MetalLBAPI
 import Testing
 
-/// What the operator tells the webhook server about TLS (spec/operator 7.3).
+/// The TLS settings that the operator passes to the webhook server.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct WebhookServerSettingsTests {
   private static let name = "metallb-tls-config"
 
@@ -17,7 +17,7 @@ import Testing
         metadata: ObjectMeta(name: name, namespace: fixture.namespace, labels: labels), spec: spec))
   }
 
-  @Test func `Its settings are there without a MetalLB object, so that upstream's starts`()
+  @Test func `The settings exist without a MetalLB object, so that upstream's server can start`()
     async throws
   {
     try await withOperatorFixture { fixture in
@@ -27,7 +27,7 @@ import Testing
         #expect(
           map.data
             == ["TLS_CIPHER_SUITES": "", "TLS_CURVE_PREFERENCES": "", "TLS_MIN_VERSION": ""])
-        // They come and go with the operator, not with the object.
+        // The settings belong to the operator, not to the MetalLB resource.
         try await fixture.createMetalLB()
         try await fixture.eventuallyCondition("Progressing", "True")
         try await fixture.client.delete(MetalLB.self, "metallb", namespace: fixture.namespace)
@@ -35,13 +35,13 @@ import Testing
       }
       let map = try await fixture.eventuallyExists(ConfigMap.self, Self.name)
       #expect(map.metadata.deletionTimestamp == nil)
-      // Nothing was said that it could have missed.
+      // The settings were always empty, so the Pod is not restarted.
       let pod = try await fixture.client.get(Pod.self, "first", namespace: fixture.namespace)
       #expect(pod.metadata.deletionTimestamp == nil)
     }
   }
 
-  @Test func `It is told nothing that would keep it from starting`() async throws {
+  @Test func `Settings that would prevent the server from starting are omitted`() async throws {
     try await withOperatorFixture { fixture in
       let variables = [
         "TLS_CIPHER_SUITES": "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
@@ -56,7 +56,7 @@ import Testing
     }
   }
 
-  @Test func `A webhook server with older settings is started anew, and no other Pod`()
+  @Test func `A webhook server with outdated settings is restarted, and other Pods are not`()
     async throws
   {
     try await withOperatorFixture { fixture in

@@ -4,7 +4,7 @@ import OperatorRendering
 import Testing
 
 @Suite struct BGPBackendTests {
-  @Test(arguments: BGPBackend.allCases) func `The object's word counts`(backend: BGPBackend) throws
+  @Test(arguments: BGPBackend.allCases) func `The object's backend wins`(backend: BGPBackend) throws
   {
     let metalLB = WorkloadsTests.metalLB { $0.bgpBackend = backend.rawValue }
     let environment = try WorkloadsTests.environment()
@@ -47,7 +47,7 @@ import Testing
       areUpstreams: true),
     Images(
       controller: "example.org/metallb:1", speaker: "example.org/metallb:1", areUpstreams: false),
-    // Ours under two names.
+    // Our image under two different names.
     Images(
       controller: "example.org/a/metallb:1", speaker: "mirror.example.org/metallb:1",
       areUpstreams: false),
@@ -61,7 +61,7 @@ import Testing
       controller: "example.org/metallb-controller:1", speaker: "example.org/metallb-speaker:1",
       said: "true", areUpstreams: true),
   ])
-  func `Upstream's images are known`(row: Images) throws {
+  func `Upstream's images are recognized`(row: Images) throws {
     var variables = [
       "OPERATOR_NAMESPACE": "a", "CONTROLLER_IMAGE": row.controller, "SPEAKER_IMAGE": row.speaker,
     ]
@@ -70,7 +70,7 @@ import Testing
     #expect(images.areUpstreams == row.areUpstreams)
   }
 
-  @Test func `Somebody else's DaemonSet says nothing`() throws {
+  @Test func `An unrelated DaemonSet does not determine the backend`() throws {
     let stranger = DaemonSet(
       metadata: ObjectMeta(name: "speaker"),
       spec: .init(

@@ -5,7 +5,7 @@ import OperatorRendering
 import GoldenFiles
 import Testing
 
-/// What is rendered for each backend on each platform, whole.
+/// The complete rendered output for each backend on each platform.
 @Suite struct BackendRenderingTests {
   struct Combination: Sendable, CustomTestStringConvertible {
     var backend: BGPBackend
@@ -17,7 +17,7 @@ import Testing
     }
   }
 
-  /// With upstream's images, which have every backend.
+  /// Returns an input with upstream's images, which support every backend.
   static func input(
     _ backend: BGPBackend, _ platform: Platform = .kubernetes,
     _ change: (inout MetalLB.Spec) -> Void = { _ in }
@@ -33,9 +33,9 @@ import Testing
     return input
   }
 
-  /// Native is shown by what our own image gets.
+  /// The native backend is covered by the tests that use our own image.
   @Test(arguments: Combination.all.filter { $0.backend != .native })
-  func `Renders everything of`(combination: Combination) throws {
+  func `The rendered objects match the golden file`(combination: Combination) throws {
     let input = try Self.input(combination.backend, combination.platform)
     try expectGolden(
       try Workloads.render(input).map(\.value).yamlDocuments(),
@@ -67,7 +67,7 @@ import Testing
   }
 
   @Test(arguments: Combination.all)
-  func `Every mount has its volume and every volume a mount`(combination: Combination) throws {
+  func `Every mount has a volume, and every volume is mounted`(combination: Combination) throws {
     let input = try Self.input(combination.backend, combination.platform)
     for (name, pod) in try Self.pods(input) {
       let containers = (pod.initContainers ?? []) + (pod.containers ?? [])
@@ -77,14 +77,14 @@ import Testing
   }
 
   @Test(arguments: Combination.all)
-  func `What Pods mount is rendered, made by somebody, or optional`(combination: Combination) throws
+  func `Mount sources are rendered, created elsewhere, or optional`(combination: Combination) throws
   {
     var input = try Self.input(combination.backend, combination.platform)
-    // Where certificates hung Pods: OpenShift without monitors.
+    // On OpenShift without monitors, missing certificates used to keep Pods from starting.
     input.environment.monitors = .none
     let objects = try Workloads.render(input)
     let rendered = Set(objects.map { "\($0.resource.kind) \($0.name.name)" })
-    // OpenShift issues what the annotation of a Service names.
+    // OpenShift issues the certificate that a Service's annotation names.
     let issued = Set(
       objects.compactMap {
         $0.value[path: ["metadata", "annotations"]]?[
@@ -93,7 +93,7 @@ import Testing
     for (name, pod) in try Self.pods(input) {
       for volume in pod.volumes ?? [] {
         if let secret = volume.secret, let secretName = secret.secretName {
-          // The controller makes the gossip's Secret when it starts.
+          // The controller creates the gossip Secret at startup.
           let isThere =
             rendered.contains("Secret \(secretName)") || issued.contains(secretName)
             || secretName == "metallb-memberlist"
@@ -129,13 +129,13 @@ import Testing
         volume.secret != nil ? "secret" : volume.configMap != nil ? "configMap" : "emptyDir"
       #expect(volumes.contains(kind))
     }
-    // FRR starts as root and becomes its own user, for which it needs what a container starts with.
+    // FRR starts as root and switches to its own user, which requires the default container capabilities.
     let drops = constraints.value["requiredDropCapabilities"]
     #expect(drops == (combination.backend == .frr ? [] : ["ALL"]))
   }
 
   @Test(arguments: Combination.all)
-  func `Nobody on OpenShift is told which user to be, but for FRR's files`(
+  func `On OpenShift, only the container that copies FRR's files specifies a user`(
     combination: Combination
   ) throws {
     guard combination.platform == .openshift else { return }
@@ -161,7 +161,7 @@ import Testing
     #expect(selectors["statuscleaner"] == ["component": "statuscleaner"])
   }
 
-  @Test func `FRR listens nowhere but on its own host`() throws {
+  @Test func `FRR listens only on localhost`() throws {
     for backend in [BGPBackend.frr, .frrK8s] {
       let map = try #require(
         try Workloads.render(Self.input(backend)).first { $0.name.name == "frr-startup" })

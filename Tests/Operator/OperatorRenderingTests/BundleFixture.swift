@@ -4,7 +4,7 @@ import KubernetesYAML
 import OperatorRendering
 import Testing
 
-/// A bundle as it stands in `bundle/`, which `ShippedFilesTests` keeps equal to what is rendered.
+/// The bundle as shipped in `bundle/`. `ShippedFilesTests` checks that the two are identical.
 struct BundleFixture {
   let files: [OperatorBundle.File]
   let version: JSONValue

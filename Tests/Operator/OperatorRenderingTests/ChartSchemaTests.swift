@@ -5,7 +5,7 @@ import Testing
 
 @testable import OperatorRendering
 
-/// The schema by which Helm checks values. `Tests/EndToEndTests/chart.py` has Helm check some with it.
+/// The schema that Helm uses to validate values. `Tests/EndToEndTests/chart.py` tests it with Helm itself.
 @Suite struct ChartSchemaTests {
   private static func schema() throws -> JSONValue {
     let file = try #require(HelmChart.files().first { $0.path == "values.schema.json" })
@@ -22,7 +22,7 @@ import Testing
     }
   }
 
-  @Test func `Every reference leads to a field of the MetalLB object`() throws {
+  @Test func `Every reference points to a field of the MetalLB object`() throws {
     let schema = try Self.schema()
     var references = 0
     func visit(_ value: JSONValue) {
@@ -38,7 +38,7 @@ import Testing
     #expect(references > 10)
   }
 
-  @Test func `Every object is closed but for those of a subchart and those with free names`() throws
+  @Test func `Every object rejects unknown keys, except subchart values and free-form maps`() throws
   {
     func visit(_ value: JSONValue, _ path: String) {
       for (name, member) in value["properties"]?.objectValue ?? [:] {

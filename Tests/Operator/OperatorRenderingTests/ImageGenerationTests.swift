@@ -3,8 +3,8 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// The operator renders for the images that it is told to run. Which release has which flags is read from upstream's
-/// manifests of that release.
+/// The operator adapts its output to the configured images. The flags of each upstream release come from that release's
+/// manifests.
 @Suite struct ImageGenerationTests {
   struct Row: CustomTestStringConvertible {
     var image: String
@@ -42,12 +42,12 @@ import Testing
     Row(
       image: "quay.io/metallb/COMPONENT:main", arguments: current, probe: "17472/healthz",
       scheme: "https"),
-    // Ours, whatever its tag says.
+    // Our image, regardless of its tag.
     Row(
       image: "registry.local/metallb:v0.9.0", arguments: current, probe: "17472/healthz",
       scheme: "https"),
   ])
-  func `Pods get the flags and probes that their image has`(row: Row) throws {
+  func `Pods get the flags and probes that their image supports`(row: Row) throws {
     func reference(_ component: String) -> String {
       row.image.replacing("COMPONENT", with: component)
     }

@@ -50,7 +50,7 @@ import Testing
       ("a/b@sha256", .malformedDigest("sha256")),
       (":v1", .malformedRepository("")),
     ] as [(String, ImageReferenceError)])
-  func `Says what is wrong with a reference`(text: String, expected: ImageReferenceError) {
+  func `Reports what is wrong with a reference`(text: String, expected: ImageReferenceError) {
     #expect(throws: expected) { try ImageReference(text) }
   }
 }

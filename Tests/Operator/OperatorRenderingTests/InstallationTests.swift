@@ -11,7 +11,7 @@ import Testing
   }
 
   @Test(arguments: Platform.allCases)
-  func `Every document of the manifest reads as one object`(platform: Platform) throws {
+  func `Every document in the manifest parses as one object`(platform: Platform) throws {
     let documents = try JSONValue.documents(yaml: Self.installation(platform).manifest())
     let kinds = documents.compactMap { $0["kind"]?.stringValue }
     let objects = try Self.installation(platform).objects()
@@ -22,7 +22,7 @@ import Testing
   }
 
   @Test(arguments: Platform.allCases)
-  func `Everything is in the namespace that was asked for`(platform: Platform) throws {
+  func `All objects are in the requested namespace`(platform: Platform) throws {
     var installation = try Self.installation(platform)
     installation.namespace = "elsewhere"
     for object in try installation.objects() where object.resource.isNamespaced {
@@ -32,7 +32,7 @@ import Testing
   }
 
   @Test(arguments: Platform.allCases)
-  func `Every binding has its role and every account its bindings`(platform: Platform) throws {
+  func `Every binding has a role, and every account has bindings`(platform: Platform) throws {
     let objects = try Self.installation(platform).objects()
     let roles = Set(
       objects.filter { $0.resource.kind.hasSuffix("Role") }.map(\.description))
@@ -56,7 +56,7 @@ import Testing
   }
 
   @Test(arguments: Platform.allCases)
-  func `No role of the whole cluster reads Secrets, and the operator hands out one`(
+  func `No ClusterRole can read Secrets, and the operator can bind only one role`(
     platform: Platform
   ) throws {
     for object in try Self.installation(platform).objects()
@@ -75,7 +75,7 @@ import Testing
     }
   }
 
-  @Test func `API servers are told of every webhook, and find its server`() throws {
+  @Test func `Every webhook is registered and points to its server`() throws {
     let objects = try Self.installation(.kubernetes).objects()
     for names in [WebhookServerNames.operator, .controller] {
       let registration = try #require(
@@ -88,7 +88,7 @@ import Testing
         try objects.first { $0.resource == Service.resource && $0.name.name == names.service }?
           .value.decode(Service.self))
       for (webhook, expected) in zip(registration, names.webhooks) {
-        // The operator judges MetalLB objects again.
+        // The operator validates MetalLB resources again before acting on them.
         let isFree = expected.isAdvice || expected == .metalLB
         #expect(webhook["failurePolicy"] == (isFree ? "Ignore" : "Fail"))
         #expect(webhook["sideEffects"] == "None")
@@ -99,7 +99,7 @@ import Testing
       }
       #expect(service.spec?.ports?.first?.port == 443)
       #expect(service.spec?.ports?.first?.targetPort == .int(9443))
-      // Its Pods, and no others.
+      // The Service selects only the server's Pods.
       let servers = try objects.filter { $0.resource == Deployment.resource }
         .map { try $0.value.decode(Deployment.self) }
         .filter { deployment in
@@ -115,7 +115,7 @@ import Testing
     }
   }
 
-  @Test func `Applying the manifest again takes no certificate away`() throws {
+  @Test func `Reapplying the manifest does not remove certificates`() throws {
     for secret in try Self.installation(.kubernetes).objects()
     where secret.resource == Secret.resource {
       #expect(secret.value["data"] == nil)
@@ -123,7 +123,7 @@ import Testing
     }
   }
 
-  @Test func `Operators and webhook servers may be several`() throws {
+  @Test func `The operator and the webhook server can have several replicas`() throws {
     var installation = try Self.installation(.kubernetes)
     installation.replicas = 2
     let deployments = try installation.objects().filter { $0.resource == Deployment.resource }
@@ -133,7 +133,7 @@ import Testing
     }
   }
 
-  @Test func `Options reach the objects`() throws {
+  @Test func `Installation options are applied to the objects`() throws {
     var installation = try Self.installation(.kubernetes)
     installation.overrides.controller = try ImageReference("example.org/c:1")
     installation.overrides.frr = try ImageReference("example.org/frr:1")
@@ -146,7 +146,7 @@ import Testing
     let deployments = try objects.filter { $0.resource == Deployment.resource }
       .map { try $0.value.decode(Deployment.self) }
     let containers = deployments.compactMap { $0.spec?.template.spec.containers?.first }
-    // The webhook server stays ours: another controller would need other rights and flags.
+    // The webhook server keeps our image, because another controller would need different permissions and flags.
     #expect(containers.map(\.name) == ["webhook-server", "manager"])
     #expect(containers.map(\.image) == [Installation.defaultImage, Installation.defaultImage])
     let variables = Dictionary(
@@ -162,7 +162,7 @@ import Testing
       .map { try $0.value.decode(NetworkPolicy.self) }
   }
 
-  /// Nobody knows yet where the API server listens, and plugins may look before or after the Service's translation.
+  /// The API server's port is not known yet, and network plugins may match before or after the Service's DNAT.
   @Test(arguments: Platform.allCases)
   func `Operator and webhook server reach the API server on any port`(platform: Platform) throws {
     var installation = try Self.installation(platform)
@@ -181,7 +181,7 @@ import Testing
     }
   }
 
-  @Test func `Nothing is denied where the controller would have no policy of its own`() throws {
+  @Test func `Default-deny is omitted if the controller has no policy of its own`() throws {
     var installation = try Self.installation(.kubernetes)
     #expect(try Self.policies(installation).contains { $0.metadata.name == "default-deny" })
     installation.variables["DISABLE_NETWORK_POLICIES"] = "true"

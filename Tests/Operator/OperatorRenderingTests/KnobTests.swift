@@ -3,7 +3,7 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// Each knob changes what the specification says, and nothing else.
+/// Each setting changes only the fields that it is documented to change.
 @Suite struct KnobTests {
   struct Knob: Sendable, CustomTestStringConvertible {
     var name: String
@@ -40,7 +40,7 @@ import Testing
   @Test(arguments: specKnobs + configKnobs + environmentKnobs)
   func `Changes exactly what it says`(knob: Knob) throws {
     var before = try BackendRenderingTests.input(knob.backend, knob.platform)
-    // What Pods have by default is tested elsewhere.
+    // The default priority classes are tested elsewhere.
     (before.nodePriority, before.clusterPriority) = (.unknown, .unknown)
     var after = before
     try knob.turn(&after)
@@ -51,7 +51,7 @@ import Testing
     )
   }
 
-  @Test func `Our own speaker is told how often to repeat gratuitous ARP`() throws {
+  @Test func `Our speaker gets the gratuitous ARP interval as a flag`() throws {
     let before = try WorkloadsTests.input()
     let after = try WorkloadsTests.input { $0.speakerGratuitousARPInterval = "1m30s" }
     let changes = try renderedChanges(from: before, to: after)
@@ -311,7 +311,7 @@ import Testing
             + argument($0, nil, "--tls-min-version=VersionTLS12")
         })
     ) {
-      // No server takes less.
+      // No server accepts a version below TLS 1.2.
       $0.tls.minVersion = "VersionTLS10"
       $0.tls.cipherSuites = "A,B"
       $0.tls.curvePreferences = "29"

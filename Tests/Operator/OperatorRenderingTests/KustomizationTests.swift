@@ -4,16 +4,16 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// What kustomize makes of the manifest, by the rules that it has without being told any. `KustomizeTests` asks kustomize itself.
+/// Checks the manifest against kustomize's built-in transformation rules. `KustomizeTests` runs kustomize itself.
 @Suite struct KustomizationTests {
-  /// Places where `namespace` replaces the old one.
+  /// The paths at which kustomize's `namespace` field replaces the old namespace.
   private static let known: Set = [
     "metadata.name", "metadata.namespace", "subjects.namespace",
     "webhooks.clientConfig.service.namespace",
     "spec.conversion.webhook.clientConfig.service.namespace",
   ]
 
-  /// The paths of a text in an object, without indices.
+  /// Returns the paths at which a string occurs in an object, without list indices.
   private static func paths(
     of text: String, in value: JSONValue, below path: [String] = []
   ) -> [String] {
@@ -26,21 +26,21 @@ import Testing
   }
 
   @Test(arguments: Platform.allCases)
-  func `Another namespace reaches every place that names it`(platform: Platform) throws {
+  func `Changing the namespace updates every reference to it`(platform: Platform) throws {
     let installation = Installation(
       platform: platform, image: try ImageReference(Installation.defaultImage))
     for object in try JSONValue.documents(yaml: installation.manifest()) {
       for path in Self.paths(of: "metallb-system", in: object) {
         #expect(Self.known.contains(path), "\(object["kind"]?.stringValue ?? "") \(path)")
       }
-      // All that has a namespace is moved there.
+      // kustomize moves every namespaced object to the new namespace.
       let namespace = object[path: ["metadata", "namespace"]]
       #expect(
         namespace == nil || namespace == "metallb-system", "\(object["kind"]?.stringValue ?? "")")
     }
   }
 
-  @Test func `A process knows how the objects of its installation are called`() {
+  @Test func `A process derives its installation's object names from its service account`() {
     let plain = NameAffixes(account: "manager-account", original: "manager-account")
     #expect(plain == NameAffixes())
     #expect(plain("speaker") == "speaker")
@@ -49,11 +49,11 @@ import Testing
     let names = WebhookServerNames.controller.renamed(renamed)
     #expect(names.service == "acme-metallb-webhook-service-blue")
     #expect(names.convertedDefinitions == ["bgppeers.metallb.io"])
-    // Somebody's own account says nothing.
+    // An unrelated account name yields no affixes.
     #expect(NameAffixes(account: "default", original: "manager-account") == NameAffixes())
   }
 
-  @Test func `Pods that the operator makes use the accounts as they are called`() throws {
+  @Test func `Rendered Pods use the renamed service accounts`() throws {
     var variables = [
       "OPERATOR_NAMESPACE": "net", "CONTROLLER_IMAGE": "a/b:1", "SPEAKER_IMAGE": "a/b:1",
     ]

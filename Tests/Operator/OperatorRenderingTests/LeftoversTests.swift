@@ -15,8 +15,8 @@ import Testing
     }
   }
 
-  /// A release of a chart: names with a prefix, hardly any namespace, CRDs and a pool in it.
-  @Test func `Names what nothing here uses, webhooks first`() throws {
+  /// A chart release with prefixed names, few explicit namespaces, CRDs and a pool.
+  @Test func `Lists unused objects, with webhooks first`() throws {
     let release = """
       apiVersion: v1
       kind: ServiceAccount
@@ -64,7 +64,7 @@ import Testing
       ])
   }
 
-  @Test func `Of its own installation nothing is left`() throws {
+  @Test func `The installation's own manifest has no leftovers`() throws {
     let installation = Installation(
       platform: .kubernetes, image: try ImageReference(Installation.defaultImage))
     #expect(try Self.leftovers(installation.manifest()) == [])

@@ -44,7 +44,7 @@ import Testing
 
   @Test func `Accepts an empty object`() throws { #expect(try problems { _ in }.isEmpty) }
 
-  @Test func `Only NoExecute may have a delay`() throws {
+  @Test func `tolerationSeconds requires the NoExecute effect`() throws {
     let found = try problems { spec in
       spec.controllerTolerations = [
         Toleration(key: "a", effect: "NoExecute", tolerationSeconds: 5),
@@ -75,7 +75,7 @@ import Testing
     }
   }
 
-  @Test func `What the API server would refuse in an affinity is named`() throws {
+  @Test func `Affinity errors that the API server would reject are reported`() throws {
     func expression(_ text: String) -> JSONValue {
       ["matchExpressions": [["key": "a", "operator": .string(text)]]]
     }
@@ -104,7 +104,7 @@ import Testing
       ])
   }
 
-  @Test func `Backends have four names`() throws {
+  @Test func `Only known backend names are accepted`() throws {
     #expect(try problems { $0.bgpBackend = "bird" } == ["spec.bgpBackend"])
     for name in ["", "native", "frr", "frr-k8s"] {
       #expect(try problems { $0.bgpBackend = name }.isEmpty)
@@ -126,7 +126,7 @@ import Testing
     #expect(MetalLBValidation.problems(in: spec, environment: environment).isEmpty)
   }
 
-  @Test func `A collector of BMP has an address and a port`() throws {
+  @Test func `A BMP collector requires an IP address and a port`() throws {
     func found(_ address: String, _ port: UInt16) throws -> [String] {
       try problems {
         $0.extensions = .init(bmpCollector: .init(address: address, port: port))
@@ -139,7 +139,7 @@ import Testing
       ])
   }
 
-  @Test func `What is always blocked are CIDRs`() throws {
+  @Test func `alwaysBlock entries must be CIDRs`() throws {
     let found = try problems { spec in
       spec.frrk8sConfig = .init()
       spec.frrk8sConfig?.alwaysBlock = [" 192.0.2.0/24 ", "2001:db8::/32", "192.0.2.1", "x"]

@@ -8,7 +8,7 @@ import Testing
 
 @testable import OperatorRendering
 
-/// Alerts and dashboard, judged by the programs that will read them.
+/// Checks the alerts and the dashboard with the tools that consume them.
 @Suite struct MonitoringTests {
   private static let folder = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "Monitoring")
@@ -20,7 +20,7 @@ import Testing
 
   private static func dashboard() throws -> JSONValue { try JSONValue(parsing: Dashboard.text) }
 
-  /// The expressions of all panels, with a time in place of Grafana's variable.
+  /// Returns the expressions of all panels, with a fixed duration in place of Grafana's interval variable.
   private static func expressions() throws -> [String] {
     (try dashboard()["panels"]?.arrayValue ?? []).flatMap { $0["targets"]?.arrayValue ?? [] }
       .compactMap { $0["expr"]?.stringValue?.replacing("$__rate_interval", with: "5m") }
@@ -93,7 +93,7 @@ import Testing
     }
   }
 
-  @Test func `Alerts and dashboard name metrics that some process shows`() throws {
+  @Test func `Alerts and the dashboard use only metrics that some process exports`() throws {
     let alerts = try Self.alerts()
     #expect(alerts.count == 17)
     let expressions = try Self.expressions() + alerts.compactMap { $0["expr"]?.stringValue }
@@ -120,7 +120,7 @@ import Testing
     }
   }
 
-  @Test func `Every alert ends with the command that tells more`() throws {
+  @Test func `Every alert description includes a command for more information`() throws {
     for alert in try Self.alerts() {
       let text = alert[path: ["annotations", "description"]]?.stringValue ?? ""
       #expect(text.contains("kubectl metallb "), "\(text)")
@@ -128,7 +128,7 @@ import Testing
   }
 
   @Test(.enabled(if: python != nil, "needs METALLB_TEST_PYTHON=$(hack/python-packages)"))
-  func `The dashboard fits Grafana's schema, and a misspelt member does not`() async throws {
+  func `The dashboard matches Grafana's schema, and a misspelled field does not`() async throws {
     let python = try #require(Self.python)
     let misspelt = Dashboard.text.replacing("\"targets\"", with: "\"target\"", maxReplacements: 1)
     try await withFolder { folder in

@@ -4,7 +4,7 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// Every feature that connects somewhere has its line in the policy of its Pod.
+/// Every feature that makes a connection is allowed by the network policy of its Pod.
 @Suite struct NetworkPolicyTests {
   /// One connection of one process.
   struct Connection: Sendable, CustomTestStringConvertible {
@@ -49,7 +49,7 @@ import Testing
     Connection(manager, 9443, "webhooks of MetalLB objects"),
   ]
 
-  /// All policies and Pods of the namespace, with two endpoints that move floating IPs.
+  /// Returns all policies and Pods in the namespace, with endpoints that move floating IPs.
   private static func policies(
     _ platform: Platform
   ) throws -> (policies: [NetworkPolicy], pods: [PodTemplateSpec]) {
@@ -76,7 +76,8 @@ import Testing
     )
   }
 
-  /// networking.k8s.io/v1: a Pod that any policy selects gets what one of these allows.
+  /// Evaluates policies as `networking.k8s.io/v1` defines: a selected Pod is allowed whatever any of its policies
+  /// allows.
   private static func allows(
     _ connection: Connection, _ policies: [NetworkPolicy], _ pods: [PodTemplateSpec],
     _ rules: (NetworkPolicy.Spec) -> [NetworkPolicy.Rule]?
@@ -99,7 +100,7 @@ import Testing
     }
   }
 
-  @Test(arguments: outgoing) func `What a feature connects to is allowed`(
+  @Test(arguments: outgoing) func `The outgoing connections of every feature are allowed`(
     connection: Connection
   ) throws {
     for platform in Platform.allCases {
@@ -108,19 +109,19 @@ import Testing
     }
   }
 
-  @Test func `Name servers of OpenShift listen on a port of their own`() throws {
+  @Test func `The port of OpenShift's DNS servers is allowed`() throws {
     let (policies, pods) = try Self.policies(.openshift)
     for pod in [Self.controller, Self.webhookServer, Self.manager] {
       #expect(Self.allows(Connection(pod, 5353, over: "UDP", ""), policies, pods) { $0.egress })
     }
   }
 
-  @Test(arguments: incoming) func `Whoever is asked may be reached`(connection: Connection) throws {
+  @Test(arguments: incoming) func `Ingress to servers is allowed`(connection: Connection) throws {
     let (policies, pods) = try Self.policies(.kubernetes)
     #expect(Self.allows(connection, policies, pods) { $0.ingress })
   }
 
-  @Test func `Nothing else is open`() throws {
+  @Test func `All other traffic is denied`() throws {
     let (policies, pods) = try Self.policies(.kubernetes)
     for connection in [
       Connection(Self.controller, 25, "mail"),
@@ -132,14 +133,14 @@ import Testing
     #expect(!Self.allows(Connection(Self.controller, 8080, ""), policies, pods) { $0.ingress })
   }
 
-  /// The sources of processes under policies that open connections, and the features that they do it for. A new one
-  /// belongs here, and into `Destination`.
+  /// The source files that open connections in processes covered by network policies, each with its purpose. Add new
+  /// ones here and to `Destination`.
   private static let clients = [
     "Controller/MetalLBController/FloatingIPs/FloatingIPEndpoint.swift": "a floatingIPHook",
     "Kubernetes/KubernetesClient/Transport.swift": "the API server by its Service",
   ]
 
-  @Test func `No process connects to anything that the table above leaves out`() throws {
+  @Test func `No process opens connections that are missing from the list of clients`() throws {
     let sources = URL(filePath: #filePath).deletingLastPathComponent()
       .appending(path: "../../../Sources").standardized
     var found: Set<String> = []

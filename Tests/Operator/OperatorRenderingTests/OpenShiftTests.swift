@@ -2,7 +2,7 @@ import KubernetesAPI
 import OperatorRendering
 import Testing
 
-/// What is read from an OpenShift cluster.
+/// The settings that are read from an OpenShift cluster.
 @Suite struct OpenShiftTests {
   private static func profile(_ value: JSONValue) -> OperatorEnvironment.TLSOptions {
     TLSProfile.options(["spec": ["tlsSecurityProfile": value]])
@@ -45,7 +45,7 @@ import Testing
     #expect(options.minVersion == "VersionTLS11")
   }
 
-  @Test func `The webhook server's ConfigMap has all keys, also when it says nothing`() throws {
+  @Test func `The webhook server's ConfigMap has all keys, even if they are empty`() throws {
     let empty = try TLSSettings.configMap(.init(), namespace: "a")
     #expect(
       empty.value["data"]
@@ -66,8 +66,8 @@ import Testing
     }
   }
 
-  /// As the chart's value `tls.cipherSuites` alone leaves it.
-  @Test func `The webhook server is not told of suites that TLS 1.3 has no use for`() throws {
+  /// This is the result of setting only the chart value `tls.cipherSuites`.
+  @Test func `Cipher suites are not passed to the webhook server with TLS 1.3`() throws {
     let variables = [
       "OPERATOR_NAMESPACE": "a", "CONTROLLER_IMAGE": "b", "SPEAKER_IMAGE": "b",
       "TLS_CIPHER_SUITES": Self.suite, "TLS_CURVE_PREFERENCES": "29",
@@ -84,7 +84,7 @@ import Testing
     }
   }
 
-  @Test func `Nor of those that a custom profile of TLS 1.3 names, or of a version to come`() throws
+  @Test func `Cipher suites of a custom profile are dropped for TLS 1.3 and later versions`() throws
   {
     for version in ["VersionTLS13", "VersionTLS14"] {
       let options = Self.profile([
@@ -98,7 +98,7 @@ import Testing
   }
 
   @Test(arguments: [nil, "", "LegacyAdheringComponentsOnly", "StrictAllComponents", "Later"])
-  func `The profile counts however strictly the cluster asks for it`(adherence: String?) {
+  func `The profile applies regardless of tlsAdherence`(adherence: String?) {
     var spec: JSONValue = ["tlsSecurityProfile": ["type": "Modern"]]
     if let adherence { spec["tlsAdherence"] = .string(adherence) }
     #expect(TLSProfile.options(["spec": spec]).minVersion == "VersionTLS13")
@@ -130,7 +130,7 @@ import Testing
     }
   }
 
-  @Test func `A network operator that does not say its version is unknown`() throws {
+  @Test func `A network operator that reports no version has unknown capability`() throws {
     let minimum = SemanticVersion("4.17.0-0")
     for object in [nil, JSONValue.object([:])] {
       guard case .unknown(let message) = NetworkOperator.capability(object, minimum: minimum) else {
@@ -142,7 +142,7 @@ import Testing
     #expect(NetworkOperator.capability(nil, minimum: nil) == .capable)
   }
 
-  @Test func `The network operator is asked for FRR beside what others asked for`() {
+  @Test func `FRR is added to the network operator's existing providers`() {
     let path = ["spec", "additionalRoutingCapabilities", "providers"]
     var network: JSONValue = ["metadata": ["resourceVersion": "7"], "spec": [:]]
     #expect(
@@ -157,7 +157,7 @@ import Testing
   }
 
   /// semver.org 2.0.0 §11, from low to high.
-  @Test func `Versions are ordered as semantic versions are`() throws {
+  @Test func `Versions are ordered by semantic versioning rules`() throws {
     let texts = [
       "1.0.0-alpha", "1.0.0-alpha.1", "1.0.0-alpha.beta", "1.0.0-beta", "1.0.0-beta.2",
       "1.0.0-beta.11", "1.0.0-rc.1", "1.0.0", "1.0.1", "1.10.0", "2.0.0",
@@ -170,7 +170,7 @@ import Testing
     }
   }
 
-  @Test func `The manifest for OpenShift keeps out of the way of what its nodes run`() throws {
+  @Test func `The OpenShift manifest avoids ports that OpenShift nodes use`() throws {
     let installation = Installation(
       platform: .openshift, image: try ImageReference("example.org/metallb:1"))
     let deployment = try #require(

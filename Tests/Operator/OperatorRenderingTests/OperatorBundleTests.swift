@@ -5,8 +5,7 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// The rules of the bundle format `registry+v1` and of the ClusterServiceVersion, as the lifecycle manager's own
-/// validators have them.
+/// The rules for `registry+v1` bundles and the ClusterServiceVersion, as OLM's validators enforce them.
 @Suite struct OperatorBundleTests {
   private let bundle: BundleFixture
   private var version: JSONValue { bundle.version }
@@ -25,7 +24,7 @@ import Testing
     #expect(version[path: ["spec", "minKubeVersion"]] == "1.26.0")
   }
 
-  @Test func `It says what people ask first`() throws {
+  @Test func `The ClusterServiceVersion has the descriptive metadata`() throws {
     for field in ["displayName", "description", "maturity"] {
       #expect(version[path: ["spec", field]]?.stringValue?.isEmpty == false, "\(field)")
     }
@@ -42,7 +41,7 @@ import Testing
         .contains(capability))
   }
 
-  @Test func `With a conversion webhook it watches all namespaces`() throws {
+  @Test func `Only AllNamespaces is supported, because of the conversion webhook`() throws {
     let modes = try #require(version[path: ["spec", "installModes"]]?.arrayValue)
     let supported = modes.filter { $0["supported"] == true }.compactMap { $0["type"]?.stringValue }
     #expect(
@@ -81,7 +80,7 @@ import Testing
       ])
   }
 
-  @Test func `It holds only what the lifecycle manager installs, and fits into its store`() throws {
+  @Test func `The bundle has only kinds that OLM installs and fits its size limit`() throws {
     let kinds: Set = [
       "ClusterServiceVersion", "CustomResourceDefinition", "NetworkPolicy", "Service", "Secret",
       "ConfigMap", "ServiceAccount", "Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding",
@@ -145,7 +144,7 @@ import Testing
     }
   }
 
-  /// All places inside a schema where a value may stand.
+  /// Returns the paths of all fields in a schema.
   private static func paths(_ schema: JSONValue?, prefix: String) -> Set<String> {
     var found: Set<String> = []
     for (name, field) in schema?["properties"]?.objectValue ?? [:] {
@@ -163,13 +162,13 @@ import Testing
     ("aggregationLengthV6", "Aggregation Length V6"), ("peers", "Peers"),
     ("ebgpMultiHop", "EBGP Multi Hop"), ("nodeSelectors", "Node Selectors"),
   ])
-  func `Field names read as people write them`(field: String, name: String) throws {
+  func `Fields have human-readable display names`(field: String, name: String) throws {
     let descriptors = bundle.owned.flatMap { $0["specDescriptors"]?.arrayValue ?? [] }
     let descriptor = descriptors.first { $0["path"]?.stringValue == field }
     #expect(descriptor?["displayName"]?.stringValue == name)
   }
 
-  @Test func `Each kind that people write has an example`() throws {
+  @Test func `Every kind that users create has an example`() throws {
     let annotations = version[path: ["metadata", "annotations"]]
     let examples = try #require(
       try JSONValue(parsing: annotations?["alm-examples"]?.stringValue ?? "").arrayValue)
@@ -205,7 +204,7 @@ import Testing
     }
   }
 
-  // MARK: What runs
+  // MARK: Workloads
 
   @Test func `Every image is related, so that it can be mirrored`() throws {
     let related = version[path: ["spec", "relatedImages"]]?.arrayValue ?? []
@@ -221,12 +220,12 @@ import Testing
         }
       }
     }
-    // What the operator falls back to when it is told no image for FRR.
+    // The default FRR images that the operator uses if none is configured.
     #expect(
       images.contains { $0.contains("/frr:") } && images.contains { $0.contains("/frr-k8s:") })
   }
 
-  @Test func `Every webhook leads to a port of a Deployment of the bundle`() throws {
+  @Test func `Every webhook targets a port of a Deployment in the bundle`() throws {
     let definitions = version[path: ["spec", "webhookdefinitions"]]?.arrayValue ?? []
     let names = definitions.compactMap { $0["generateName"]?.stringValue }
     #expect(Set(names).count == names.count)
@@ -261,7 +260,7 @@ import Testing
   }
 
   @Test(arguments: Platform.allCases)
-  func `Its Pods may start, by the rules of the platform that it is for`(
+  func `The Pods satisfy the security rules of the target platform`(
     platform: Platform
   ) throws {
     let deployments = try BundleFixture(platform).deployments
@@ -271,9 +270,9 @@ import Testing
       let user = pod.securityContext?.runAsUser
       #expect(pod.securityContext?.runAsNonRoot == true, "\(name)")
       switch platform {
-      // The image's own user is root, which kubelets refuse to start as somebody else than root.
+      // The image's default user is root, which the kubelet rejects under `runAsNonRoot`.
       case .kubernetes: #expect(user == 65534, "\(name)")
-      // The restricted security constraints refuse every user that is not of the namespace's range.
+      // The restricted SecurityContextConstraints reject any user outside the namespace's range.
       case .openshift:
         #expect(user == nil, "\(name)")
         #expect(pod.securityContext?.fsGroup == nil, "\(name)")
@@ -286,7 +285,7 @@ import Testing
     }
   }
 
-  @Test func `Outside of OpenShift nothing of it is asked for`() throws {
+  @Test func `The Kubernetes bundle contains nothing specific to OpenShift`() throws {
     let bundle = try BundleFixture(.kubernetes)
     for name in ["METRICS_PORT", "DEPLOY_SERVICEMONITORS", "com.redhat.openshift"] {
       #expect(!bundle.files.contains { $0.text.contains(name) }, "\(name)")
@@ -295,7 +294,7 @@ import Testing
     #expect(try BundleFixture(.openshift).files.contains { $0.text.contains("METRICS_PORT") })
   }
 
-  @Test func `OpenShift's Prometheus is let into the namespace`() throws {
+  @Test func `OpenShift's Prometheus has access to the namespace`() throws {
     let role = try bundle.yaml("manifests/prometheus-k8s_role.yaml")
     #expect(role[path: ["rules"]]?[0]?["resources"] == ["endpoints", "pods", "services"])
     let binding = try bundle.yaml("manifests/prometheus-k8s_rolebinding.yaml")
@@ -303,7 +302,7 @@ import Testing
     #expect(binding["subjects"]?[0]?["namespace"] == "openshift-monitoring")
   }
 
-  @Test func `Accounts have the rights that the manifest gives them`() throws {
+  @Test func `Service accounts have the same permissions as in the manifest`() throws {
     let installation = Installation(
       platform: .openshift, image: try ImageReference(Installation.defaultImage))
     var expected: [String: Set<JSONValue>] = [:]
@@ -330,7 +329,7 @@ import Testing
     #expect(Set(granted.keys) == Set(expected.keys))
     for (account, rules) in expected {
       let difference = rules.symmetricDifference(granted[account] ?? [])
-      // The namespace is the lifecycle manager's choice.
+      // OLM chooses the namespace.
       #expect(difference.allSatisfy { $0["resources"] == ["namespaces"] }, "\(account)")
     }
     for (name, deployment) in try bundle.deployments {

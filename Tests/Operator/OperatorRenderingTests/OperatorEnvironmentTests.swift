@@ -58,7 +58,7 @@ import Testing
     #expect(environment.minimumNetworkOperatorVersion?.description == "4.17.0-0")
   }
 
-  @Test func `A port of the API server adds to what is found`() throws {
+  @Test func `A configured API server port is added to the discovered ports`() throws {
     var environment = try OperatorEnvironment(variables: Self.minimal)
     #expect(environment.apiServerPorts(found: []) == [443, 6443])
     #expect(environment.apiServerPorts(found: [8443]) == [443, 8443])
@@ -85,7 +85,7 @@ import Testing
     #expect(variables.count >= 5)
     for name in variables.keys {
       let others = variables.merging([name: "other"]) { $1 }
-      // It is refused, or makes a difference.
+      // The change is either rejected or has an effect.
       let other = try? OperatorEnvironment(variables: others)
       #expect(other != environment, "\(name)")
     }
@@ -142,7 +142,7 @@ import Testing
     }
   }
 
-  @Test func `Reports everything at once`() throws {
+  @Test func `Reports all errors together`() throws {
     let error = try #require(throws: OperatorEnvironmentError.self) {
       try OperatorEnvironment(variables: ["METRICS_PORT": "x"])
     }
@@ -164,7 +164,7 @@ import Testing
     return environment.problems(of: .init(), backend: backend)
   }
 
-  @Test func `A port that two listeners want matters with the backend that has both`() throws {
+  @Test func `A port collision is reported only for backends that use both ports`() throws {
     let same = { (environment: inout OperatorEnvironment) in environment.ports.frrMetrics = 9120 }
     #expect(try Self.problems(.native, same) == [])
     let conflicts = try Self.problems(.frr, same)
@@ -178,7 +178,7 @@ import Testing
     }
   }
 
-  @Test func `The network operator's frr-k8s has to be somewhere`() throws {
+  @Test func `The network operator's frr-k8s requires a namespace`() throws {
     let problems = try Self.problems(.frrK8sExternal) { $0.usesFRRK8sOfNetworkOperator = true }
     #expect(problems.count == 1)
     #expect(problems[0].contains("FRRK8S_EXTERNAL_NAMESPACE"))

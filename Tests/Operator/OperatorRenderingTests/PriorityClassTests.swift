@@ -29,7 +29,7 @@ import Testing
       spec?["priorityClassName"]?.stringValue, Dictionary(uniqueKeysWithValues: requests))
   }
 
-  @Test func `Speakers and controller do not starve first`() throws {
+  @Test func `Speakers and the controller get a critical class and a CPU request`() throws {
     let input = try WorkloadsTests.input()
     let speaker = try Self.precedence(input, "DaemonSet", "speaker")
     #expect(speaker == .init("system-node-critical", ["speaker": "100m"]))
@@ -37,7 +37,7 @@ import Testing
     #expect(controller == .init("system-cluster-critical", ["controller": "100m"]))
   }
 
-  @Test func `Neither does FRR, wherever it runs`() throws {
+  @Test func `FRR gets a critical class and a CPU request with either FRR backend`() throws {
     var input = try WorkloadsTests.input()
     input.backend = .frr
     let speaker = try Self.precedence(input, "DaemonSet", "speaker")
@@ -56,7 +56,7 @@ import Testing
     var expected: Precedence
   }
 
-  /// A request without a class of Kubernetes' own could leave a speaker pending on a full node.
+  /// A CPU request without a built-in priority class could leave a speaker pending on a full node.
   @Test(arguments: [
     Wish(testDescription: "another class", priorityClass: "edge", expected: .init("edge", [:])),
     Wish(testDescription: "no class", priorityClass: "", expected: .init(nil, [:])),
@@ -69,7 +69,7 @@ import Testing
     Wish(
       testDescription: "no resources", resources: [:], expected: .init("system-node-critical", [:])),
   ])
-  func `What the MetalLB object says wins`(wish: Wish) throws {
+  func `Settings in the MetalLB object override the defaults`(wish: Wish) throws {
     let input = try WorkloadsTests.input { spec in
       var configuration = MetalLB.ComponentConfig()
       configuration.priorityClassName = wish.priorityClass
@@ -79,7 +79,7 @@ import Testing
     #expect(try Self.precedence(input, "DaemonSet", "speaker") == wish.expected)
   }
 
-  @Test func `Where the class is refused, Pods go without class and request, and say why`() throws {
+  @Test func `A rejected class is omitted with its request, and the reason is recorded`() throws {
     var input = try WorkloadsTests.input()
     for verdict in [PriorityVerdict.refused("insufficient quota"), .unknown] {
       (input.nodePriority, input.clusterPriority) = (verdict, verdict)
@@ -107,10 +107,10 @@ import Testing
     return daemonSet
   }
 
-  @Test func `A verdict lasts, and is asked for again only while Pods are missing`() throws {
+  @Test func `A verdict persists and is checked again only while Pods are missing`() throws {
     #expect(PriorityVerdict(try Self.daemonSet(.admitted)) == .admitted)
     #expect(PriorityVerdict(try Self.daemonSet(.admitted, present: 2)) == nil)
-    // As an older version, or one that nobody answered, left it.
+    // The state left by an older version, or by a check that was inconclusive.
     #expect(PriorityVerdict(try Self.daemonSet(.unknown)) == nil)
     for present in [0, 3] {
       let refused = try Self.daemonSet(.refused("exceeded quota"), present: present)
@@ -118,7 +118,7 @@ import Testing
     }
   }
 
-  @Test func `A controller whose new Pod cannot be created is asked about again`() throws {
+  @Test func `The class is checked again if the controller's new Pod cannot be created`() throws {
     var deployment = try WorkloadsTests.object(
       WorkloadsTests.input(), "Deployment", "controller"
     ).decode(Deployment.self)

@@ -2,9 +2,9 @@ import KubernetesAPI
 import OperatorRendering
 import Testing
 
-/// Everything that kubelets ask, of everything that is rendered.
+/// The kubelet probes of all rendered workloads.
 @Suite struct ProbeTests {
-  /// The containers of all workloads, by what they are.
+  /// Returns the containers of all workloads, each with a descriptive name.
   static func containers(_ platform: Platform) throws -> [(name: String, container: Container)] {
     let image = try ImageReference(Installation.defaultImage)
     var objects = try Installation(platform: platform, image: image).objects()
@@ -24,7 +24,7 @@ import Testing
   }
 
   @Test(arguments: Platform.allCases)
-  func `A busy process is not taken for a dead one`(platform: Platform) throws {
+  func `A busy process is not mistaken for a dead one`(platform: Platform) throws {
     var count = 0
     for (name, container) in try Self.containers(platform) {
       let probes = [
@@ -40,9 +40,9 @@ import Testing
     #expect(count > 20)
   }
 
-  /// Those beside FRR wait for orders most of the time.
+  /// FRR's sidecars are idle most of the time.
   @Test(arguments: Platform.allCases)
-  func `Whoever is asked has a processor`(platform: Platform) throws {
+  func `Every container with a liveness probe has a CPU request`(platform: Platform) throws {
     for (name, container) in try Self.containers(platform) where container.livenessProbe != nil {
       let request = container.resources?[path: ["requests", "cpu"]]?.stringValue
       let nanos = request.flatMap { Quantity($0) }?.nanos ?? 0

@@ -1,8 +1,9 @@
 import KubernetesAPI
 import OperatorRendering
 
-/// Where two renderings differ, one line for each value: `DaemonSet speaker spec…containers.speaker.args: +--lb-class=x`.
-/// Items of lists go by their name; lists of texts are compared as sets.
+/// Returns the differences between two renderings, one line per value, such as `DaemonSet speaker
+/// spec…containers.speaker.args: +--lb-class=x`. List items are matched by name, and lists of strings are compared as
+/// sets.
 func renderedChanges(
   from before: RenderingInput, to after: RenderingInput
 ) throws -> Set<String> {

@@ -3,20 +3,20 @@ import KubernetesAPI
 import OperatorRendering
 import Testing
 
-/// No account has a right that nothing needs: every rule of the installation has a place in the sources that uses it,
-/// or is one that upstream's image needs when it takes the place of ours.
+/// No service account has unneeded permissions. Every RBAC rule is either used somewhere in the sources or needed when
+/// upstream's image replaces ours.
 @Suite struct RightsTests {
-  /// Who needs a right.
+  /// What needs a permission.
   enum User {
-    /// A file under `Sources/`, and a text in it.
+    /// A file under `Sources/`, and a string that it contains.
     case source(String, String)
     /// Upstream's controller or speaker (the roles of its manifests).
     case upstream
-    /// Nothing yet, and what it is kept for.
+    /// Nothing uses it yet. The value is what it is reserved for.
     case reserved(String)
   }
 
-  /// By account and resource, of the core group without a dot.
+  /// The users, keyed by account and resource. Resources of the core group have no group suffix.
   static let users: [String: User] = [
     "manager-account metallbs.metallb.io": .source(
       "Operator/MetalLBOperator/OperatorParts.swift", "informer: Informer("),
@@ -150,7 +150,7 @@ import Testing
       "Speaker/MetalLBSpeaker/NodeStatusWriter.swift", "updateStatus"),
   ].merging(reviews) { $1 }.merging(configuration) { $1 }
 
-  /// Metrics ask the API server who reads them.
+  /// The permissions for authenticating and authorizing metrics requests.
   private static var reviews: [String: User] {
     var users: [String: User] = [:]
     for account in ["manager-account", "controller", "speaker", "webhook-server"] {
@@ -165,7 +165,7 @@ import Testing
     return users
   }
 
-  /// What configures MetalLB.
+  /// The permissions for reading MetalLB's configuration.
   private static var configuration: [String: User] {
     var users: [String: User] = [:]
     let reading = "Configuration/ConfigurationWatch/ConfigurationSources+Reading.swift"
@@ -199,7 +199,7 @@ import Testing
     return users
   }
 
-  /// Rules by account, of the whole cluster and of namespaces.
+  /// Returns the cluster-wide and namespaced rules of each account.
   private static func rights(_ platform: Platform) throws -> [(account: String, rule: PolicyRule)] {
     let image = try ImageReference(Installation.defaultImage)
     let objects = try Installation(platform: platform, image: image).objects()
@@ -224,7 +224,7 @@ import Testing
     for (account, rule) in try rights(platform) {
       for group in rule.apiGroups ?? [] {
         for resource in rule.resources ?? [] {
-          // The image of the one is upstream's, and so are its roles; the other is OpenShift's Prometheus.
+          // frr-k8s uses upstream's image and roles, and the other account is OpenShift's Prometheus.
           guard account != "frr-k8s-daemon", account != "prometheus-k8s" else { continue }
           names.insert("\(account) \(resource)\(group.isEmpty ? "" : ".\(group)")")
         }
@@ -233,13 +233,13 @@ import Testing
     return names
   }
 
-  @Test(arguments: Platform.allCases) func `Every right has a use`(platform: Platform) throws {
+  @Test(arguments: Platform.allCases) func `Every permission is used`(platform: Platform) throws {
     for name in try Self.names(platform).sorted() {
       #expect(Self.users[name] != nil, "\(name)")
     }
   }
 
-  @Test func `Every use has its right, and is where it is said to be`() throws {
+  @Test func `Every listed use has its permission and exists in the named source file`() throws {
     let given = try Self.names(.kubernetes).union(Self.names(.openshift))
     let sources = URL(filePath: #filePath).deletingLastPathComponent()
       .appending(path: "../../../Sources").standardized

@@ -9,13 +9,13 @@ import Testing
   private static let folder = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "../../../bundle").standardized
 
-  /// Everything that belongs into the folder: texts by path.
+  /// Returns the expected contents of the directory, keyed by path.
   static func files() throws -> [String: String] {
     let image = try ImageReference(Installation.defaultImage)
     var files: [String: String] = [:]
     for platform in Platform.allCases {
       for file in try OperatorBundle.files(Installation(platform: platform, image: image)) {
-        // Where upstream has its bundle is the one that fits most clusters.
+        // The bundle for plain Kubernetes, which fits most clusters, is at the same path as upstream's bundle.
         let folder = platform == .kubernetes ? "" : "\(platform.rawValue)/"
         files[folder + file.path] = file.text
       }
@@ -29,7 +29,7 @@ import Testing
     return files
   }
 
-  @Test func `Every shipped file is what the code renders`() throws {
+  @Test func `Every shipped file matches the rendered output`() throws {
     for (path, text) in try Self.files() {
       let url = Self.folder.appending(path: path)
       try FileManager.default.createDirectory(
@@ -38,7 +38,7 @@ import Testing
     }
   }
 
-  @Test func `The newest entry of the changelog is this version's`() throws {
+  @Test func `The latest changelog entry is for the current version`() throws {
     let text = try String(
       contentsOf: Self.folder.appending(path: "../CHANGELOG.md"), encoding: .utf8)
     let heading = text.split(separator: "\n").first { $0.hasPrefix("## ") }

@@ -96,7 +96,7 @@ import Testing
     }
   }
 
-  @Test func `Without limits for the right to change Pods, their nodes fail slowly`() throws {
+  @Test func `nodeFailure stays disabled if Pod updates cannot be restricted`() throws {
     let plain = try Self.input()
     var input = try Self.input { $0.extensions = .init(nodeFailure: "Fast") }
     #expect(NodeFailure.obstacle(plain) == nil)
@@ -152,7 +152,7 @@ import Testing
     }
   }
 
-  @Test func `Puts what admits Pods first and the workloads last`() throws {
+  @Test func `Renders admission-related objects first and workloads last`() throws {
     let kinds = try Workloads.render(Self.input(.openshift)).map(\.resource.kind)
     #expect(
       kinds == [
