@@ -4,7 +4,7 @@ import ErrorText
 import KubernetesAPI
 import KubernetesClient
 
-/// The cluster, and the namespace of MetalLB in it.
+/// The options that select the cluster and MetalLB's namespace.
 package struct ClusterOptions: ParsableArguments {
   @Option(
     name: .customLong("metallb-namespace"),
@@ -21,7 +21,7 @@ package struct ClusterOptions: ParsableArguments {
 
   package init() {}
 
-  /// The namespace of MetalLB that the user gave, as an option or in the environment.
+  /// The MetalLB namespace that the user specified, as an option or in the environment.
   var namedNamespace: String? {
     if let metalLBNamespace, !metalLBNamespace.isEmpty { return metalLBNamespace }
     return processEnvironment()["METALLB_NAMESPACE"].flatMap {
@@ -39,7 +39,8 @@ package struct ClusterOptions: ParsableArguments {
       userAgent: "metallb-\(verb)")
   }
 
-  /// An error in words. If the server does not answer, the text begins with its address, which is the most likely mistake.
+  /// Describes an error. If the server does not respond, the text starts with the server's address, because a wrong
+  /// address is the most likely cause.
   func text(of error: any Error) -> String {
     guard let failure = error as? KubernetesError,
       [.connection, .timeout].contains(failure.failure),
@@ -49,9 +50,9 @@ package struct ClusterOptions: ParsableArguments {
     return "\(configuration.server): \(error.plainText)"
   }
 
-  /// The namespace of MetalLB: the given one, or else the one that is found.
+  /// Returns the MetalLB namespace that the user specified, or otherwise the detected namespace.
   ///
-  /// - Parameter name: the value of another option of the command.
+  /// - Parameter name: A namespace from another option of the command.
   func location(_ client: APIClient, or name: String?) async throws -> String {
     if let name = name ?? namedNamespace, !name.isEmpty { return name }
     let reader = SourceReader(client: client)
@@ -76,7 +77,7 @@ package struct ClusterOptions: ParsableArguments {
   }
 }
 
-/// The format of an output.
+/// The output format.
 package enum OutputFormat: String, ExpressibleByArgument, CaseIterable, Sendable {
   case table, wide, json, yaml
 
@@ -110,7 +111,7 @@ struct InspectionOptions: ParsableArguments {
     }
   }
 
-  /// - Throws: ``ExitCode`` when there is no cluster to look at.
+  /// - Throws: ``ExitCode`` if there is no cluster to inspect.
   func makeInspector(_ verb: String) throws -> Inspector {
     do {
       return try cluster.inspector(verb, probes: !noProbe)
@@ -136,7 +137,7 @@ struct WaitDuration: ExpressibleByArgument, Sendable {
   }
 }
 
-/// The namespace of Services, with kubectl's options.
+/// The kubectl-style options that select the namespace of Services.
 struct ServiceScope: ParsableArguments {
   @Option(
     name: .shortAndLong,

@@ -95,16 +95,16 @@ package struct ConvertCommand: AsyncParsableCommand {
   }
 }
 
-/// Upstream's tool for the same task, with its name and its options.
+/// The equivalent of upstream's conversion tool, with the same name and options.
 package struct ConfigMapToCRsCommand: ParsableCommand {
   package static let configuration = CommandConfiguration(
     commandName: "configmaptocrs",
     abstract: "Convert a ConfigMap in /var/input. Compatible with upstream's configmaptocrs tool.",
     shouldDisplay: false)
 
-  // Go accepts one dash or two.
+  // Go's flag parser accepts one dash or two.
 
-  /// The folder in which the container of upstream's tool has its files.
+  /// The directory in which upstream's tool expects its files inside the container.
   static let folder = URL(filePath: "/var/input", directoryHint: .isDirectory)
 
   @Option(
@@ -159,7 +159,7 @@ func readText(_ path: String) throws -> String {
   }
 }
 
-/// Writes a new file and renames it, so that the file is never incomplete.
+/// Writes a file atomically by writing a temporary file and renaming it.
 func writeWhole(_ text: String, to url: URL) throws {
   try Data(text.utf8).write(to: url, options: .atomic)
 }

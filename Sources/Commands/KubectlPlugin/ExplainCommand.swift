@@ -115,12 +115,13 @@ package struct ExplainCommand: AsyncParsableCommand {
 }
 
 extension Finding {
-  /// Adds the moves of the Services between nodes, and saves the frames around the last move of the first Service that has any.
+  /// Adds the history of the Services' moves between nodes, and saves the frames captured around the last move of the
+  /// first Service that has a capture.
   fileprivate func adding(
     history isWanted: Bool, save path: String?, of services: [NamespacedName],
     _ style: TerminalStyle, _ inspector: Inspector
   ) async throws -> Finding {
-    // With `--no-probe`, no speaker is asked.
+    // With `--no-probe`, no speaker is queried.
     guard isWanted || path != nil, inspector.probes else { return self }
     var finding = self
     var capture: PacketCapture?

@@ -5,10 +5,11 @@
 #endif
 
 package enum MainThread {
-  /// Runs a whole program, and ends the process with status 0 afterwards.
+  /// Runs the program and then exits with status 0.
   ///
-  /// With a `main` that is `async`, the first thread would end in `pthread_exit`, which unwinds its stack. A static program sorts
-  /// all its exception tables for that, 200,000 entries: 0.13 s of processor time at each start, and 7 MB.
+  /// With an `async` `main`, the main thread would terminate in `pthread_exit`, which unwinds its stack. To do that, a
+  /// static binary sorts all 200,000 entries of its exception tables, which costs 0.13 s of CPU time and 7 MB of memory
+  /// at every start.
   package static func run(_ program: @escaping @Sendable () async -> Void) -> Never {
     Task.detached {
       await program()

@@ -1,8 +1,8 @@
 package import ArgumentParser
 import OperatorRendering
 
-/// The commands for users: kubectl's plug-in `metallb`, and the same commands of the program `metallb`. Nothing here depends on
-/// Linux, so that the plug-in can be built for users' own machines.
+/// The user-facing commands, shared by the kubectl plugin and the `metallb` binary. Nothing here depends on Linux, so
+/// that the plugin can be built for users' workstations.
 package struct PluginCommand: AsyncParsableCommand {
   package static let subcommands: [any ParsableCommand.Type] = [
     StatusCommand.self, ExplainCommand.self, PeersCommand.self, PlanCommand.self,
@@ -26,9 +26,9 @@ package struct PluginCommand: AsyncParsableCommand {
 
   package init() {}
 
-  /// Runs the plug-in as kubectl starts it: by the name of a link, with the arguments after `kubectl metallb`.
+  /// Runs the plugin the way kubectl invokes it: through a link, with the arguments that follow `kubectl metallb`.
   ///
-  /// - Parameter program: the name by which the process was started.
+  /// - Parameter program: The name under which the process was started.
   package static func run(program: String, arguments: [String]) async {
     if program == PluginCompletion.programName {
       print(await PluginCompletion(arguments).text, terminator: "")

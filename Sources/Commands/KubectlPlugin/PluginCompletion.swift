@@ -4,10 +4,11 @@ import KubernetesAPI
 import KubernetesClient
 import MetalLBAPI
 
-/// Completes a command line for kubectl, which starts `kubectl_complete-metallb` with the words so far. The last one may be
-/// empty. kubectl expects `word<TAB>description` lines and a directive (spf13/cobra, `__complete`).
+/// Provides shell completion for kubectl, which runs `kubectl_complete-metallb` with the words typed so far. The last
+/// word may be empty. kubectl expects `word<TAB>description` lines and a directive (spf13/cobra, `__complete`).
 ///
-/// Names come from the cluster. If it does not answer within a second, none are offered, without an error.
+/// Names are read from the cluster. If the cluster does not respond within a second, no names are offered and no error
+/// is reported.
 struct PluginCompletion {
   static let programName = "kubectl_complete-metallb"
   /// ShellCompDirectiveNoFileComp, and ShellCompDirectiveDefault where a file may follow.
@@ -83,7 +84,7 @@ struct PluginCompletion {
     var candidate: Candidate { Candidate(word: names.last ?? "", description: description) }
   }
 
-  /// Parsed from the help text, so that none is missing.
+  /// Returns a command's options. They are parsed from the help text so that none is missed.
   private static func options(of command: any ParsableCommand.Type) -> [Option] {
     let lines = command.helpMessage(columns: 1000).split(separator: "\n").map { line in
       line.drop { $0 == " " }
@@ -157,7 +158,7 @@ struct PluginCompletion {
     return nil
   }
 
-  /// The namespace of Services; nil for that of the context.
+  /// The namespace of Services, or nil for the context's namespace.
   private var namespace: String? { value("-n", "--namespace") }
 
   private func names(of kind: ResourceKind, in namespace: String?) async -> [Candidate] {

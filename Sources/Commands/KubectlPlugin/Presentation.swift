@@ -11,7 +11,7 @@ struct Finding: Sendable {
   var result: InspectionResult
   var text: String
   var json: JSONValue
-  /// Whether speakers may be about to repair the fault.
+  /// Whether the speakers may be about to resolve the problem.
   var isPassing = false
 }
 
@@ -30,12 +30,13 @@ extension InspectionOptions {
 
   var isWide: Bool { output == .wide }
 
-  /// Shows the finding of `look`: once, or with `--wait` as soon as it works, or with `--watch` after every change.
+  /// Prints the result of `look`: once by default, as soon as everything works with `--wait`, or after every change
+  /// with `--watch`.
   ///
   /// - Parameters:
-  ///   - changes: the changes to follow with `--watch`.
-  ///   - preview: a quicker look that is shown first with `--watch`, because `look` may take seconds.
-  /// - Throws: the exit status.
+  ///   - changes: The changes to follow with `--watch`.
+  ///   - preview: A faster inspection that is shown first with `--watch`, because `look` may take seconds.
+  /// - Throws: The exit status.
   func present(
     _ activity: String, changes: ClusterChanges, preview: Look? = nil, _ look: @escaping Look
   ) async throws {
@@ -46,14 +47,14 @@ extension InspectionOptions {
       finding = try await Progress.showing(activity) { try await Self.repeated(look, for: wait) }
       writeToStandardOutput(try finding.text(output))
     } catch {
-      // The command could not find out anything: scripts get the exit status of `unclear`, users one line.
+      // The inspection failed entirely. Print a one-line error and exit with the status for `unclear`.
       writeToStandardError("error: \(cluster.text(of: error))")
       throw ExitCode(InspectionResult.unclear.exitStatus)
     }
     guard finding.result.exitStatus == 0 else { throw ExitCode(finding.result.exitStatus) }
   }
 
-  /// Repeats `look` every second until it finds that everything works, or the time is over.
+  /// Repeats `look` every second until everything works or the timeout expires.
   private static func repeated(_ look: Look, for duration: Duration?) async throws -> Finding {
     let deadline = duration.map { ContinuousClock.now + $0 }
     while true {
@@ -63,7 +64,7 @@ extension InspectionOptions {
           return finding
         }
       } catch let error as KubernetesError {
-        // An API server that is starting will answer soon.
+        // An API server that is starting up will respond soon.
         guard let deadline, error.isTransient, ContinuousClock.now < deadline else { throw error }
       }
       try await Task.sleep(for: .seconds(1))
@@ -76,7 +77,7 @@ extension InspectionOptions {
     let style = TerminalStyle.standardOutput()
     let last = Mutex((preview: "", look: ""))
     let show = { @Sendable (text: String) in
-      // On a terminal, each text replaces the last one.
+      // On a terminal, each report replaces the previous one.
       writeToStandardOutput(style.isTerminal ? "\u{1B}[H\u{1B}[J\(text)" : "\(text)\n")
     }
     try await changes.forEach(
@@ -89,9 +90,9 @@ extension InspectionOptions {
           defer { last.preview = text }
           return last.preview != text
         }
-        // A lasting fault is shown by the look that follows.
+        // If the problem persists, the following inspection shows it.
         if hasChanged, !finding.isPassing { show(text) }
-        // Measured times differ in every look. In a file, they alone are no reason for another text.
+        // Measured times differ in every inspection. When writing to a file, they alone do not justify another report.
         guard hasChanged || style.isTerminal else { return }
       }
       let text = try await look().text(output)
@@ -112,7 +113,7 @@ enum Progress {
     _ activity: String, _ body: @escaping @Sendable () async throws -> Value
   ) async throws -> Value {
     let style = TerminalStyle.standardError()
-    // `NO_COLOR` turns the progress off, too.
+    // `NO_COLOR` also disables the progress indicator.
     guard style.hasColor else { return try await body() }
     return try await withThrowingTaskGroup(of: Value?.self) { group in
       group.addTask { try await body() }

@@ -20,7 +20,7 @@ struct RenderBundleCommand: ParsableCommand {
   }
 }
 
-/// The folder for several files.
+/// The output directory for commands that write several files.
 struct RenderDestination: ParsableArguments {
   @Option(
     help: ArgumentHelp(

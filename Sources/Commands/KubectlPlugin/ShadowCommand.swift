@@ -29,8 +29,8 @@ package struct ShadowCommand: AsyncParsableCommand {
   package func run() async throws { try await run(beside: nil) { [] } }
 
   /// - Parameters:
-  ///   - news: signals of moves that were heard on a link. With it, the command goes on.
-  ///   - moves: all that were heard.
+  ///   - news: A stream that signals moves observed on a link. If it is not nil, the command keeps running.
+  ///   - moves: Returns the moves observed so far.
   package func run(
     beside news: AsyncStream<Void>?, _ moves: @escaping @Sendable () -> [HeardMove]
   ) async throws {

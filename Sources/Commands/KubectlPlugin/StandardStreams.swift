@@ -4,10 +4,10 @@
   private import Darwin
 #endif
 
-/// Writes a whole text to standard output. If its reader is gone, the rest is dropped.
+/// Writes all of the text to standard output. If the reader has closed the stream, the rest is discarded.
 package func writeToStandardOutput(_ text: String) { write(text, to: STDOUT_FILENO) }
 
-/// Writes a text to standard error, by default as a line.
+/// Writes text to standard error, followed by a newline by default.
 package func writeToStandardError(_ text: String, terminator: String = "\n") {
   write(text + terminator, to: STDERR_FILENO)
 }

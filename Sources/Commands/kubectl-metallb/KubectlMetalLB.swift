@@ -1,6 +1,6 @@
 import KubectlPlugin
 
-/// The plug-in alone, for users' own machines: without speaker, controller, operator and lab.
+/// The standalone kubectl plugin for users' workstations, without the speaker, controller, operator or lab.
 @main
 enum KubectlMetalLB {
   static func main() {

@@ -2,9 +2,9 @@ import ArgumentParser
 import FRR
 import MetalLBSpeaker
 
-/// The options for BGP that upstream's speaker has.
+/// The BGP options of upstream's speaker.
 struct BackendOptions: ParsableArguments {
-  /// In milliseconds. It has no effect, because simultaneous changes are sent together without a delay.
+  /// The debounce timeout in milliseconds. It is ignored, because simultaneous changes are batched without a delay.
   @Option(name: .customLong("bgp-debounce-timeout"))
   var debounceTimeout = environment("METALLB_BGP_DEBOUNCE_TIMEOUT")
 
@@ -14,7 +14,7 @@ struct BackendOptions: ParsableArguments {
   @Flag(name: .customLong("frrk8s-secret-passthrough"))
   var passesSecretsThrough = false
 
-  /// It has no effect, which is also true of recent versions of upstream.
+  /// Ignored, as in recent upstream versions.
   @Option var host = environment("METALLB_HOST")
 
   var type: SpeakerOptions.BGPType {

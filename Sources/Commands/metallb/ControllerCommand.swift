@@ -8,7 +8,7 @@ import OperatorRendering
 import PrometheusMetrics
 import WebhookServer
 
-/// Assigns addresses to Services (spec/controller 4.6).
+/// Assigns addresses to Services.
 struct ControllerCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "controller",

@@ -3,8 +3,8 @@ import ErrorText
 import FoundationEssentials
 import Glibc
 
-/// Copies a file of the image into a volume. In FRR mode, init containers copy programs for the FRR container, whose image does
-/// not have them (spec/operator 4.5).
+/// Copies a file from the image into a volume. In FRR mode, init containers use this command to provide binaries that
+/// the FRR container's image lacks.
 struct CpToolCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "cp-tool", abstract: "Copy a binary from the image to a shared volume.",
@@ -23,7 +23,7 @@ struct CpToolCommand: ParsableCommand {
     } catch {
       throw ValidationError("cannot copy \(self.source) to \(self.destination): \(error.plainText)")
     }
-    // After a restart of the container, the earlier copy may be in use. It is replaced in one step.
+    // After a container restart the previous copy may be in use, so replace it atomically.
     guard rename(partial.path, destination.path) == 0 else {
       throw ValidationError(
         "cannot write \(self.destination): \(String(cString: strerror(errno)))")

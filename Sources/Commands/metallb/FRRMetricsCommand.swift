@@ -6,8 +6,8 @@ import KubernetesClient
 import Logging
 import ServiceLifecycle
 
-/// The `frr-metrics` container of FRR mode: exports metrics of FRR's sessions, and tells the kubelet whether FRR's daemons run
-/// (spec/speaker 5.4).
+/// The `frr-metrics` container in FRR mode. It exports metrics for FRR's sessions and reports to the kubelet whether
+/// FRR's daemons are running.
 struct FRRMetricsCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "frr-metrics",
@@ -105,7 +105,7 @@ struct FRRMetricsCommand: AsyncParsableCommand {
     try await runUntilSignalled([endpoint], grace: .seconds(2), logger: logger)
   }
 
-  /// The daemons that do not run, in words. Nil if all of them run.
+  /// Returns a message that lists the daemons that are not running, or nil if all are running.
   private static func health(_ exporter: FRRExporter) async throws -> String? {
     let missing = try await exporter.missingDaemons()
     return missing.isEmpty ? nil : "not running: \(missing.sorted().joined(separator: ", "))"

@@ -7,9 +7,9 @@ import Logging
 import ServiceLifecycle
 import UnixSignals
 
-/// The `reloader` container of FRR mode: loads each configuration that the speaker writes into FRR, and reports the states of
-/// the sessions to the speaker (spec/speaker 5.2). Reloads run one at a time; requests during a reload lead to one more after
-/// it.
+/// The `reloader` container in FRR mode. It loads each configuration that the speaker writes into FRR, and reports the
+/// session states to the speaker. Reloads run one at a time, and requests that arrive during a reload are coalesced
+/// into one more reload.
 struct FRRReloadCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "frr-reload",
@@ -57,7 +57,7 @@ struct FRRReloadCommand: AsyncParsableCommand {
   func run() async throws {
     let logger = LogLevel.info.startLogging(label: "frr-reload")
     var reload = reloader
-    // The signals are trapped before the process ID is published, because a signal would otherwise end the process.
+    // Trap the signals before publishing the process ID, because a signal would otherwise terminate the process.
     let signals = await UnixSignalsSequence(trapping: .sighup, .sigterm, .sigint)
     try reload.write("\(getpid())", to: reload.pidFile)
     defer { try? FileManager.default.removeItem(atPath: reload.pidFile) }
@@ -88,7 +88,7 @@ struct FRRReloadCommand: AsyncParsableCommand {
     }
   }
 
-  /// FRR does not notify other programs when a session changes, so its state is polled. That takes FRR a millisecond.
+  /// Polls the session states, because FRR does not notify other processes of changes. A poll takes FRR a millisecond.
   private static func report(_ sessions: FRRSessionReport, _ logger: Logger) async {
     var sessions = sessions
     var isSilent = false

@@ -1,8 +1,8 @@
 import ArgumentParser
 import Logging
 
-/// Flags of upstream's processes that have no counterpart here, also those of later releases. They are accepted and ignored, so
-/// that upstream's manifests can start this program.
+/// Upstream flags that have no counterpart here, including flags from later releases. They are accepted and ignored so
+/// that upstream's manifests can start this binary.
 struct ForeignFlags: ParsableArguments {
   @Option(name: .customLong("pprof-bind-address")) var profilingAddress = ""
 

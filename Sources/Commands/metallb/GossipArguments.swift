@@ -2,7 +2,7 @@ import ArgumentParser
 import MetalLBSpeaker
 import NetworkAddresses
 
-/// The options of gossip between speakers (spec/speaker 1.1).
+/// The options for gossip between speakers.
 struct GossipArguments: ParsableArguments {
   @Option(
     name: .customLong("ml-bindaddr"),
@@ -70,7 +70,7 @@ struct GossipArguments: ParsableArguments {
         }
         options.profile = profile
       }
-      // Distant nodes may answer late.
+      // Distant nodes may respond slowly.
       options.watchesNodes =
         profile.lowercased() != GossipOptions.Profile.upstream.rawValue && !isWAN
       options.secretDirectory = secretDirectory

@@ -1,8 +1,8 @@
-/// Determines the command when a container starts this program with flags only. Upstream has one program in each image, so that
-/// its manifests name a command for some Pods only. Here, all images have the same entry point.
+/// Determines the subcommand when a container starts this binary with only flags. Upstream has one binary per image, so
+/// its manifests specify a command for only some Pods. In this project all images have the same entry point.
 enum ImpliedCommand {
-  /// The variables that identify a process; the first match counts. Speakers know their Node, controllers their Deployment or
-  /// at least their Pod, and operators the namespace that they watch (spec/operator 4.2, 4.3, 4.9 and 7.2).
+  /// The environment variables that identify a component. The first match wins. Speakers are given their Node,
+  /// controllers their Deployment or at least their Pod, and operators the namespace to watch.
   private static let variables = [
     ("METALLB_NODE_NAME", "speaker"), ("METALLB_DEPLOYMENT", "controller"),
     ("METALLB_POD_NAME", "controller"), ("OPERATOR_NAMESPACE", "operator"),
@@ -20,12 +20,12 @@ enum ImpliedCommand {
     "metrics-addr": "operator", "external-metallb-webhook-server": "operator",
   ]
 
-  /// The commands for users.
+  /// The flags that request help, the version or a completion script, and so imply no component.
   private static let questions: Set = [
     "help", "help-hidden", "version", "generate-completion-script", "experimental-dump-help",
   ]
 
-  /// - Returns: nil if the arguments name a command or ask for help, or if the command is unclear.
+  /// - Returns: The implied command, or nil if the arguments name a command, request help, or are ambiguous.
   static func command(arguments: [String], environment: [String: String]) -> String? {
     guard let first = arguments.first, first.hasPrefix("-"), first != "-h", first != "-",
       !questions.contains(name(of: first))
@@ -36,7 +36,8 @@ enum ImpliedCommand {
     return arguments.lazy.compactMap { flags[name(of: $0)] }.first
   }
 
-  /// `ml-labels` of `--ml-labels=app=metallb`; empty for other arguments.
+  /// Returns the name of a flag, such as `ml-labels` for `--ml-labels=app=metallb`, or an empty string for other
+  /// arguments.
   private static func name(of argument: String) -> String {
     guard argument.hasPrefix("--") else { return "" }
     return String(argument.dropFirst(2).prefix { $0 != "=" })

@@ -27,8 +27,9 @@ struct InstallCRDsCommand: AsyncParsableCommand {
   var namespace = ""
   @Option(help: .kubeconfig) var kubeconfig: String?
 
-  /// The field manager that Helm 4 uses when it applies the files in `crds/` at every installation. With another one, Helm
-  /// would find a conflict and stop if a later version, or another namespace, had changed a definition.
+  /// The field manager that Helm 4 uses when it applies the files in `crds/` during every installation. With a
+  /// different field manager, Helm would fail with a conflict if a later version, or an installation in another
+  /// namespace, had changed a definition.
   private static let fieldManager = "helm"
 
   func run() async throws {

@@ -4,8 +4,8 @@ import KubernetesAPI
 import Logging
 import Synchronization
 
-/// Writes each log entry as a JSON object on its own line, by default to standard output: `ts` (RFC 3339, milliseconds),
-/// `level`, `caller`, `msg`, then the metadata (spec/controller 4.12, spec/speaker 1.4).
+/// Writes each log entry as a JSON object on its own line, by default to standard output. The keys are `ts` (RFC 3339,
+/// with milliseconds), `level`, `caller` and `msg`, followed by the metadata.
 struct JSONLogHandler: LogHandler {
   var metadata: Logger.Metadata = [:]
   var metadataProvider: Logger.MetadataProvider?

@@ -7,7 +7,7 @@ import Layer2Transport
 import Synchronization
 import Timekeeping
 
-/// `shadow` of the plug-in. On Linux it can also listen to a link.
+/// The plugin's `shadow` command, extended on Linux with the ability to listen on a link.
 struct ListeningShadowCommand: AsyncParsableCommand {
   static let configuration = ShadowCommand.configuration
 
@@ -48,7 +48,7 @@ struct ListeningShadowCommand: AsyncParsableCommand {
   }
 }
 
-/// The latest moves, as the command may run for weeks.
+/// Stores only the most recent moves, because the command may run for weeks.
 private final class HeardMoves: Sendable {
   private static let limit = 10_000
   private let moves = Mutex<[HeardMove]>([])

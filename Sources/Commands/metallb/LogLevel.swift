@@ -2,7 +2,7 @@ import ArgumentParser
 import Glibc
 import Logging
 
-/// The values of `--log-level` (spec/controller 4.6).
+/// The values of `--log-level`.
 enum LogLevel: String, ExpressibleByArgument, CaseIterable {
   case all, debug, info, warn, error, none
 

@@ -38,7 +38,7 @@ struct MetalLBCommand: AsyncParsableCommand {
     ]
   )
 
-  /// Container images start the components by upstream's paths, so the program's name determines the subcommand (design D1).
+  /// Container images start the components under upstream's paths, so the name of the binary determines the subcommand.
   static let commandsByProgramName = [
     "controller": "controller", "speaker": "speaker", "manager": "operator",
     "metallb-operator": "operator", "configmaptocrs": "configmaptocrs", "cp-tool": "cp-tool",
@@ -69,8 +69,7 @@ struct MetalLBCommand: AsyncParsableCommand {
     }
   }
 
-  /// Ends the process. As with upstream, the commands of containers exit with 1 after every error, also after one in the
-  /// command line.
+  /// Exits the process. As in upstream, container commands exit with status 1 on every error, including usage errors.
   private static func end(by error: any Error, command: String) -> Never {
     // ArgumentParser would print errors of other types as Swift values.
     if !(error is ExitCode), exitCode(for: error) == .failure {

@@ -6,7 +6,7 @@ import HTTPServing
 import PrometheusMetrics
 import ServiceLifecycle
 
-/// `ADDRESS:PORT`, an IPv6 address in brackets.
+/// An address in the form `ADDRESS:PORT`. IPv6 addresses are enclosed in brackets.
 private struct SocketAddress {
   var host: String
   var port: Int
@@ -40,7 +40,8 @@ enum MetricsAddress: ExpressibleByArgument {
 
   var defaultValueDescription: String { "0" }
 
-  /// HTTPS with a certificate that the process creates, for clients that the API server allows to read metrics.
+  /// Returns an HTTPS endpoint with a certificate that the process generates. It serves clients that the API server
+  /// authorizes to read metrics.
   func endpoint(
     registry: PrometheusRegistry, limits: TLSLimits, client: APIClient, logger: Logger
   ) throws -> [any Service] {

@@ -9,7 +9,7 @@ import PrometheusMetrics
 import ServiceLifecycle
 import WebhookServer
 
-/// Installs MetalLB according to the MetalLB object (spec/operator 7.1, 7.2).
+/// Installs MetalLB according to the MetalLB object.
 struct OperatorCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "operator",
@@ -59,7 +59,8 @@ struct OperatorCommand: AsyncParsableCommand {
   func run() async throws {
     let logger = logLevel.startLogging(label: "metallb-operator")
     foreign.explain(logger)
-    // A Pod runs one operator at a time, so a restarted one takes over its own lease at once. A host may run several.
+    // A Pod runs one operator at a time, so a restarted operator can reclaim its own Lease immediately. A host may run
+    // several operators.
     var identity = environment("POD_NAME")
     if identity.isEmpty {
       identity =

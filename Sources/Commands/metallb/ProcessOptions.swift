@@ -12,13 +12,12 @@ import UnixSignals
 /// The value of an environment variable; empty if it is not set.
 func environment(_ name: String) -> String { processEnvironment()[name] ?? "" }
 
-/// The namespace of a process that has no flag for it: its Pod's, or else that of the kubeconfig.
+/// Returns the namespace from the flag or, if the flag is empty, the namespace of the Pod or the kubeconfig.
 func ownNamespace(_ flag: String, client: APIClient) -> String {
   flag.isEmpty ? client.namespace : flag
 }
 
-/// The common options of controller and speaker: log, metrics, probes, connection (spec/controller 4.6, spec/speaker
-/// 1.1).
+/// The logging, metrics, probe and connection options that the controller and the speaker share.
 struct ProcessOptions: ParsableArguments {
   @Option(name: .customLong("log-level"), help: .logLevel)
   var logLevel: LogLevel = .info
@@ -76,8 +75,8 @@ struct ProcessOptions: ParsableArguments {
     get throws(TLSLimitsError) { try tls.limits }
   }
 
-  /// The TLS limits, and the ignored parts of the environment. An invalid flag ends the process. An invalid variable is only
-  /// ignored, because it may come from a ConfigMap that was made for other programs.
+  /// The TLS limits, and the environment settings that were ignored. An invalid flag makes the process exit. An invalid
+  /// variable is only ignored, because it may come from a ConfigMap that is intended for other software.
   private var tls: (limits: TLSLimits, leftOut: [TLSLimitsError]) {
     get throws(TLSLimitsError) {
       var problems: [TLSLimitsError] = []
@@ -124,10 +123,11 @@ struct ProcessOptions: ParsableArguments {
   }
 }
 
-/// Runs services until SIGTERM or SIGINT, then stops them in reverse order. received a second signal; exiting immediately at once.
+/// Runs the services until SIGTERM or SIGINT, and then stops them in reverse order. A second signal makes the process
+/// exit immediately.
 ///
-/// - Parameter grace: the time for unfinished work. It is shorter than the Pod's grace period, so that there is time left to
-///   release a Lease.
+/// - Parameter grace: The time allowed for unfinished work. It is shorter than the Pod's grace period, to leave time
+///   for releasing a Lease.
 func runUntilSignalled(_ services: [any Service], grace: Duration, logger: Logger) async throws {
   raiseDescriptorLimit()
   let group = ServiceGroup(parts: services, grace: grace, logger: logger)
@@ -148,7 +148,7 @@ func runUntilSignalled(_ services: [any Service], grace: Duration, logger: Logge
           await group.triggerGracefulShutdown()
         }
       }
-      // The signals are handled until the services have ended.
+      // Keep handling signals until the services have stopped.
       try await tasks.next()
       tasks.cancelAll()
     }
@@ -158,9 +158,9 @@ func runUntilSignalled(_ services: [any Service], grace: Duration, logger: Logge
   }
 }
 
-/// Lets this process open more files and sockets than the 1,024 that the kernel grants at first, as far as it may.
+/// Raises the limit on open file descriptors from the default of 1,024, as far as the hard limit allows.
 private func raiseDescriptorLimit() {
-  // More is of no use, and some programs that are started from here would try to close that many.
+  // A higher limit has no benefit, and some child processes would try to close that many descriptors.
   let enough: rlim_t = 65_536
   var limit = rlimit()
   guard getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0, limit.rlim_cur < enough

@@ -7,7 +7,7 @@ import MetalLBSpeaker
 import OperatorRendering
 import PrometheusMetrics
 
-/// Announces the addresses of Services from one node (spec/speaker 1.1).
+/// Announces the addresses of Services from one node.
 struct SpeakerCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "speaker",

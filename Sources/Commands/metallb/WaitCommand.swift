@@ -1,7 +1,8 @@
 import ArgumentParser
 import UnixSignals
 
-/// Does nothing until SIGTERM. A Pod with it brings the image to a node before a speaker restarts with it.
+/// Does nothing until SIGTERM. A Pod that runs this command pre-pulls the image onto a node before the speaker restarts
+/// with that image.
 struct WaitCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "wait", abstract: "Sleep until SIGTERM or SIGINT is received.",

@@ -4,7 +4,7 @@ import MetalLBAPI
 import HTTPServing
 import WebhookServer
 
-/// The webhook options of controller and operator (spec/controller 4.6, spec/operator 7.1).
+/// The webhook options of the controller and the operator.
 struct WebhookFlags: ParsableArguments {
   @Flag(
     name: .customLong("disable-cert-rotation"),
@@ -37,7 +37,7 @@ struct WebhookFlags: ParsableArguments {
   @Flag(name: .customLong("webhook-http2"), help: "Enable HTTP/2 for the webhook server.")
   var webhookHTTP2 = false
 
-  /// - Parameter secret: overrides the Secret of `names`; empty for no other.
+  /// - Parameter secret: Overrides the Secret name in `names` unless it is empty.
   func options(
     _ names: WebhookServerNames, secret: String = "", namespace: String, limits: TLSLimits
   ) -> WebhookOptions {

@@ -5,19 +5,20 @@ import MetalLBAPI
 package import NetworkAddresses
 import ServiceAssignment
 
-/// Why a Service has its address, or none. This makes the controller's decision again, on a copy of its state.
+/// Explains why a Service has its address, or why it has none, by replaying the controller's decision on a copy of the
+/// controller's state.
 package struct AddressExamination: Sendable {
   private let cluster: ClusterKnowledge
   private let service: Service
   private let decision: ServiceDecision
-  /// Nil while the Service's request cannot be read.
+  /// The Service's address request, or nil if it cannot be parsed.
   private let request: ServiceRequest?
-  /// The answer of each pool to the request, in the order in which pools are tried.
+  /// Each pool's verdict on the request, in the order in which pools are tried.
   private let verdicts: [PoolVerdict]
   /// The status split into entries of our pools and entries that others wrote.
   let view: ServiceStatusView
 
-  /// - Parameter rivals: the other Services; without them all addresses count as free.
+  /// - Parameter rivals: The other Services. If nil, all addresses are treated as free.
   package init(_ service: Service, in cluster: ClusterKnowledge, rivals: [Service]?) {
     self.cluster = cluster
     self.service = service
@@ -35,14 +36,14 @@ package struct AddressExamination: Sendable {
     convergence.adopt([service])
     view = convergence.view(of: service)
     request = convergence.request(of: service)
-    // What the Service has counts as free for it.
+    // The Service's own addresses count as available to it.
     var allocator = convergence.allocator
     allocator.release(ServiceKey(service.namespacedName))
     verdicts = request.map { allocator.verdicts(for: $0) } ?? []
     decision = convergence.converge(service)
   }
 
-  /// The addresses that the Service has from MetalLB; all its addresses if the pools cannot be read.
+  /// The addresses that MetalLB assigned to the Service, or all of its addresses if the pools cannot be read.
   package var addresses: [IPAddress] {
     guard cluster.knowsPools else { return service.ingressIPs.compactMap { IPAddress($0) } }
     guard case .held(let addresses) = view.addresses else { return [] }
@@ -67,14 +68,14 @@ package struct AddressExamination: Sendable {
     }
   }
 
-  /// The time that a controller may take after the Service was created.
+  /// How long the controller may take to assign an address after the Service is created.
   static let assignmentTimeout = Duration.seconds(5)
 
   func check(_ commands: PastedCommands, events: [Event] = []) -> Check {
     addresses.isEmpty ? missing(commands, events) : present(commands)
   }
 
-  // MARK: It has one
+  // MARK: Services with an address
 
   private func present(_ commands: PastedCommands) -> Check {
     let list = addresses.map(\.description).inWords()
@@ -108,18 +109,18 @@ package struct AddressExamination: Sendable {
     return verdicts.first { $0.refusal == nil }?.pool == pool ? " (first matching pool)" : ""
   }
 
-  /// The pools that come before the one that the Service got.
+  /// Lists the pools that were tried before the pool that the address came from.
   private func passedOver(before pool: String) -> [Check.Detail] {
     guard request?.requestedAddresses.isEmpty == true else { return [] }
     return verdicts.prefix { $0.pool != pool }.compactMap(\.refusalDetail)
   }
 
-  /// Each pool with its answer to the Service in one word.
+  /// Each pool with a one-word verdict for the Service.
   var poolVerdicts: [(name: String, verdict: String)] {
     verdicts.map { ($0.pool, $0.refusal?.row.word ?? "offers") }
   }
 
-  // MARK: It has none
+  // MARK: Services without an address
 
   private func missing(_ commands: PastedCommands, _ events: [Event]) -> Check {
     guard cluster.knowsPools else {
@@ -154,7 +155,7 @@ package struct AddressExamination: Sendable {
         "pool \(assignment.pool) has \(offer) available, but the controller has not assigned an address",
         fix: [commands.metallb("status")], headline: headline)
     case .failed(let failure):
-      // Without a request for certain addresses, each pool has a reason of its own.
+      // If no specific addresses were requested, each pool has its own reason for rejecting the Service.
       if case .allocation = failure, request?.requestedAddresses.isEmpty == true, !verdicts.isEmpty
       {
         return noPoolFits(commands, headline)
@@ -196,7 +197,7 @@ package struct AddressExamination: Sendable {
       headline: headline)
   }
 
-  /// The addresses that are free, except that other hosts use them.
+  /// The addresses that are unassigned but quarantined because other hosts use them.
   private var quarantines: [Check.Detail] {
     let pools = verdicts.filter { $0.refusal == .onlyQuarantinedLeft }.map(\.pool)
     return cluster.quarantines.filter { address, _ in
@@ -228,7 +229,8 @@ extension PastedCommands {
       metallb("status pools \(pool)"),
     ]
   }
-  /// The object for which the operator installs controller and speakers.
+  /// Returns a command that creates the MetalLB object, from which the operator installs the controller and the
+  /// speakers.
   func metalLBExample(in namespace: String) -> String {
     apply([
       "apiVersion": .string(MetalLB.resource.apiVersion), "kind": "MetalLB",
@@ -260,7 +262,7 @@ extension PastedCommands {
 }
 
 extension PoolVerdict {
-  /// The line of a pool that has nothing for a Service.
+  /// The detail line for a pool that cannot offer the Service an address.
   fileprivate var refusalDetail: Check.Detail? {
     refusal.map { Check.Detail(pool, $0.row.sentence) }
   }

@@ -3,7 +3,7 @@ import ClusterConfiguration
 import KubernetesAPI
 import NetworkAddresses
 
-/// The nodes that should announce a Service to BGP peers, by the speakers' rules.
+/// The nodes that should announce a Service to BGP peers according to the speakers' rules.
 struct BGPAnnouncers {
   /// The names of the BGPPeers to which each node announces. Nodes without any are left out.
   private(set) var peers: [String: Set<String>] = [:]
@@ -13,8 +13,8 @@ struct BGPAnnouncers {
   private var prefixes: [String: Set<String>] = [:]
 
   /// - Parameters:
-  ///   - endpoints: nil where they may not be read.
-  ///   - view: the cluster's view, passed in because computing it takes time.
+  ///   - endpoints: The Service's endpoints, or nil if the user may not read them.
+  ///   - view: The cluster view. It is passed in because it is expensive to compute.
   init(
     of service: Service, _ endpoints: UsableEndpoints?, in cluster: ClusterKnowledge,
     _ view: ClusterView
@@ -44,7 +44,7 @@ struct BGPAnnouncers {
   }
 
   private mutating func note(_ announcement: BGPAnnouncement, to peer: ConfiguredPeer) {
-    // Whether such an aggregate is announced depends on the node's links, which only its speaker knows.
+    // Whether such an aggregate is announced depends on the node's interfaces, which are visible only to its speaker.
     let isOpen = announcement.declinedAggregates.contains { $0.reason == .holdsNodes }
     for prefix in announcement.prefixes(for: peer.name) where peer.families.contains(prefix.family)
     {
@@ -61,7 +61,7 @@ struct BGPAnnouncers {
       cluster.view)
   }
 
-  /// The sessions of the report over which the nodes announce.
+  /// Returns the sessions in the report over which the nodes announce the Service.
   func sessions(in report: SessionReport) -> [SessionReport.Session] {
     report.sessions.filter { peers[$0.node]?.contains($0.peer) == true }
   }
@@ -80,12 +80,12 @@ struct BGPAnnouncers {
 }
 
 extension ConfiguredPool {
-  /// An L2Advertisement of the pool selects the Service.
+  /// Returns whether an L2Advertisement of the pool selects the Service.
   func isAnnouncedOnLinks(_ service: Service) -> Bool {
     l2Advertisements.contains { $0.selectsService(labels: service.metadata.labels) }
   }
 
-  /// A BGPAdvertisement of the pool selects the Service.
+  /// Returns whether a BGPAdvertisement of the pool selects the Service.
   func isAnnouncedToPeers(_ service: Service) -> Bool {
     bgpAdvertisements.contains { $0.selectsService(labels: service.metadata.labels) }
   }

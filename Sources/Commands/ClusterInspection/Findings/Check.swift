@@ -1,16 +1,16 @@
 import IPAllocation
 import KubernetesAPI
 
-/// The state of one link of the chain from a Service to its clients.
+/// The state of one link in the chain of checks from a Service to its clients.
 package enum CheckState: String, Sendable, Hashable, CaseIterable {
   case ok, warning, failed, unknown
   /// Not checked, because an earlier link failed.
   case notLookedAt = "-"
 }
 
-/// One finding about one link.
+/// The result of checking one link in the chain.
 package struct Check: Sendable, Hashable {
-  /// The links of the chain. Their names stand in the text and in JSON.
+  /// The links in the chain. Their names appear in text and JSON output.
   package enum Link: String, Sendable, Hashable {
     case serviceClass = "class"
     case status, address, endpoints, ports, advertised, nodes, owner, moved, interface
@@ -24,15 +24,15 @@ package struct Check: Sendable, Hashable {
   }
 
   package var link: Link
-  /// The BGPPeer that the line is about.
+  /// The name of the BGPPeer that the check applies to.
   package var peer: String?
   package var state: CheckState
   /// Nil if nothing is wrong.
   package var reason: FindingReason?
   package var message: String
-  /// Lines below, such as one for each pool.
+  /// Additional lines shown below the message, for example one per pool.
   package var details: [Detail] = []
-  /// The steps that repair it. Each is a complete command or a sentence.
+  /// The steps that fix the problem. Each step is a complete command or a sentence.
   package var fix: [String] = []
   /// The consequence for the Service, as in `no node is announcing 192.0.2.3`.
   package var headline: String?
@@ -93,7 +93,7 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case notLoadBalancer = "NotLoadBalancer"
   case otherClass = "OtherClass"
   case foreignAddress = "ForeignAddress"
-  // Its address
+  // Address assignment
   case noPool = "NoPool"
   case noPoolFits = "NoPoolFits"
   case poolsFull = "PoolsFull"
@@ -107,7 +107,7 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   // The endpoints
   case noPodSelected = "NoPodSelected"
   case noneReady = "NoneReady"
-  /// No endpoint has a port of the Service.
+  /// No endpoint exposes one of the Service's ports.
   case noTargetPort = "NoTargetPort"
   /// Clients outside the cluster reach only some of the Pods.
   case unevenTraffic = "UnevenTraffic"
@@ -123,16 +123,16 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case interfaceMissing = "InterfaceMissing"
   case outsideSubnet = "OutsideSubnet"
   case proxyNotReady = "ProxyNotReady"
-  /// A node still tracks a UDP flow from before kube-proxy had rules, and does not translate it.
+  /// A node still has a conntrack entry for a UDP flow that predates kube-proxy's rules, so the flow is not translated.
   case untranslatedFlow = "UntranslatedFlow"
   case strictARPMissing = "StrictARPMissing"
-  // Tests on the network
+  // Network probes
   case silent = "Silent"
   case otherHost = "OtherHost"
   case severalAnswers = "SeveralAnswers"
   case nobodyToAsk = "NobodyToAsk"
   case mayNotAsk = "MayNotAsk"
-  /// The speaker got too many questions recently, or did not answer in time.
+  /// The speaker has received too many queries recently, or did not respond in time.
   case speakerSilent = "SpeakerSilent"
   case refused = "Refused"
   case noReply = "NoReply"
@@ -153,7 +153,7 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case objectRefused = "ObjectRefused"
   /// Valid, but most likely a mistake.
   case likelyMistake = "LikelyMistake"
-  /// The API server refuses changes of objects, because their webhook does not answer.
+  /// The API server rejects changes to objects because their webhook does not respond.
   case webhookUnserved = "WebhookUnserved"
   /// Configuration changes do not reach the routers.
   case refusedByFRR = "RefusedByFRR"
@@ -163,7 +163,7 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case poolNearlyFull = "PoolNearlyFull"
   case unreadable = "Unreadable"
 
-  /// The word of the controller's rules.
+  /// Creates the reason that corresponds to a rejection by the controller.
   init(_ word: RefusalWord) {
     switch word {
     case .noPool: self = .noPool
@@ -181,13 +181,13 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
 
 /// The result of all checks. It determines the exit status.
 package enum InspectionResult: String, Sendable, Hashable, CaseIterable {
-  /// Nothing failed, and tests on the network succeeded.
+  /// No check failed, and the network probes succeeded.
   case works
-  /// Nothing failed, but nothing was tested on the network.
+  /// No check failed, but the network was not probed.
   case looksRight = "looks right"
-  /// A test was requested but not possible, or too little is readable.
+  /// A requested probe could not be run, or too few objects are readable.
   case unclear
-  /// Some check failed.
+  /// At least one check failed.
   case broken
 
   package var exitStatus: Int32 {

@@ -1,16 +1,16 @@
 package import KubernetesAPI
 package import NetworkAddresses
 
-/// The object or address that `metallb explain` is asked about.
+/// The object or address that is passed to `metallb explain`.
 package enum ExplainedSubject: Sendable, Hashable {
   case service(NamespacedName)
   case address(IPAddress)
   case pool(String)
   case node(String)
 
-  /// Reads `web`, `shop/web`, `svc/web`, an address, `pool/gold` and `node/worker-1`.
+  /// Parses an argument such as `web`, `shop/web`, `svc/web`, an IP address, `pool/gold` or `node/worker-1`.
   ///
-  /// - Parameter namespace: the namespace of a Service that is named without one.
+  /// - Parameter namespace: The namespace to use for a Service name that does not include one.
   package init(_ text: String, namespace: String) {
     if let address = IPAddress(text) {
       self = .address(address)

@@ -1,7 +1,7 @@
 package import KubernetesAPI
 package import MetalLBAPI
 
-/// The nodes that announced a Service, one after the other, as the speakers recorded them.
+/// The sequence of nodes that announced a Service, as recorded by the speakers.
 package struct MoveHistory: Sendable {
   package struct Entry: Sendable, Hashable {
     /// The node that took over.
@@ -9,28 +9,28 @@ package struct MoveHistory: Sendable {
     package var move: SpeakerAnswer.Move
   }
 
-  /// Pods on a dead node that are no endpoints any more.
+  /// A node failure that caused the node's Pods to be removed from the endpoints.
   package struct NodeFailure: Sendable, Hashable {
     package var at: Timestamp
     package var message: String
   }
 
-  /// In order of time.
+  /// The moves in chronological order.
   package private(set) var entries: [Entry] = []
-  /// In order of time, as far as the API server keeps events.
+  /// The node failures in chronological order, limited to the events that the API server still retains.
   package private(set) var failures: [NodeFailure] = []
-  /// The speaker whose record begins last: earlier moves may be missing.
+  /// The speaker whose history starts latest. Moves before that time may be missing.
   package private(set) var shortest: (node: String, since: Timestamp)?
-  /// The frames around the last move.
+  /// The frames captured around the last move.
   package private(set) var capture: PacketCapture?
-  /// Why no speaker was asked; nil if some were.
+  /// The reason why no speaker was queried, or nil if at least one was.
   package let silence: WireProof.Silence?
-  /// Speakers that did not answer. Their moves are missing.
+  /// The speakers that did not respond. Their moves are missing from the history.
   package private(set) var silent: [String: WireProof.Silence] = [:]
 
   /// - Parameters:
-  ///   - answers: the speakers' answers, by node.
-  ///   - asked: the nodes of all speakers that were asked.
+  ///   - answers: The speakers' responses, keyed by node name.
+  ///   - asked: The nodes of all speakers that were queried.
   package init(
     _ answers: [String: SpeakerAnswer], asked: [String] = [], silence: WireProof.Silence? = nil
   ) {
@@ -61,7 +61,7 @@ package struct MoveHistory: Sendable {
     capture = best.map { PacketCapture(node: $0.node, frames: $0.frames) }
   }
 
-  /// Adds the failures of nodes from events of the Service. Each controller writes its own event.
+  /// Records the node failures reported in the Service's events. Each controller writes its own event.
   package mutating func note(_ events: [Event]) {
     for event in events.sorted(by: { $0.time < $1.time })
     where event.reason == NodeFailureEvent.reason {

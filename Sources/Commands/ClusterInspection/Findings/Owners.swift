@@ -6,7 +6,7 @@ import NetworkAddresses
 /// The nodes that announce a Service on layer 2, from the best available source.
 package struct Owners: Sendable, Hashable {
   package enum Evidence: Sendable, Hashable {
-    /// The status objects that announcing nodes write.
+    /// The status objects written by the announcing nodes.
     case status
     /// The last event that named a node.
     case event
@@ -20,22 +20,22 @@ package struct Owners: Sendable, Hashable {
   }
 
   package var evidence: Evidence
-  /// The node that has announced the longest comes first, except during a takeover.
+  /// The announcing nodes. The longest-standing owner comes first, except during a takeover.
   package var nodes: [Owner]
   /// The interfaces, if the status names them.
   package var interfaces: [String] = []
   /// Addresses that another host on the link uses, or used within the last ten minutes.
   package var conflicts: [ServiceL2Status.Conflict] = []
-  /// The node that announced it before, and why it moved.
+  /// The previous owner, and the reason why the address moved.
   package var previous: ServiceL2Status.Previous?
-  /// Two nodes announce the same address. Different addresses of a Service may be announced by different nodes.
+  /// Whether two nodes announce the same address. Different addresses of a Service may be announced by different nodes.
   package var areContested = false
-  /// The first node has just taken over, and the previous node's status still exists.
+  /// Whether the first node has just taken over and the previous node's status still exists.
   package var isTakeover = false
-  /// An owner keeps its addresses until it fails, instead of being chosen by a hash.
+  /// Whether an owner keeps its addresses until it fails, instead of being chosen by a hash.
   package var areRemembered = false
 
-  /// The claim of another host to an address.
+  /// Returns the conflict with another host that uses the address, if any.
   func claim(of address: IPAddress) -> ServiceL2Status.Conflict? {
     conflicts.first { IPAddress($0.address) == address }
   }
@@ -59,7 +59,7 @@ extension ClusterKnowledge {
     var owners = Owners(evidence: .status, nodes: [])
     if sorted.areContested {
       let age = sorted.last?.metadata.creationTimestamp.map { now.duration(since: $0) }
-      // This machine's clock may be behind.
+      // The local clock may be behind.
       owners.isTakeover =
         age.map { max($0, .zero - $0) < ServiceExamination.convergenceTime } ?? false
       owners.areContested = !owners.isTakeover
@@ -78,25 +78,25 @@ extension ClusterKnowledge {
     return owners
   }
 
-  /// The rank of every node for a Service, by the speakers' rules.
+  /// Ranks all nodes for a Service according to the speakers' rules.
   ///
-  /// - Throws: the reason why no node may announce it.
+  /// - Throws: The reason why no node is eligible to announce the Service.
   package func standing(of service: ServiceKnowledge) throws(Ineligibility) -> Layer2Standing {
     try standing(of: service.service, service.endpoints.map { UsableEndpoints($0) })
   }
 
   /// - Parameters:
-  ///   - endpoints: nil where they may not be read.
-  ///   - view: nil for the present one.
+  ///   - endpoints: The Service's endpoints, or nil if the user may not read them.
+  ///   - view: The cluster view to use, or nil for the current view.
   func standing(
     of service: Service, _ endpoints: UsableEndpoints?, in view: ClusterView? = nil
   ) throws(Ineligibility) -> Layer2Standing {
     try rules.standing(of: situation(of: service, endpoints), cluster: view ?? self.view)
   }
 
-  /// The Service as the speakers see it.
+  /// Returns the Service as the speakers see it.
   ///
-  /// - Parameter endpoints: nil where they may not be read.
+  /// - Parameter endpoints: The Service's endpoints, or nil if the user may not read them.
   func situation(of service: Service, _ endpoints: UsableEndpoints?) -> ServiceSituation {
     var facts = ServiceFacts(service)
     // Unreadable endpoints do not mean that there are none.
@@ -107,11 +107,11 @@ extension ClusterKnowledge {
       loadBalancerClass: facts.loadBalancerClass)
   }
 
-  /// The owners that the speakers remember, and the next owners of addresses without one.
+  /// Returns the owners that the speakers have recorded, and the next owners of addresses that have no owner.
   ///
   /// - Parameters:
-  ///   - endpoints: by Service; unknown for Services that are missing.
-  ///   - view: the nodes that count.
+  ///   - endpoints: The endpoints, keyed by Service. A missing entry means that they are unknown.
+  ///   - view: The nodes to consider.
   func rememberedOwners(
     of services: [Service], _ endpoints: [NamespacedName: UsableEndpoints], in view: ClusterView
   ) -> AddressOwners {

@@ -1,11 +1,11 @@
 import KubernetesAPI
 
-/// A problem of an installation, or a warning about it.
+/// An error or warning about an installation.
 package struct Problem: Sendable, Hashable {
   /// `failed` or `warning`.
   package var state: CheckState
   package var reason: FindingReason
-  /// `service shop/web`, `IPAddressPool gold`, `node worker-1`.
+  /// The affected object, for example `service shop/web`, `IPAddressPool gold` or `node worker-1`.
   package var object: String
   package var message: String
   package var fix: [String]

@@ -4,7 +4,7 @@ import KubernetesAPI
 extension ProblemSearch {
   /// Webhooks without a ready server.
   func webhooks() -> [Problem] {
-    // If parts are missing altogether, another problem reports that.
+    // Components that are missing entirely are reported as a separate problem.
     let isPartial = cluster.parts?.missing.isEmpty == false
     return cluster.unservedWebhooks.filter { $0.deployment != nil || !isPartial }.map { webhook in
       let place = webhook.service.namespace

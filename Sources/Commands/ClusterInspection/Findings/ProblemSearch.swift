@@ -6,7 +6,7 @@ import MetalLBAPI
 import NetworkAddresses
 import ServiceAssignment
 
-/// Finds the problems of an installation, failures first.
+/// Finds the problems in an installation and lists failures first.
 struct ProblemSearch {
   let cluster: ClusterKnowledge
   let survey: ServiceSurvey?
@@ -28,7 +28,8 @@ struct ProblemSearch {
 
   // MARK: The installation
 
-  /// False only if everything that could show an installation is readable, and shows none.
+  /// Whether MetalLB may be installed. False only if all relevant objects are readable and none indicates an
+  /// installation.
   private var isInstalled: Bool {
     guard let parts = cluster.parts, parts.isComplete, parts.parts.isEmpty else { return true }
     return cluster.metalLB != nil || !cluster.knows(MetalLB.resource, IPAddressPool.resource)
@@ -52,7 +53,7 @@ struct ProblemSearch {
     "kubectl metallb render install | \(commands.kubectl("apply --server-side -f -"))"
   }
 
-  /// A controller and speakers that do not exist, although other objects of MetalLB do.
+  /// Reports a missing controller or missing speakers when other MetalLB objects exist.
   private func absentParts() -> [Problem] {
     guard let parts = cluster.parts, !parts.missing.isEmpty else { return [] }
     let text =
@@ -238,7 +239,7 @@ struct ProblemSearch {
     return ": \(lack)"
   }
 
-  /// Services that wait for the same reason share a line.
+  /// Services that are pending for the same reason share a line.
   private func waiting(_ survey: ServiceSurvey) -> [Problem] {
     guard cluster.knowsNamespaces else { return [] }
     let groups = Dictionary(grouping: survey.refusals) { $0.failure.map { "\($0)" } ?? "" }
@@ -254,7 +255,7 @@ struct ProblemSearch {
           $0.name == first.name && isYounger($0.service, than: AddressExamination.assignmentTimeout)
         }
         let controller = cluster.parts?["controller"]
-        // A controller that does not run is reported as another problem.
+        // A controller that is not running is reported as a separate problem.
         guard !(isNew && members.count == 1), controller.map({ $0.ready > 0 }) ?? true,
           cluster.parts?.missing.contains("controller") != true
         else { return nil }
@@ -285,7 +286,7 @@ struct ProblemSearch {
     }
   }
 
-  /// An address in quarantine, if its pool has no free one left.
+  /// A quarantined address whose pool has no free addresses left, if any.
   private var quarantined: (address: IPAddress, details: ConfigurationState.Quarantine)? {
     cluster.quarantines.first { address, _ in
       let pool = cluster.configuration.pool(containing: address)
@@ -346,7 +347,8 @@ struct ProblemSearch {
       + (pool.map { ", or remove the address from pool \($0)" } ?? "")
   }
 
-  /// Speakers that answered but do not see each other. The node with the most such pairs comes first, with all of them.
+  /// Reports speakers that responded but do not see each other. The node that is in the most such pairs comes first and
+  /// lists all of its pairs.
   private func apart() -> [Problem] {
     let speakers = Set(answers.filter { $0.value.state != nil }.keys)
     var pairs: [String: Set<String>] = [:]
@@ -356,7 +358,7 @@ struct ProblemSearch {
         pairs[other, default: []].insert(node)
       }
     }
-    // A speaker names at most fifty unseen nodes, which include nodes without a speaker.
+    // A speaker lists at most 50 unseen nodes, including nodes without a speaker.
     var problems = answers.filter { node, answer in
       pairs[node] == nil && (answer.state?.members ?? .max) < speakers.count
     }.sorted { $0.key < $1.key }.map { node, answer in
@@ -385,7 +387,7 @@ struct ProblemSearch {
 
   private func platform() -> [Problem] {
     var problems: [Problem] = []
-    // The operator checks this, too, from time to time, but its advice contains no commands.
+    // The operator also checks this periodically, but its advice contains no commands.
     if cluster.isStrictARPMissing {
       problems.append(
         Problem(
@@ -410,26 +412,26 @@ struct ProblemSearch {
 }
 
 extension NamespacedName {
-  /// Before all others.
+  /// A name that sorts before all other names.
   fileprivate static let first = NamespacedName(name: "")
 }
 
 extension ServiceDecision.Failure {
-  /// Whether pools that serve the Service have no free address.
+  /// Whether the pools that serve the Service have no free address.
   fileprivate var isShortage: Bool {
     [.poolsFull, .addressHeld].contains(row.word)
   }
 }
 
 extension Pod {
-  /// `speaker`, `controller` and so on.
+  /// The name of the component, such as `speaker` or `controller`.
   fileprivate var partName: String {
     if metadata.labels["control-plane"] == "controller-manager" { return "operator" }
     return metadata.labels["component"] ?? metadata.labels["app.kubernetes.io/component"]
       ?? metadata.name
   }
 
-  /// Whether it is a part of MetalLB. The namespace may contain other workloads.
+  /// Whether the Pod belongs to MetalLB. The namespace may contain other workloads.
   fileprivate var isPart: Bool {
     let labels = metadata.labels
     return ["metallb", "frr-k8s"].contains(labels["app"] ?? labels["app.kubernetes.io/name"] ?? "")

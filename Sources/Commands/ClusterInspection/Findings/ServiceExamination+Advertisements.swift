@@ -3,7 +3,7 @@ import ClusterConfiguration
 import KubernetesAPI
 import MetalLBAPI
 
-/// Whether the addresses are advertised.
+/// Checks whether the addresses are advertised.
 extension ServiceExamination {
   func advertisedCheck() -> Check {
     guard cluster.knowsPools else {
@@ -45,7 +45,7 @@ extension ServiceExamination {
       .advertised, .ok, "by \(suitable.map(\.name).inWords()), \(scope(of: suitable))")
   }
 
-  /// The nodes that announce, in words.
+  /// Describes the nodes that the advertisements select.
   private func scope(of advertisements: [AnyAdvertisement]) -> String {
     guard let nodes = cluster.nodes, !advertisements.contains(where: { $0.nodeSelectors.isEmpty })
     else { return "from all nodes" }
@@ -75,7 +75,8 @@ extension ServiceExamination {
       fix: [advertisementFix(pool.name, others.first)], headline: headline)
   }
 
-  /// Adds the pool to an advertisement that names pools, or else creates a first advertisement.
+  /// Returns steps that add the pool to an advertisement that lists pools by name, or otherwise create a new
+  /// advertisement.
   private func advertisementFix(
     _ pool: String, _ existing: ConfigurationSources.NamedPools?
   ) -> String {
@@ -122,12 +123,12 @@ private struct AnyAdvertisement {
     selectsNode = { advertisement.selectsNode(labels: $0) }
   }
 
-  /// `L2Advertisement gold`
+  /// The kind and name, for example `L2Advertisement gold`.
   var name: String { "\(source.kind ?? "") \(source.name ?? "")" }
 }
 
 extension ConfigurationSources {
-  /// An advertisement that names its pools.
+  /// An advertisement that lists its pools by name.
   struct NamedPools {
     var kind: String
     var object: String
@@ -135,7 +136,7 @@ extension ConfigurationSources {
     var name: String { "\(kind) \(object)" }
   }
 
-  /// By kind, then by name.
+  /// The advertisements that list pools by name, sorted by kind and then by name.
   fileprivate var namedPools: [NamedPools] {
     let layer2 = l2Advertisements.map {
       NamedPools(

@@ -3,9 +3,9 @@ import ClusterConfiguration
 import KubernetesAPI
 import MetalLBAPI
 
-/// Which nodes may announce the addresses on layer 2, and which one does.
+/// Checks which nodes are eligible to announce the addresses on layer 2, and which node announces them.
 extension ServiceExamination {
-  /// The time for which the status of nodes may contradict the rules during a takeover.
+  /// How long the nodes' status objects may disagree with the election rules during a takeover.
   static let convergenceTime = Duration.seconds(5)
 
   mutating func nodesCheck() -> (Check, Layer2Standing?) {
@@ -61,11 +61,11 @@ extension ServiceExamination {
     return "the node is not ready"
   }
 
-  /// The commands that mend the most frequent reason.
+  /// Returns the commands that fix the most common reason.
   ///
   /// - Parameters:
-  ///   - reasons: why each node does not announce the Service.
-  ///   - advertisement: one of those for the Service.
+  ///   - reasons: The reason why each node does not announce the Service.
+  ///   - advertisement: One of the advertisements that apply to the Service.
   func fix(
     _ reasons: [String: ReasonRow], _ advertisement: ConfigurationObject?
   ) -> [String] {
@@ -124,7 +124,7 @@ extension ServiceExamination {
 
   // MARK: The owner
 
-  /// The expected node announces nothing. The reason comes from its speaker's answer or last event.
+  /// Reports that the expected node is not announcing. The reason comes from its speaker's response or last event.
   private func noOwner(_ expected: String) -> Check {
     let state = wire.answers[expected]?.state
     let event = service.layer2Events(
@@ -223,7 +223,7 @@ extension ServiceExamination {
         "\(owner.name)\(since); with Balanced ownership, the node keeps the address while it is eligible"
       )
     }
-    // The speakers exchange facts about their interfaces, which may put another node first.
+    // The speakers exchange the state of their interfaces, which may rank another node first.
     return Check(
       .owner, .ok, "\(owner.name)\(since); the hash order alone would elect \(expected)")
   }

@@ -4,7 +4,7 @@ import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
 
-/// The checks of Services that are announced to BGP peers only: one line for each peer, instead of the checks on a link.
+/// Checks for Services that are announced only to BGP peers. One line per peer replaces the layer 2 checks.
 extension ServiceExamination {
   mutating func announcedToPeers(_ pool: ConfiguredPool) -> [Check] {
     let labels = service.service.metadata.labels
@@ -54,7 +54,7 @@ extension ServiceExamination {
     return lines + [trafficCheck(by: announcers.peers.keys), router].compactMap(\.self)
   }
 
-  /// - Parameter unheard: an address whose family no selected peer carries.
+  /// - Parameter unheard: An address whose IP family is not enabled for any selected peer.
   private func line(
     _ peer: ConfiguredPeer, _ advertisements: [ConfiguredBGPAdvertisement],
     _ report: SessionReport, _ announcers: BGPAnnouncers, unheard: IPAddress?
@@ -119,7 +119,8 @@ extension ServiceExamination {
       headline: "no BGP session with \(peer.name) is established")
   }
 
-  /// The nodes whose status object says that the peer has the Service's routes. Nil if there are no such objects.
+  /// Returns the nodes whose status object reports that the Service's routes are advertised to the peer, or nil if
+  /// there are no such objects.
   private func nodesWithStatus(_ peer: ConfiguredPeer) -> Set<String>? {
     cluster.bgpStatuses.value.map { statuses in
       let own = statuses.filter { status in
@@ -151,7 +152,7 @@ extension ServiceExamination {
       headline: "no node is announcing \(addressList)")
   }
 
-  /// Why the state of no session is known.
+  /// The reason why no session state is available.
   private var sessionSilence: String {
     if cluster.sessions.isUnreadable {
       return cluster.gap("BGP session states", BGPSessionState.resource)

@@ -1,9 +1,9 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// The answers of an announced address to ping and to closed ports.
+/// Checks how an announced address responds to ping and to connections to closed ports.
 extension ServiceExamination {
-  /// Nil without a readable MetalLB object.
+  /// Returns nil if there is no readable MetalLB object.
   func pingCheck() -> Check? {
     guard let metalLB = cluster.metalLB else { return nil }
     guard metalLB.spec?.extensions?.hostRules == "Enabled" else {

@@ -1,9 +1,10 @@
 import Announcement
 import KubernetesAPI
 
-/// Whether the Service's ports lead to ports of its Pods. The EndpointSlices decide, because proxies use nothing else.
+/// Checks whether the Service's ports map to ports of its Pods. The EndpointSlices are authoritative, because proxies
+/// use nothing else.
 extension ServiceExamination {
-  /// Nil if all ports lead to one, or if the endpoints cannot be read.
+  /// Returns nil if every port maps to a Pod port, or if the endpoints cannot be read.
   func portCheck() -> Check? {
     guard let slices = service.endpoints else { return nil }
     let usable = slices.filter { ($0.endpoints ?? []).contains(where: \.isUsable) }
@@ -63,7 +64,7 @@ extension ServiceExamination {
     return retarget(port, at: index) ?? [editTargetPort]
   }
 
-  /// The ports that the Pods' containers declare, without those of init containers.
+  /// The ports that the Pods' containers declare, excluding init containers.
   private var containerPorts: [ContainerPort] {
     (service.pods ?? []).flatMap { $0.spec?.containers ?? [] }.flatMap { $0.ports ?? [] }
   }
@@ -72,7 +73,8 @@ extension ServiceExamination {
     commands.kubectl("edit service \(service.name.name)", in: namespace)
   }
 
-  /// Sets the target port to the container port that was most likely meant. Nil if that is unclear.
+  /// Returns steps that set the target port to the container port that was most likely intended, or nil if that port is
+  /// unclear.
   private func retarget(_ port: Service.Port, at index: Int) -> [String]? {
     let candidates = containerPorts.filter { ($0.protocol ?? "TCP") == (port.protocol ?? "TCP") }
     var value: JSONValue?
@@ -94,9 +96,9 @@ extension ServiceExamination {
     ]
   }
 
-  // MARK: Ports that lead somewhere, and do not answer
+  // MARK: Ports that have a target but do not respond
 
-  /// The Pods' port that a port of the Service leads to.
+  /// Returns the Pod port that a Service port maps to.
   func target(of port: Int) -> (text: String, isNamedByContainers: Bool, fix: [String]) {
     let ports = service.service.spec?.ports ?? []
     guard let index = ports.firstIndex(where: { $0.port == port }) else {
@@ -112,7 +114,8 @@ extension ServiceExamination {
     )
   }
 
-  /// A hint that the containers declare other ports. It proves nothing, because they need not declare any.
+  /// Returns a hint that the containers declare other ports. This is not conclusive, because declaring ports is
+  /// optional.
   func doubt(about port: Int) -> String {
     guard !target(of: port).isNamedByContainers else { return "" }
     let names = Set(containerPorts.map { "\($0.containerPort)" }).sorted()
@@ -142,12 +145,12 @@ extension EndpointSlice {
 }
 
 extension EndpointSlice.Port {
-  /// Whether a proxy would match the two: it compares name and protocol.
+  /// Returns whether a proxy would match the two ports. Proxies compare the name and the protocol.
   fileprivate func isSame(as port: Service.Port) -> Bool {
     (name ?? "") == (port.name ?? "") && (self.protocol ?? "TCP") == (port.protocol ?? "TCP")
   }
 
-  /// `"http" (TCP)`
+  /// The name and protocol, for example `"http" (TCP)`.
   fileprivate var text: String {
     "\((name ?? "").isEmpty ? "<unnamed>" : "\"\(name ?? "")\"") (\(self.protocol ?? "TCP"))"
   }

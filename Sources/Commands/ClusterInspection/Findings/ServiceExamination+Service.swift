@@ -45,7 +45,7 @@ extension ServiceExamination {
         : "\(own); MetalLB handles this class")
   }
 
-  /// Entries of the status that are not MetalLB's.
+  /// Reports status entries that MetalLB did not write.
   func foreignAddresses() -> Check? {
     let entries = address.view.foreignEntries
     guard cluster.knowsPools, !entries.isEmpty else { return nil }
@@ -109,7 +109,8 @@ extension ServiceExamination {
       headline: headline)
   }
 
-  /// The selector that was most likely meant: the labels of a Pod with the same keys, and values that differ by a typing error.
+  /// Returns the selector that was most likely intended: the labels of a Pod that has the same keys and whose values
+  /// differ only by a typo.
   private func likelySelector(
     _ selector: [String: String]
   ) -> (pod: String, labels: [String: String])? {
@@ -125,7 +126,7 @@ extension ServiceExamination {
 }
 
 extension [String: String] {
-  /// In the notation of selectors: `app=web,tier=front`.
+  /// The labels in selector syntax, for example `app=web,tier=front`.
   fileprivate var inWords: String {
     sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }.joined(separator: ",")
   }

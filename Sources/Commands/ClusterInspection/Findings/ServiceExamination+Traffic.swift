@@ -1,15 +1,15 @@
 import KubernetesAPI
 
-/// Which Pods external clients reach. Their packets arrive on the nodes that announce the address, and the proxies there may
-/// prefer Pods in their own zone or on their own node.
+/// Checks which Pods external clients reach. Their packets arrive on the nodes that announce the address, and the
+/// proxies there may prefer Pods in their own zone or on their own node.
 extension ServiceExamination {
   private static let modes = [
     "service.kubernetes.io/topology-mode", "service.kubernetes.io/topology-aware-hints",
   ]
 
-  /// Nil if traffic reaches all Pods.
+  /// Returns nil if traffic reaches all Pods.
   ///
-  /// - Parameter nodes: the nodes on which the packets arrive.
+  /// - Parameter nodes: The nodes on which the packets arrive.
   func trafficCheck(by nodes: some Collection<String>) -> Check? {
     let spec = service.service.spec
     guard !nodes.isEmpty, spec?.externalTrafficPolicy != "Local" else { return nil }

@@ -3,9 +3,9 @@ import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
 
-/// The owner's connection to the network, and the answers from the network.
+/// Checks the owner's network connectivity and the results of network probes.
 extension ServiceExamination {
-  /// The state that the owner's speaker reported, if it was asked.
+  /// Returns the state that the owner's speaker reported, if it was queried.
   private func state(of owners: Owners) -> SpeakerAnswer.State? {
     owners.nodes.first.flatMap { wire.answers[$0.name]?.state }
   }
@@ -56,7 +56,7 @@ extension ServiceExamination {
     "ovnkube-node": "OVN",
   ]
 
-  /// Nil if there is no such Pod, as on K3s, which runs kube-proxy in its own process.
+  /// Returns nil if there is no proxy Pod, as on K3s, which embeds kube-proxy in its own process.
   func proxyCheck(_ owners: Owners) -> Check? {
     guard let owner = owners.nodes.first?.name else { return nil }
     let found = (service.ownerPods ?? []).compactMap { pod -> (pod: Pod, name: String)? in
@@ -66,7 +66,7 @@ extension ServiceExamination {
       return nil
     }
     guard let first = found.min(by: { $0.name < $1.name }) else { return nil }
-    // A terminating Pod may still exist beside its replacement.
+    // A terminating Pod may still exist alongside its replacement.
     let ready = Set(found.filter(\.pod.isReady).map(\.name))
     if let (pod, name) = found.first(where: { !ready.contains($0.name) }) {
       return Check(
@@ -97,13 +97,13 @@ extension ServiceExamination {
     }
   }
 
-  // MARK: Questions on the link
+  // MARK: Probes on the link
 
   func wireChecks(_ owners: Owners) -> [Check] {
-    // A node without an interface on the link proves nothing.
+    // The result from a node that has no interface on the link is meaningless.
     let witnesses = wire.answers.filter { $0.value.answer?.isEmpty == false }
     guard !witnesses.isEmpty else {
-      // Speakers remember such a host for ten minutes. That is used if no node can test the present state.
+      // Speakers remember a conflicting host for ten minutes. Use that record if no node can probe the current state.
       let claim = address.addresses.lazy.compactMap { owners.claim(of: $0) }.first
       return claim.map { [otherHost($0.hardwareAddress, on: $0.interface, $0.address)] }
         ?? unasked().map { [$0] } ?? []
@@ -155,7 +155,7 @@ extension ServiceExamination {
   private func answerCheck(
     _ address: IPAddress, _ witnesses: [String: SpeakerAnswer], _ owners: Owners
   ) -> Check {
-    // Speakers without gossip do not know each other's hardware addresses.
+    // Without gossip, speakers do not have each other's MAC addresses.
     let own = (state(of: owners)?.links ?? []).map(\.hardwareAddress)
     let heard = witnesses.sorted { $0.key < $1.key }.flatMap { witness, answer in
       (answer.answer ?? []).filter { $0.address == address.description }.map { neighbor in
@@ -166,7 +166,7 @@ extension ServiceExamination {
     }
     let replies = heard.filter { $0.neighbor.from != nil }
     let claim = owners.claim(of: address)
-    // Where one node is known by its hardware address, the others would be too.
+    // If one node can be identified by its MAC address, the other nodes could be identified too.
     let knowsNodes = !own.isEmpty || replies.contains { $0.neighbor.node != nil }
     let foreign = replies.map(\.neighbor).first { neighbor in
       neighbor.node == nil && (knowsNodes || neighbor.from == claim?.hardwareAddress)
@@ -227,7 +227,7 @@ extension ServiceExamination {
 
   private var sourceRanges: [String] { service.service.spec?.loadBalancerSourceRanges ?? [] }
 
-  /// Whether `loadBalancerSourceRanges` lets the node connect.
+  /// Returns whether `loadBalancerSourceRanges` allows the node to connect.
   private func letsIn(_ node: String) -> Bool {
     let ranges = sourceRanges.compactMap { CIDRBlock($0) }
     let addresses = cluster.nodes?.first { $0.metadata.name == node }?.status?.addresses ?? []
@@ -272,14 +272,15 @@ extension ServiceExamination {
       headline: "connections to port \(port) are refused")
   }
 
-  /// A command that reaches the Pods without the address, to find out whether they listen.
+  /// Returns a command that bypasses the load balancer address to test whether the Pods are listening.
   private func listening(_ port: Int) -> String {
     commands.kubectl("port-forward service/\(service.name.name) :\(port)", in: namespace)
   }
 
-  /// No reply can also mean a refusal, which does not reach clients on the same link.
+  /// Reports a port that does not reply. The connection may also have been refused, because the rejection does not
+  /// reach clients on the same link.
   ///
-  /// - Parameter isAlone: whether no other port answers.
+  /// - Parameter isAlone: Whether no other port replies.
   private func noReply(_ port: Int, by owner: String, isAlone: Bool) -> Check {
     let target = target(of: port)
     var fix = target.fix + filterAdvice(owner)
@@ -307,7 +308,7 @@ extension ServiceExamination {
       fix: fix, headline: "connections to port \(port) time out")
   }
 
-  /// Advice about filters of other programs on the owner's node.
+  /// Returns advice about packet filters that other software installed on the owner's node.
   private func filterAdvice(_ owner: String) -> [String] {
     (wire.answers[owner]?.filters ?? []).map { filter in
       let what =
@@ -326,7 +327,8 @@ extension ServiceExamination {
 
   // MARK: From this machine
 
-  /// - Parameter proven: whether a node reached the ports on the link, so that only the path from this machine can be at fault.
+  /// - Parameter proven: Whether a node reached the ports on the link, in which case only the path from this machine
+  ///   can be the cause.
   func fromHere(proven: Bool) -> [Check] {
     guard !wire.attempts.isEmpty else { return [] }
     return address.addresses.compactMap { address -> Check? in
@@ -371,7 +373,7 @@ extension WireProof.Attempt.Outcome {
 }
 
 extension PastedCommands {
-  /// Turns strict ARP on, and restarts the proxies so that they read it.
+  /// The steps that enable strict ARP and restart the proxies so that they pick up the setting.
   var strictARPFix: [String] {
     [
       kubectl("get configmap kube-proxy -o yaml", in: "kube-system")

@@ -16,17 +16,17 @@ package struct ServiceExplanation: Sendable {
   package var service: NamespacedName
   package var addresses: [IPAddress]
   package var checks: [Check] = []
-  /// Each pool with its answer in one word, in the order in which the controller tries them.
+  /// Each pool with a one-word verdict, in the order in which the controller tries them.
   package var pools: [(name: String, verdict: String)]
   /// Each node with its eligibility in one word.
   package var nodes: [(name: String, verdict: String)] = []
-  /// The BGP sessions of the nodes that announce it.
+  /// The BGP sessions of the nodes that announce the Service.
   package var peers: [SessionReport.Session] = []
-  /// Whether speakers may be about to repair the fault, so that another look is worthwhile.
+  /// Whether the speakers may be about to resolve the problem, so that it is worth checking again.
   package var isConverging = false
   package var result = InspectionResult.unclear
 
-  /// - Parameter address: the controller's decision; nil where it has not been made again yet.
+  /// - Parameter address: The controller's decision, or nil if it has not been replayed yet.
   package init(
     _ service: ServiceKnowledge, in cluster: ClusterKnowledge, _ address: AddressExamination? = nil,
     wire: WireProof = .none, commands: PastedCommands = PastedCommands()
@@ -45,7 +45,7 @@ package struct ServiceExplanation: Sendable {
     result = Self.result(of: checks, wire, service: service)
   }
 
-  /// Whether a test on the network found the fault.
+  /// Whether a network probe detected the failure.
   var blamesNetwork: Bool {
     checks.contains { $0.state == .failed && [.answer, .connection].contains($0.link) }
   }
@@ -58,7 +58,7 @@ package struct ServiceExplanation: Sendable {
     if checks.contains(where: { $0.state == .failed }) { return .broken }
     let isProven = checks.contains { $0.state == .ok && proofs.contains($0.link) }
     if isProven { return .works }
-    // A route that was sent to a router proves less than a failed connection.
+    // A failed connection is stronger evidence than a route that was sent to a router.
     let isDoubtful = wire.attempts.contains { [.refused, .silent].contains($0.outcome) }
     if !isDoubtful, checks.contains(where: { $0.state == .ok && $0.isSession }) { return .works }
     let isKnown = checks.contains { $0.link == .address && $0.state != .unknown }
@@ -83,7 +83,7 @@ struct ServiceExamination {
   var addressList: String { address.addresses.map(\.description).inWords() }
   var namespace: String { service.name.namespace }
 
-  /// The links that no node decides, from the class to the advertisements.
+  /// Runs the checks that do not depend on any node, from the class to the advertisements.
   private func checksBeforeNodes() -> [Check] {
     var checks = [classCheck()]
     guard checks[0].state != .failed else { return checks }
@@ -95,7 +95,7 @@ struct ServiceExamination {
     return checks + [endpoints, port, advertisedCheck()].compactMap(\.self)
   }
 
-  /// Whether the fault is in the Service, its Pods or the configuration, whatever nodes do.
+  /// Whether the problem is in the Service, its Pods or the configuration, regardless of the state of the nodes.
   var isBrokenBeforeNodes: Bool { checksBeforeNodes().contains { $0.state == .failed } }
 
   mutating func run() -> [Check] {

@@ -6,8 +6,8 @@ import MetalLBAPI
 package import NetworkAddresses
 package import ServiceAssignment
 
-/// The state of all load balancer Services of a cluster, computed from the API's objects by the rules of the controller and the
-/// speakers.
+/// The state of all LoadBalancer Services in a cluster, computed from API objects using the rules of the controller and
+/// the speakers.
 package struct ServiceSurvey: Sendable {
   package enum State: String, Sendable, Hashable, CaseIterable {
     case announced
@@ -21,9 +21,9 @@ package struct ServiceSurvey: Sendable {
   package struct Row: Sendable {
     package var service: Service
     package var addresses: [IPAddress]
-    /// The pool of its addresses.
+    /// The pool that the Service's addresses belong to.
     var configuredPool: ConfiguredPool?
-    /// The nodes that announce it.
+    /// The nodes that announce the Service.
     package var owners: [String]
     package var since: Timestamp?
     var age: Duration?
@@ -34,7 +34,7 @@ package struct ServiceSurvey: Sendable {
     package var pool: String? { configuredPool?.name }
   }
 
-  /// Sorted by name, without Services of other classes.
+  /// One row per Service, sorted by name. Services of other classes are excluded.
   package private(set) var rows: [Row] = []
   /// Whether the Services of only one namespace could be read.
   package private(set) var isPartial = false
@@ -52,7 +52,7 @@ package struct ServiceSurvey: Sendable {
       .sorted { $0.name < $1.name }
     rows = order.map { name, index in
       let service = own[index]
-      // Without the pools, MetalLB's addresses cannot be told from others.
+      // Without the pools, MetalLB's addresses cannot be distinguished from other addresses.
       var addresses = cluster.knowsPools ? [] : service.ingressIPs.compactMap { IPAddress($0) }
       if case .held(let held) = convergence.view(of: service).addresses { addresses = held }
       let announcement = announcements[name]
@@ -71,9 +71,10 @@ package struct ServiceSurvey: Sendable {
     rows.filter { $0.state == .notAnnounced }.map(\.name)
   }
 
-  /// Adds the endpoints. No node announces a Service without any.
+  /// Records the endpoints. A Service without endpoints is not announced by any node.
   ///
-  /// - Parameter cluster: if it has no status objects that name the announcing nodes, the speakers' rules determine them.
+  /// - Parameter cluster: The cluster. If it has no status objects that name the announcing nodes, those nodes are
+  ///   computed from the speakers' rules.
   package mutating func note(
     _ endpoints: [NamespacedName: UsableEndpoints], in cluster: ClusterKnowledge
   ) {
@@ -129,7 +130,7 @@ package struct ServiceSurvey: Sendable {
     convergence.allocator.services(on: address).map(\.namespacedName)
   }
 
-  /// The waiting Services, each with the controller's reason; nil if an address is free for it.
+  /// The pending Services, each with the controller's reason, or with nil if an address is available for it.
   package var refusals: [(name: NamespacedName, failure: ServiceDecision.Failure?)] {
     var convergence = convergence
     return rows.filter { $0.state == .waiting }.map { row in
@@ -158,7 +159,7 @@ extension ServiceSurvey.Row: ReportRow {
     .init(column: "ADVERTISEMENT", detail: .wide) { .list($0.advertisements) },
   ]
 
-  /// Over BGP every node announces the Service, so only their number is shown.
+  /// The owners as text. With BGP every node announces the Service, so only the number of nodes is shown.
   var ownerText: String {
     isBGP && owners.count > 1 ? owners.count.counted("node") : owners.cell
   }

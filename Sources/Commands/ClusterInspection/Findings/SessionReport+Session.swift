@@ -8,13 +8,13 @@ extension SessionReport {
   /// The session that a node should have with a router.
   package struct Session: Sendable, Hashable {
     package let node: String
-    /// From the BGPPeer.
+    /// The settings from the BGPPeer.
     let settings: ConfiguredPeer
-    /// The speaker's answer, or else what its status object says. Nil if the state is unknown.
+    /// The speaker's response, or otherwise the state from its status object. Nil if the state is unknown.
     let reported: SpeakerAnswer.Session?
-    /// The time since the last change of its state. Nil if that is unknown.
+    /// The time since the last state change, or nil if it is unknown.
     let age: Duration?
-    /// The error in words, and how to repair it.
+    /// A description of the error, and how to fix it.
     package private(set) var lastError: String?
     package private(set) var fix: String?
 
@@ -24,7 +24,7 @@ extension SessionReport {
 }
 
 extension SessionReport.Session: ReportRow {
-  /// For a new field, see ``SessionDetail``.
+  /// To add a field, see ``SessionDetail``.
   static let fields = basics + details + faults
 
   private static let basics: [ReportField<Self>] = [
@@ -73,8 +73,8 @@ extension SessionReport.Session: ReportRow {
 
 extension SessionReport.Session {
   /// - Parameters:
-  ///   - status: of the object that the speaker writes.
-  ///   - answer: nil if the speaker was not asked, or did not answer.
+  ///   - status: The status of the object that the speaker writes.
+  ///   - answer: The speaker's response, or nil if the speaker was not queried or did not respond.
   init(
     _ peer: ConfiguredPeer, on node: Node, status: BGPSessionState.Status?,
     answer: SpeakerAnswer.Session?, advertisements: [ConfiguredBGPAdvertisement], now: Timestamp
@@ -111,15 +111,16 @@ extension SessionReport.Session {
   /// The time after which a session that is not established counts as down.
   private static let establishmentTimeout = Duration.seconds(5)
 
-  /// The session has been missing for longer than ``establishmentTimeout``.
+  /// Whether the session has not been established for longer than ``establishmentTimeout``.
   var isDown: Bool { isMissing && age.map { $0 > Self.establishmentTimeout } ?? true }
 
-  /// The session is not established, but began only a moment ago.
+  /// Whether the session started so recently that it is not yet expected to be established.
   var isBeginning: Bool { isMissing && !isDown }
 
   private var isMissing: Bool { reported != nil && !isEstablished && !isWish }
 
-  /// Whether the router's administrator ended it on purpose (Cease with administrative shutdown or reset, RFC 8203).
+  /// Whether the router's administrator closed the session deliberately (Cease with administrative shutdown or reset,
+  /// RFC 8203).
   var isWish: Bool { reported?.error?.code == 6 && [2, 4].contains(reported?.error?.subcode) }
 
   /// Explains what keeps the session down, and which side has to change a setting.
@@ -161,7 +162,7 @@ extension SessionReport.Session {
         "check that the router uses the same password; TCP MD5 silently drops packets if the passwords differ or only one side has a password"
     case (nil, _):
       lastError = "connection timed out\(age)"
-      // A router that expects either of them silently drops packets without it.
+      // A router that requires a password or TTL security silently drops packets that lack it.
       let required = settings.ttlSecurityHops == nil ? "a password or TTL security" : "a password"
       fix =
         "check that TCP port \(settings.port) of the router is reachable; if the router requires \(required), configure the same on \(object)"
@@ -172,8 +173,8 @@ extension SessionReport.Session {
 }
 
 extension ConfiguredPeer {
-  /// Whether the router may be more than one hop away. Internal sessions may cross hops anyway, and routers in the node's
-  /// network are one hop away.
+  /// Returns whether the session may need eBGP multihop. iBGP sessions can always span several hops, and routers in the
+  /// node's subnet are one hop away.
   fileprivate func mayNeedMultiHop(from node: Node) -> Bool {
     guard !ebgpMultiHop, case .address(let router) = endpoint else { return false }
     switch peerASN {
@@ -181,7 +182,7 @@ extension ConfiguredPeer {
     case .number(let number) where number == localASN ?? myASN: return false
     case .number, .external: break
     }
-    // The prefix length of the node's network is unknown. Most links have at least this one.
+    // The prefix length of the node's subnet is unknown. Most subnets are at least this large.
     let length = router.family == .ipv4 ? 24 : 64
     let addresses = (node.status?.addresses ?? []).compactMap { IPAddress($0.address) }
     return !addresses.contains { address in

@@ -8,21 +8,21 @@ package struct SessionReport: Sendable {
   /// The reason why there is no session to show.
   package enum Absence: Sendable, Hashable {
     case noPeer
-    /// The BGPPeers may not be read, so that there may be some.
+    /// The user may not read BGPPeers, so some may exist.
     case unreadable(ResourceKind)
     /// No peer selects a node with a speaker, or none of the requested ones does.
     case notSelected
   }
 
-  /// By node, then by peer.
+  /// The sessions, sorted by node and then by peer.
   package private(set) var sessions: [Session] = []
-  /// Nil where there are sessions.
+  /// The reason why there are no sessions, or nil if there are some.
   package private(set) var absence: Absence?
   /// The peers that select no node with a speaker, although others do.
   package private(set) var idlePeers: [String] = []
   /// The nodes that a peer does not select.
   package private(set) var omissions: [(node: String, peer: String)] = []
-  /// Whether any source reports the states: upstream's native and FRR modes do not.
+  /// Whether any source reports session states. Upstream's native and FRR modes do not.
   package let isTold: Bool
   private let nodes: [String]
   private let peers: [String]
@@ -65,9 +65,9 @@ package struct SessionReport: Sendable {
       }
   }
 
-  /// Keeps the sessions of a node, a peer, or a router's address.
+  /// Keeps only the sessions that match a node name, a peer name or a router address.
   ///
-  /// - Throws: ``InspectionError`` when the readable objects contain none of this name.
+  /// - Throws: ``InspectionError`` if no readable object has this name.
   package mutating func filter(_ word: String) throws(InspectionError) {
     if case .unreadable = absence { return }
     let addresses = Set(sessions.map(\.address)).sorted()

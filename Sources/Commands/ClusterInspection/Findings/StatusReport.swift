@@ -9,14 +9,14 @@ import NetworkAddresses
 package struct StatusReport: Sendable {
   package struct Pool: Sendable, Hashable {
     package var name: String
-    /// In the notation of the pool's object.
+    /// The address ranges as written in the pool's object.
     package var addresses: [String]
     package var used: Int64
     package var free: Int64
-    /// `layer2`, `bgp`.
+    /// The protocols that advertise the pool: `layer2`, `bgp` or both.
     package var advertisedBy: [String]
 
-    /// The number of all its addresses. If an IPv6 pool has more than fit, the largest number.
+    /// The total number of addresses, capped at `Int64.max` for large IPv6 pools.
     package var total: Int64 {
       let (sum, isTooLarge) = used.addingReportingOverflow(free)
       return isTooLarge ? .max : sum
@@ -25,24 +25,24 @@ package struct StatusReport: Sendable {
 
   package struct Node: Sendable, Hashable {
     package var name: String
-    /// `ready`, `none`, or what is wrong with it.
+    /// The state of the node's speaker: `ready`, `none`, or a description of the problem.
     package var speaker: String
-    /// The number of addresses that it announces on layer 2.
+    /// The number of addresses that the node announces on layer 2.
     package var addresses: Int
-    /// The same number after a rebalancing. Nil if owners are not remembered.
+    /// The number of addresses that the node would announce after rebalancing. Nil if owners are not remembered.
     package var evenShare: Int?
     /// The number of established sessions. Nil if no state is known.
     package var sessionsUp: Int?
     package var sessions: Int
-    /// Its own reasons to announce nothing.
+    /// The node-level reasons why the node announces nothing.
     var refusals: [NodeRefusal] = []
     package var version: String?
     package var hardwareAddresses: [String] = []
     package var interfaces: [String] = []
-    /// The number of speakers that its speaker sees. Nil if it was not asked.
+    /// The number of speakers that the node's speaker sees, or nil if it was not queried.
     package var members: Int?
 
-    /// The label or condition that keeps it from announcing. Nil if it may announce.
+    /// The label or condition that prevents the node from announcing, or nil if it is eligible.
     package var excludedBy: String? { refusals.first?.row.sign?.name }
   }
 
@@ -54,9 +54,9 @@ package struct StatusReport: Sendable {
   package var unreadable: SourceReader.Unreadable
 
   /// - Parameters:
-  ///   - survey: nil where Services may not be read.
-  ///   - answers: the speakers' answers about their own state, by node.
-  ///   - plan: the moves that would give each node an even share; nil if they are not needed.
+  ///   - survey: The Services, or nil if the user may not read them.
+  ///   - answers: The state that each speaker reported, keyed by node name.
+  ///   - plan: The moves that would give each node an even share, or nil if they are not needed.
   package init(
     _ cluster: ClusterKnowledge, survey: ServiceSurvey?, answers: [String: SpeakerAnswer] = [:],
     plan: RebalancePlan? = nil,
@@ -92,7 +92,7 @@ package struct StatusReport: Sendable {
     return .works
   }
 
-  /// Reports the node that would give away the most addresses, and a node that came back and has none.
+  /// Reports the node that would hand over the most addresses, and a node that has rejoined and has no addresses.
   private func unevenShare(_ plan: RebalancePlan, _ commands: PastedCommands) -> Problem? {
     guard !plan.moves.isEmpty,
       let full = nodes.min(by: {

@@ -1,28 +1,28 @@
 package import MetalLBAPI
 package import NetworkAddresses
 
-/// The tests on the network, and their results.
+/// The network probes and their results.
 package struct WireProof: Sendable, Hashable {
-  /// Why there is no answer from a speaker.
+  /// The reason why there is no response from a speaker.
   package enum Silence: Sendable, Hashable {
-    /// `--no-probe`
+    /// The user passed `--no-probe`.
     case notWanted
-    /// This user may not write questions into the API.
+    /// The user lacks the RBAC permission to write queries to the API.
     case forbidden
-    /// The speakers are upstream's, which take no questions.
+    /// The speakers are upstream speakers, which do not support queries.
     case upstream
-    /// There is no second speaker that could test the address.
+    /// There is no second speaker that could probe the address.
     case nobody
-    /// A speaker answers one question at a time, and a limited number each minute.
+    /// The speaker is busy. It handles one query at a time, and a limited number per minute.
     case busy
-    /// No answer arrived in time.
+    /// No response arrived in time.
     case noAnswer
-    /// The API server did not deliver the question; with its error.
+    /// The API server did not deliver the query. The payload is the server's error.
     case undelivered(String)
-    /// The speaker does not know the Service, or another MetalLB serves it.
+    /// The speaker has no record of the Service, or another MetalLB installation serves it.
     case notServed
 
-    /// Nil if the answer contains what was asked.
+    /// Returns nil if the response contains the requested information.
     init?(_ answer: SpeakerAnswer?) {
       guard let answer else {
         self = .noAnswer
@@ -32,7 +32,7 @@ package struct WireProof: Sendable, Hashable {
       case nil: return nil
       case .busy: self = .busy
       case .notServed: self = .notServed
-      // A failure that only later versions know.
+      // A failure that was introduced in a later version.
       case .some(nil): self = .noAnswer
       }
     }
@@ -73,9 +73,9 @@ package struct WireProof: Sendable, Hashable {
     }
   }
 
-  /// Nil when a speaker answered.
+  /// The reason why no speaker responded, or nil if one did.
   package var silence: Silence?
-  /// The answers of speakers, by node.
+  /// The speakers' responses, keyed by node name.
   package var answers: [String: SpeakerAnswer] = [:]
   package var attempts: [Attempt] = []
 

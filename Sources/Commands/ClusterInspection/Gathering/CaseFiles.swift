@@ -1,4 +1,4 @@
-/// The files of a support case, up to a size for all of them together.
+/// The files of a support bundle, subject to a total size limit.
 package struct CaseFiles: Sendable {
   package struct File: Sendable, Hashable {
     package var path: String
@@ -6,16 +6,16 @@ package struct CaseFiles: Sendable {
   }
 
   package private(set) var files: [File] = []
-  /// Files that were cut or left out, with the reason.
+  /// The files that were truncated or omitted, with the reason.
   package private(set) var gaps: [String] = []
-  /// Bytes that may follow.
+  /// The number of bytes that can still be added.
   private(set) var rest: Int
 
   package init(limit: Int) { rest = limit }
 
-  /// Adds a file. Of one that is too long, the end stays.
+  /// Adds a file. If the file is too long, only its end is kept.
   ///
-  /// - Parameter share: how many of the remaining bytes it may take at most; nil for all.
+  /// - Parameter share: The maximum number of the remaining bytes that the file may use, or nil for all of them.
   mutating func add(_ text: String, path: String, share: Int? = nil) {
     let limit = min(rest, share ?? rest)
     guard !text.isEmpty else { return }
@@ -27,7 +27,7 @@ package struct CaseFiles: Sendable {
     let size = text.utf8.count
     if size > limit {
       let tail = text.utf8.suffix(limit)
-      // Whole lines, and so whole characters.
+      // Truncate at a line boundary, which is also a character boundary.
       let start = tail.firstIndex(of: UInt8(ascii: "\n")).map { tail.index(after: $0) }
       text = String(decoding: tail[(start ?? tail.endIndex)...], as: UTF8.self)
       gaps.append("\(path): truncated to the last \(text.utf8.count) of \(size) bytes")
@@ -36,7 +36,7 @@ package struct CaseFiles: Sendable {
     files.append(File(path: path, text: text))
   }
 
-  /// Adds the list of what is missing, which always fits.
+  /// Adds the list of missing content, which is exempt from the size limit.
   mutating func close(gaps others: [String]) {
     let lines = others + gaps
     guard !lines.isEmpty else { return }

@@ -4,10 +4,11 @@ import KubernetesYAML
 import MetalLBAPI
 
 extension Inspector {
-  /// The files of a support case: reports of the other commands, objects, events, rules of nodes, and logs. Secrets are not read.
+  /// Collects the files of a support bundle: the output of the other commands, objects, events, the nodes' rules, and
+  /// logs. Secrets are not read.
   ///
-  /// - Parameter limit: the size of all files together, in bytes.
-  /// - Throws: when the API server cannot be reached, or rejects the user's credentials.
+  /// - Parameter limit: The maximum total size of all files, in bytes.
+  /// - Throws: An error if the API server is unreachable or rejects the user's credentials.
   package func gather(limit: Int) async throws -> CaseFiles {
     var files = CaseFiles(limit: limit)
     let reader = SourceReader(client: client)
@@ -56,7 +57,7 @@ extension Inspector {
 
   private struct GatheredKind {
     var resource: ResourceKind
-    /// Whether only those in MetalLB's namespace matter.
+    /// Whether only the objects in MetalLB's namespace are collected.
     var isInstallations = false
     var isWanted: @Sendable (JSONValue) -> Bool = { _ in true }
   }
@@ -77,7 +78,7 @@ extension Inspector {
         $0[path: ["spec", "type"]]?.stringValue == "LoadBalancer"
       },
       GatheredKind(resource: Event.resource) {
-        // Those of other programs' objects belong to other cases.
+        // Events about the objects of other software are not relevant.
         let about = $0["involvedObject"]
         return about?["kind"] == "Service" || about?["kind"] == "Node"
           || about?["apiVersion"]?.stringValue?.contains("metallb.io") == true
@@ -109,7 +110,7 @@ extension Inspector {
       return ["logs: \(error.words)"]
     }
     for (index, log) in logs.enumerated() {
-      // Each has the same share of what is left, so that one that is talkative does not silence the others.
+      // Each log gets an equal share of the remaining space, so that a verbose log does not crowd out the others.
       let share = files.rest / (logs.count - index)
       let path = Pod.resource.path(namespace: namespace, name: log.pod, subresource: "log")
       let query = "container=\(log.container)&previous=\(log.isPrevious)&tailLines=50000"
@@ -126,7 +127,7 @@ extension Inspector {
 }
 
 extension ResourceKind {
-  /// An item of a list with the members that lists leave out, and without passwords.
+  /// Returns a list item with the fields that lists omit restored, and with passwords removed.
   fileprivate func whole(_ item: JSONValue) -> JSONValue {
     var object: JSONObject = ["apiVersion": .string(apiVersion), "kind": .string(kind)]
     for (name, value) in SecretRemoval.clean(item).objectValue ?? [:] { object[name] = value }

@@ -1,7 +1,7 @@
 import KubernetesAPI
 
-/// Takes out of objects and texts what a stranger must not see. Secrets are never read in the first place, but a BGPPeer, a
-/// ConfigMap of older versions and the configuration of FRR may hold a password.
+/// Redacts sensitive data from objects and text. Secrets are never read, but a BGPPeer, a legacy ConfigMap or the FRR
+/// configuration may contain a password.
 enum SecretRemoval {
   static let replacement = "(removed)"
 
@@ -32,7 +32,8 @@ enum SecretRemoval {
     }
   }
 
-  /// `password: x` of YAML and JSON, also of JSON inside a text, and FRR's `neighbor 192.0.2.1 password x`.
+  /// Redacts `password: x` in YAML and JSON, including JSON embedded in a string, and FRR's `neighbor 192.0.2.1
+  /// password x`.
   static func clean(text: String) -> String {
     guard text.contains("assword") else { return text }
     return

@@ -1,14 +1,14 @@
-/// A tar archive of text files, in the format `ustar` of POSIX.
+/// A tar archive of text files in the POSIX `ustar` format.
 package struct TarArchive: Sendable {
   private static let blockSize = 512
 
-  /// Seconds since 1970, for all files.
+  /// The modification time of all files, in seconds since the Unix epoch.
   private let modified: Int64
   private var blocks: [UInt8] = []
 
   package init(modified: Int64) { self.modified = modified }
 
-  /// - Parameter path: up to 255 bytes, of which the last name has up to 100. The rest of a longer one is dropped.
+  /// - Parameter path: A path of up to 255 bytes whose last component has up to 100 bytes. Longer paths are truncated.
   package mutating func add(_ text: String, path: String) {
     let contents = Array(text.utf8)
     blocks += header(path: path, size: contents.count)
@@ -16,7 +16,7 @@ package struct TarArchive: Sendable {
     pad()
   }
 
-  /// The whole archive, with its end.
+  /// The complete archive, including the end-of-archive marker.
   package var bytes: [UInt8] { blocks + [UInt8](repeating: 0, count: 2 * Self.blockSize) }
 
   private mutating func pad() {
@@ -29,7 +29,7 @@ package struct TarArchive: Sendable {
     func put(_ text: some Sequence<UInt8>, at offset: Int, length: Int) {
       for (index, byte) in text.prefix(length).enumerated() { header[offset + index] = byte }
     }
-    /// Octal digits, and a zero byte after them.
+    /// Numbers are written as NUL-terminated octal digits.
     func put(_ number: Int64, at offset: Int, length: Int) {
       let digits = String(number, radix: 8)
       let zeros = String(repeating: "0", count: max(0, length - 1 - digits.count))
@@ -46,12 +46,12 @@ package struct TarArchive: Sendable {
     put(Int64(size), at: 124, length: 12)
     put(modified, at: 136, length: 12)
     put("        ".utf8, at: 148, length: 8)
-    // An ordinary file.
+    // The type flag of a regular file.
     put("0".utf8, at: 156, length: 1)
     put("ustar".utf8, at: 257, length: 6)
     put("00".utf8, at: 263, length: 2)
     put(folder.utf8, at: 345, length: 155)
-    // The sum counts its own field as spaces.
+    // The checksum is computed with its own field filled with spaces.
     put(header.reduce(0) { $0 + Int64($1) }, at: 148, length: 7)
     return header
   }

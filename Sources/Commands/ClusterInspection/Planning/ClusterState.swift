@@ -6,7 +6,7 @@ package import KubernetesClient
 import MetalLBAPI
 import Synchronization
 
-/// The objects of a live cluster that determine the addresses of Services, read at one moment.
+/// A snapshot of the objects in a live cluster that determine the addresses of Services.
 package struct ClusterState: Sendable {
   package var sources: ConfigurationSources
   package var services: [Service]
@@ -20,10 +20,11 @@ package struct ClusterState: Sendable {
     loadBalancerClass = ""
   }
 
-  /// Kinds that the cluster does not have count as empty, but unreadable ones are an error.
+  /// Reads the state from a cluster. Kinds that are not installed are treated as empty, but unreadable kinds are an
+  /// error.
   ///
   /// - Parameter namespace: MetalLB's namespace.
-  /// - Throws: if something that determines addresses cannot be read.
+  /// - Throws: An error if an object that affects address assignment cannot be read.
   package init(reading client: APIClient, namespace: String) async throws {
     async let namespaces = client.list(Namespace.self).items
     async let services = client.list(Service.self).items
@@ -49,7 +50,8 @@ package struct ClusterState: Sendable {
 }
 
 extension ClusterState {
-  /// Makes the change. Only one field of the MetalLB object matters: the class, which determines the served Services.
+  /// Applies the change. The only relevant field of the MetalLB object is the class, which determines which Services
+  /// are served.
   ///
   /// - Parameter namespace: MetalLB's namespace.
   package mutating func apply(

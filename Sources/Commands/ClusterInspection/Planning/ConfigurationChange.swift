@@ -9,20 +9,20 @@ import MetalLBAPI
 package enum ConfigurationChange: Sendable, Hashable {
   /// An object to create or to replace.
   case put(JSONValue)
-  /// The kind as in manifests, in upper or lower case, or its plural.
+  /// An object to delete. The kind is case-insensitive and is written as in manifests or as its plural.
   case delete(kind: String, name: String)
 }
 
 extension ConfigurationChange {
-  /// The changes that a manifest makes to the configuration. Objects of other kinds are skipped, because tools print
-  /// whole installations.
+  /// Returns the changes that a manifest makes to the configuration. Objects of other kinds are skipped, because tools
+  /// print entire installations.
   ///
-  /// - Throws: ``YAMLReadingError``, and ``ConfigurationChangeError/unreadable(kind:name:reason:)`` for an object that does not
-  ///   fit its kind.
+  /// - Throws: ``YAMLReadingError``, or ``ConfigurationChangeError/unreadable(kind:name:reason:)`` if an object does
+  ///   not match the schema of its kind.
   package static func changes(manifest text: String) throws -> [ConfigurationChange] {
     let objects = try JSONValue.objects(manifest: text).filter(\.mayConfigure)
     for object in objects {
-      // An object that does not fit its kind is an error without a cluster. All other errors depend on the cluster.
+      // A schema mismatch can be detected without a cluster. All other errors depend on the cluster.
       var sources = ConfigurationSources()
       do throws(ConfigurationChangeError) {
         try sources.apply(.put(object), namespace: "")
@@ -61,12 +61,12 @@ package enum ConfigurationChangeError: Error, Hashable {
   case notFound(kind: String, name: String)
   /// Objects outside MetalLB's namespace have no effect.
   case otherNamespace(kind: String, name: String, namespace: String)
-  /// MetalLB objects of another name have no effect.
+  /// MetalLB objects with any other name have no effect.
   case otherName(String)
 }
 
 extension ConfigurationSources {
-  /// Makes the change. A replaced object keeps its creation time, which determines its rank.
+  /// Applies the change. A replaced object keeps its creation time, which determines its precedence.
   ///
   /// - Parameter namespace: MetalLB's namespace.
   package mutating func apply(

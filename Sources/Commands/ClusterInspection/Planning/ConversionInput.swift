@@ -5,7 +5,8 @@ import KubernetesYAML
 import LegacyConfiguration
 import MetalLBAPI
 
-/// The input of a conversion: the older configuration from a ConfigMap and AddressPools, read from files or from a cluster.
+/// The input of a conversion: the legacy configuration in a ConfigMap and AddressPools, read from files or from a
+/// cluster.
 package struct ConversionInput: Sendable {
   /// The namespace of the ConfigMap. Nil if it has none.
   package private(set) var namespace: String?
@@ -16,8 +17,8 @@ package struct ConversionInput: Sendable {
   private(set) var services: [Service] = []
   private(set) var notes: [String] = []
 
-  /// Reads manifests, also whole dumps of a namespace: the ConfigMap with the configuration, AddressPools, and Services that
-  /// may ask for pools by name.
+  /// Parses manifests, which may be a dump of an entire namespace. Reads the ConfigMap with the configuration,
+  /// AddressPools, and Services that may request pools by name.
   package init(manifests text: String) throws {
     var configMaps: [ConfigMap] = []
     let objects = try JSONValue.objects(manifest: text)
@@ -40,13 +41,13 @@ package struct ConversionInput: Sendable {
     try checkContent()
   }
 
-  /// Takes the text of the ConfigMap's key.
+  /// Creates the input from the value of the ConfigMap's data key.
   package init(data: String) {
     configMap = ConfigMap(metadata: ObjectMeta(), data: [LegacyDocument.dataKey: data])
   }
 
-  /// Reads a live cluster: the ConfigMap, unless the operator rendered it, AddressPools, the peers that are objects
-  /// already, and all Services.
+  /// Reads from a live cluster the ConfigMap (unless the operator rendered it), the AddressPools, the existing BGPPeers
+  /// and all Services.
   package init(reading client: APIClient, namespace: String) async throws {
     addressPools = try await client.listIfKnown(AddressPool.self, namespace)
     bgpPeers = try await client.listIfKnown(BGPPeer.self, namespace)
@@ -55,7 +56,7 @@ package struct ConversionInput: Sendable {
     do {
       configMaps = try await client.list(ConfigMap.self, namespace: namespace).items
     } catch let error as KubernetesError where error.isForbidden {
-      // The tools' role lets users read only the ConfigMap of the usual name.
+      // The RBAC role for the tools only grants access to the ConfigMap with the default name.
       let name = LegacyDocument.configMapName
       configMaps =
         try await client.find(ConfigMap.self, name, namespace: namespace).map { [$0] } ?? []
@@ -68,15 +69,15 @@ package struct ConversionInput: Sendable {
     if let configMap, named == nil { notes.append("using ConfigMap \(configMap.namespacedName)") }
   }
 
-  /// The only ConfigMap that configures MetalLB; nil if there is none.
+  /// Returns the one ConfigMap that configures MetalLB, or nil if there is none.
   ///
-  /// - Parameter hasAddressPools: whether the AddressPools exist from which the operator rendered a ConfigMap.
+  /// - Parameter hasAddressPools: Whether the AddressPools from which the operator rendered a ConfigMap exist.
   private static func choose(
     _ configMaps: [ConfigMap], hasAddressPools: Bool
   ) throws(ConversionError) -> ConfigMap? {
     let own = configMaps.filter { !$0.isRendered || !hasAddressPools }
     let documents = own.filter(\.holdsLegacyDocument)
-    // A single ConfigMap is used whatever it contains, so that its faults are reported.
+    // A lone ConfigMap is used regardless of its contents, so that its errors are reported.
     let candidates = documents.isEmpty ? own.filter { $0.legacyText != nil } : documents
     guard candidates.count <= 1 else {
       throw .severalConfigMaps(candidates.map { "\($0.namespacedName)" }.sorted())
@@ -88,7 +89,7 @@ package struct ConversionInput: Sendable {
     return nil
   }
 
-  /// - Throws: what is wrong with the object, with its name.
+  /// - Throws: An error that names the object and describes the problem.
   private static func decode<R: KubernetesResource>(
     _ object: JSONValue
   ) throws(ConversionError) -> R {
@@ -106,7 +107,7 @@ package struct ConversionInput: Sendable {
 }
 
 extension APIClient {
-  /// Empty if the API server does not know the kind.
+  /// Lists the objects, or returns an empty array if the API server does not serve the kind.
   fileprivate func listIfKnown<R: KubernetesResource>(
     _ type: R.Type, _ namespace: String
   ) async throws -> [R] {

@@ -5,8 +5,8 @@ package import LegacyConfiguration
 import MetalLBAPI
 
 extension ConversionInput {
-  /// Converts a valid configuration into objects that mean the same.
-  /// - Throws: ``ConversionError`` with all faults, in the terms of the input.
+  /// Converts a valid configuration into equivalent objects.
+  /// - Throws: ``ConversionError`` with all errors, expressed in terms of the input.
   package func convert(_ options: LegacyConversion.Options) throws -> ConversionResult {
     let reading =
       configMap?.legacyText.map { LegacyDocument.read($0, skipsUnknownKeys: true) }
@@ -14,7 +14,7 @@ extension ConversionInput {
     guard reading.problems.isEmpty else {
       throw ConversionError.faults(reading.problems.map(\.description))
     }
-    // If the text is no configuration of MetalLB, all its keys are unknown.
+    // If the text is not a MetalLB configuration, all of its keys are unknown.
     guard reading.document != LegacyDocument() || !self.addressPools.isEmpty else {
       throw reading.skippedKeys.isEmpty
         ? ConversionError.nothingToConvert
@@ -69,7 +69,7 @@ extension ConversionInput {
     var assembler = ConfigurationAssembler()
     let assessment = assembler.assemble(
       ConfigurationSources(bgpPeers: bgpPeers, legacy: readable, addressPools: addressPools))
-    // Faults of the cluster's existing BGPPeers do not concern the conversion.
+    // Errors in the cluster's existing BGPPeers do not affect the conversion.
     let faults = assessment.problems.filter { $0.object.reference.kind != BGPPeer.resource.kind }
     guard faults.isEmpty else {
       throw .faults(faults.map { "\($0.object): \($0.fault)" })
@@ -99,7 +99,7 @@ package enum ConversionError: Error, Hashable, CustomStringConvertible {
   case nothingToConvert
   /// The text is not a manifest.
   case noObject
-  /// With their names.
+  /// Several ConfigMaps match. The payload lists their names.
   case severalConfigMaps([String])
   case missingKey(configMap: String)
   case faults([String])

@@ -14,8 +14,8 @@ package struct DrainPlan: Sendable {
     package var service: NamespacedName
     package var addresses: [IPAddress]
     package var way: Way
-    /// The nodes that announce the addresses afterwards: on layer 2 the next owner, over BGP all remaining nodes. If empty,
-    /// this node is the last one, and announces them until it is gone.
+    /// The nodes that announce the addresses after the drain: the next owner on layer 2, or all remaining nodes with
+    /// BGP. If empty, the drained node is the last one and keeps announcing until it is gone.
     package var next: [String]
     /// Whether the addresses move when the node is cordoned, instead of when its Pods leave.
     package var movesOnCordon: Bool
@@ -26,8 +26,8 @@ package struct DrainPlan: Sendable {
   package private(set) var rows: [Row] = []
 
   /// - Parameters:
-  ///   - services: all load balancer Services.
-  ///   - endpoints: by Service; unknown for Services that are missing.
+  ///   - services: All LoadBalancer Services.
+  ///   - endpoints: The endpoints, keyed by Service. A missing entry means that they are unknown.
   package init(
     _ node: String, services: [Service], endpoints: [NamespacedName: UsableEndpoints],
     in cluster: ClusterKnowledge
@@ -134,6 +134,6 @@ extension DrainPlan.Row: ReportRow {
 }
 
 extension [ConfiguredL2Advertisement] {
-  /// One advertisement that asks for it is enough.
+  /// Whether at least one advertisement moves addresses when a node is cordoned.
   fileprivate var drainOnCordon: Bool { contains { $0.drainTriggers.contains(.cordoned) } }
 }

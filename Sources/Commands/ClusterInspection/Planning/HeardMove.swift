@@ -2,7 +2,7 @@ package import KubernetesAPI
 package import Layer2
 import NetworkAddresses
 
-/// A move of an address from one host to another that was heard on a link.
+/// A move of an address from one host to another, as observed on a link.
 package struct HeardMove: Sendable, Hashable {
   package var time: Timestamp
   package var move: LinkOwners.Move

@@ -14,8 +14,9 @@ extension Inspector {
     return DrainPlan(node, services: services, endpoints: endpoints, in: cluster)
   }
 
-  /// - Parameter isWanted: called with the plan; returns whether to carry it out.
-  /// - Throws: ``InspectionError`` when something that the plan depends on cannot be read, or this user may not move addresses.
+  /// - Parameter isWanted: A closure that receives the plan and returns whether to execute it.
+  /// - Throws: ``InspectionError`` if an object that the plan depends on cannot be read, or if the user may not move
+  ///   addresses.
   package func rebalance(if isWanted: (RebalancePlan) throws -> Bool) async throws {
     let (cluster, services, endpoints) = try await everything()
     try cluster.require(ServiceL2Status.resource)

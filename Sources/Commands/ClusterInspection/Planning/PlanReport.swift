@@ -2,10 +2,10 @@ import ClusterConfiguration
 package import KubernetesAPI
 package import ServiceAssignment
 
-/// The output of `metallb plan`: the Services that a change of the configuration touches, and the faults of the change.
+/// The output of `metallb plan`: the Services that a configuration change affects, and the errors in the change.
 package struct PlanReport: Sendable {
   package var plan: AssignmentPlan
-  /// Why the change would be refused, completely or in part.
+  /// The reasons why the change would be rejected, completely or in part.
   package var problems: [String]
   package var warnings: [String]
 
@@ -16,8 +16,8 @@ package struct PlanReport: Sendable {
   ) throws(ConfigurationChangeError) {
     var after = state
     for change in changes { try after.apply(change, namespace: namespace) }
-    // The present configuration first, as in a running controller, which keeps the last valid version of an object that becomes
-    // invalid.
+    // Assemble the current configuration first, like a running controller, which keeps the last valid version of an
+    // object that becomes invalid.
     var assembler = ConfigurationAssembler()
     let old = assembler.assemble(state.sources)
     let new = assembler.assemble(after.sources)
@@ -28,13 +28,13 @@ package struct PlanReport: Sendable {
     warnings = new.warnings.filter { !old.warnings.contains($0) }.map(\.description)
   }
 
-  /// Whether the user should look at the plan before making the change.
+  /// Whether the user should review the plan before making the change.
   package var isDisruptive: Bool { plan.isDisruptive || !problems.isEmpty }
 
-  /// Aligned columns, then problems and warnings, one a line.
+  /// The plan in aligned columns, followed by problems and warnings, one per line.
   package var text: String { text(.plain) }
 
-  /// - Parameter isWide: also names the pools.
+  /// - Parameter isWide: Whether to also show the pools.
   package func text(_ style: TerminalStyle, isWide: Bool = false) -> String {
     var text =
       plan.changes.isEmpty

@@ -4,8 +4,8 @@ package import KubernetesClient
 import MetalLBAPI
 package import NetworkAddresses
 
-/// The moves of `metallb rebalance`, which give all nodes an even share. They concern only addresses whose owners are
-/// remembered, because the owners of the others are determined by a hash, as with upstream.
+/// The moves that `metallb rebalance` makes to give all nodes an even share. Only addresses with remembered owners are
+/// moved, because the owners of other addresses are determined by a hash, as in upstream.
 package struct RebalancePlan: Sendable {
   package struct Move: Sendable, Hashable {
     /// The Services that have the addresses.
@@ -18,12 +18,12 @@ package struct RebalancePlan: Sendable {
   package private(set) var moves: [Move] = []
   /// The number of Services whose owners are remembered.
   package private(set) var count = 0
-  /// By the name of the owner's status object: the next owner of each address that it gives away.
+  /// The next owner of each address to hand over, keyed by the name of the current owner's status object.
   private var successors: [String: [IPAddress: String]] = [:]
 
   /// - Parameters:
-  ///   - services: all load balancer Services.
-  ///   - endpoints: by Service; unknown for Services that are missing.
+  ///   - services: All LoadBalancer Services.
+  ///   - endpoints: The endpoints, keyed by Service. A missing entry means that they are unknown.
   package init(
     services: [Service], endpoints: [NamespacedName: UsableEndpoints],
     in cluster: ClusterKnowledge
@@ -43,7 +43,7 @@ package struct RebalancePlan: Sendable {
     }
   }
 
-  /// The change of a node's number of addresses.
+  /// Returns the net change in the number of addresses that a node owns.
   func gain(of node: String) -> Int {
     moves.reduce(0) { sum, move in
       let count = move.addresses.count
@@ -51,7 +51,8 @@ package struct RebalancePlan: Sendable {
     }
   }
 
-  /// Asks the owners to give the addresses away. An owner answers for an address until it hears the next owner on the link.
+  /// Requests that the owners hand over the addresses. An owner keeps responding for an address until it sees the next
+  /// owner's announcement on the link.
   ///
   /// - Parameter namespace: MetalLB's namespace.
   package func carryOut(_ client: APIClient, namespace: String) async throws {
@@ -64,7 +65,7 @@ package struct RebalancePlan: Sendable {
             "metadata": ["annotations": [AddressOwners.Record.successorAnnotation: .string(text)]]
           ]))
       } catch let error as KubernetesError where error.isNotFound {
-        // Another node owns the addresses by now.
+        // Another node already owns the addresses.
         continue
       }
     }

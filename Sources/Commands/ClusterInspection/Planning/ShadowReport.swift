@@ -5,33 +5,33 @@ import MetalLBAPI
 import NetworkAddresses
 package import ServiceAssignment
 
-/// The output of `metallb shadow`: what this version would do otherwise than the MetalLB that runs.
+/// The output of `metallb shadow`: how this version's decisions would differ from those of the running MetalLB.
 package struct ShadowReport: Sendable {
   /// A Service that another node would announce on layer 2.
   package struct Move: Sendable, Hashable {
     package var service: NamespacedName
     package var node: String
-    /// Nil if no node may announce it by this version's rules.
+    /// The node that this version would elect, or nil if no node is eligible.
     package var expected: String?
-    /// Why no node may.
+    /// The reason why no node is eligible.
     package var reason: ReasonRow?
   }
 
-  /// The number of Services with an address of this MetalLB.
+  /// The number of Services that have an address from this MetalLB installation.
   package private(set) var services = 0
-  /// The number of those that one known node announces on layer 2.
+  /// The number of those Services that exactly one known node announces on layer 2.
   package private(set) var announced = 0
   package private(set) var addresses: [AssignmentPlan.Change] = []
   package private(set) var moves: [Move] = []
-  /// Objects that would be refused, with the reason.
+  /// The objects that would be rejected, with the reason.
   package private(set) var refused: [String] = []
-  /// The latest moves of addresses of Services that were heard on a link.
+  /// The most recent moves of Service addresses that were observed on a link.
   private var heard: [(service: NamespacedName, move: HeardMove)] = []
   private var servicesByAddress: [IPAddress: NamespacedName] = [:]
 
   /// - Parameters:
-  ///   - services: all load balancer Services.
-  ///   - endpoints: of the announced ones.
+  ///   - services: All LoadBalancer Services.
+  ///   - endpoints: The endpoints of the announced Services.
   package init(
     _ services: [Service], endpoints: [NamespacedName: UsableEndpoints],
     in cluster: ClusterKnowledge
@@ -47,7 +47,7 @@ package struct ShadowReport: Sendable {
       self.services += 1
       for address in row.addresses { servicesByAddress[address] = row.name }
       let nodes = Set((owners[row.name] ?? []).compactMap { $0.status?.node ?? $0.node })
-      // While an address moves, two nodes name it.
+      // While an address is moving, two nodes report it.
       guard nodes.count == 1, let node = nodes.first else { continue }
       announced += 1
       var move = Move(service: row.name, node: node)
@@ -63,7 +63,7 @@ package struct ShadowReport: Sendable {
 
   package var isDifferent: Bool { !addresses.isEmpty || !moves.isEmpty || !refused.isEmpty }
 
-  /// Adds what was heard on a link of addresses of Services.
+  /// Records the moves observed on a link that concern Service addresses.
   package mutating func hear(_ moves: [HeardMove]) {
     heard = moves.compactMap { heard in
       servicesByAddress[heard.address].map { ($0, heard) }
@@ -109,9 +109,9 @@ package struct ShadowReport: Sendable {
 }
 
 extension Inspector {
-  /// Compares without writing anything, and without asking a speaker.
+  /// Compares this version with the running MetalLB, without writing anything or querying a speaker.
   ///
-  /// - Throws: ``InspectionError`` when this user may not read what decides about addresses and nodes.
+  /// - Throws: ``InspectionError`` if the user may not read the objects that determine addresses and nodes.
   package func shadow() async throws -> ShadowReport {
     let reader = SourceReader(client: client)
     async let found = reader.loadBalancers()

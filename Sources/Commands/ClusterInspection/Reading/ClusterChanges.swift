@@ -4,7 +4,7 @@ package import Timekeeping
 
 /// Reports when the objects behind a report may have changed.
 package struct ClusterChanges: Sendable {
-  /// Changes within this time lead to a single call.
+  /// The debounce interval. Changes within this interval result in a single call.
   private static let gathering = Duration.milliseconds(200)
 
   private let client: APIClient
@@ -12,7 +12,7 @@ package struct ClusterChanges: Sendable {
   private let news: AsyncStream<Void>?
   private let time: TimeSource
 
-  /// - Parameter news: signals of changes that the API server does not know.
+  /// - Parameter news: A stream that signals changes from sources other than the API server.
   package init(
     client: APIClient, kinds: [ResourceKind], news: AsyncStream<Void>? = nil,
     time: TimeSource = .system
@@ -23,12 +23,12 @@ package struct ClusterChanges: Sendable {
     self.time = time
   }
 
-  /// Calls `body` at once and then after every change, one call at a time, until it throws or the task is cancelled.
-  /// Kinds that this user may not watch are left out.
+  /// Calls `body` immediately and then after every change, one call at a time, until it throws or the task is canceled.
+  /// Kinds that the user may not watch are skipped.
   ///
-  /// A transient error of the first call is thrown. Later calls are repeated until the API server answers again.
+  /// A transient error in the first call is thrown. Later calls are retried until the API server responds again.
   ///
-  /// - Parameter onInterruption: called with the first of several transient errors in a row.
+  /// - Parameter onInterruption: Called with the first error in a series of consecutive transient errors.
   package func forEach(
     onInterruption: @Sendable (KubernetesError) -> Void = { _ in },
     _ body: @escaping @Sendable () async throws -> Void
@@ -41,7 +41,7 @@ package struct ClusterChanges: Sendable {
       if let news {
         group.addTask { for await _ in news { continuation.yield() } }
       }
-      // The report contains ages, which grow without any change.
+      // The report contains ages, which increase even when no object changes.
       group.addTask {
         while true {
           try await time.sleep(for: .seconds(10))

@@ -7,8 +7,8 @@ import KubernetesYAML
 package import MetalLBAPI
 import NetworkAddresses
 
-/// The objects of a cluster on which addresses and announcements depend, at one moment, as far as the user may read
-/// them. ``ServiceKnowledge`` adds the objects of one Service.
+/// A snapshot of the cluster objects that addresses and announcements depend on, limited to what the user may read.
+/// ``ServiceKnowledge`` adds the objects of one Service.
 package struct ClusterKnowledge: Sendable {
   package var location: MetalLBLocation
   /// Nil if the workloads cannot be read.
@@ -16,13 +16,13 @@ package struct ClusterKnowledge: Sendable {
   package var metalLB: MetalLB?
   package var sources: ConfigurationSources
   package var assessment: ConfigurationAssessment
-  /// The kinds that could not be read. The absence of their objects proves nothing.
+  /// The kinds that could not be read. Objects of these kinds may exist.
   package var missing: Set<ResourceKind> = []
-  /// The kinds for which the API server did not answer. The other missing kinds are forbidden.
+  /// The kinds for which the API server did not respond. Access to the other missing kinds is forbidden.
   package var unanswered: Set<ResourceKind> = []
-  /// Nil where they may not be read.
+  /// The nodes, or nil if the user may not read them.
   package var nodes: [Node]?
-  /// All Pods of MetalLB's namespace; nil where they may not be read.
+  /// All Pods in MetalLB's namespace, or nil if the user may not read them.
   package var pods: [Pod]?
   package var layer2Statuses: Source<[ServiceL2Status]>
   package var bgpStatuses: Source<[ServiceBGPStatus]>
@@ -30,7 +30,7 @@ package struct ClusterKnowledge: Sendable {
   package var sessions: Source<[BGPSessionState]>
   /// Webhooks without a ready server, if they were looked up.
   package var unservedWebhooks: [UnservedWebhook] = []
-  /// Whether kube-proxy makes every node answer ARP for every address.
+  /// Whether kube-proxy makes every node reply to ARP requests for every address.
   package var isStrictARPMissing = false
   package var now: Timestamp
 
@@ -90,7 +90,7 @@ package struct ClusterKnowledge: Sendable {
 
   package var configuration: ValidatedConfiguration { assessment.configuration }
 
-  /// The addresses that the controller does not assign for now, because other hosts use them.
+  /// The addresses that the controller temporarily does not assign because other hosts use them.
   var quarantines: [(address: IPAddress, details: ConfigurationState.Quarantine)] {
     let entries = states.items.flatMap { $0.status?.extensions?.quarantined ?? [] }
     return entries.filter { $0.until > now }.compactMap { entry in
@@ -110,7 +110,7 @@ package struct ClusterKnowledge: Sendable {
     (missing, unanswered) = (reader.missing, reader.unanswered)
   }
 
-  /// Why some kinds are unknown: the user has no right to read them, or the API server did not answer.
+  /// Explains why some kinds could not be read: the user lacks RBAC permissions, or the API server did not respond.
   func gap(_ what: String, _ kinds: ResourceKind...) -> String { gap(what, kinds) }
 
   private func gap(_ what: String, _ kinds: [ResourceKind]) -> String {
@@ -133,7 +133,7 @@ package struct ClusterKnowledge: Sendable {
       }
   }
 
-  /// Whether the pools can be read. Without them, no statement about addresses is possible.
+  /// Whether the pools can be read. Without them, addresses cannot be evaluated.
   package var knowsPools: Bool { knows(IPAddressPool.resource) }
 
   /// The class of Services that this MetalLB serves, empty for Services without a class; nil if it is unknown.
@@ -141,7 +141,7 @@ package struct ClusterKnowledge: Sendable {
     parts?.loadBalancerClass ?? metalLB.map { $0.spec?.loadBalancerClass ?? "" }
   }
 
-  /// The Pods of all speakers; nil where they may not be read.
+  /// The Pods of all speakers, or nil if the user may not read them.
   package var speakers: [Pod]? {
     pods?.filter { pod in
       let labels = pod.metadata.labels
@@ -151,7 +151,7 @@ package struct ClusterKnowledge: Sendable {
     }
   }
 
-  /// The nodes that run a speaker of upstream beside this project's speakers, as during a migration.
+  /// The nodes that run an upstream speaker while other nodes run this project's speakers, as during a migration.
   package var upstreamSpeakers: [String] {
     guard parts?.make == .ours else { return [] }
     let pods = (speakers ?? []).filter { pod in
@@ -160,7 +160,7 @@ package struct ClusterKnowledge: Sendable {
     return pods.compactMap(\.spec?.nodeName).sorted()
   }
 
-  /// The nodes whose speaker is alive, as far as the API server knows.
+  /// The nodes whose speaker is alive according to the API server.
   package var members: Set<String> {
     SpeakerMembership.members(nodes: nodes ?? [], speakers: speakers)
   }
@@ -168,7 +168,8 @@ package struct ClusterKnowledge: Sendable {
   /// The cluster as the speakers see it, but without what they learn by gossip.
   package var view: ClusterView {
     let facts = (nodes ?? []).map { ($0.metadata.name, NodeFacts($0)) }
-    // This project's speakers move addresses away from nodes that are being drained, unless a speaker of upstream takes part.
+    // This project's speakers move addresses away from nodes that are being drained, unless an upstream speaker is a
+    // member.
     var view = ClusterView(
       nodes: Dictionary(facts) { first, _ in first }, members: members,
       extensions: parts?.make == .ours && upstreamSpeakers.isEmpty

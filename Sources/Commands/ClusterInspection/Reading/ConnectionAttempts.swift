@@ -10,10 +10,10 @@ package import NetworkAddresses
 #endif
 
 extension WireProof.Attempt {
-  /// The time for one connection.
+  /// The timeout for a single connection attempt.
   private static let timeout = TimeAmount.seconds(2)
 
-  /// Connects to TCP ports from this machine, all at once, and hangs up.
+  /// Connects to the TCP ports from this machine concurrently, and closes the connections.
   package static func all(to addresses: [IPAddress], ports: [Int]) async -> [Self] {
     await withTaskGroup(of: Self.self) { group in
       for address in addresses {

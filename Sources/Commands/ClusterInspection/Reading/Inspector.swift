@@ -5,22 +5,22 @@ import MetalLBAPI
 package import NetworkAddresses
 package import Timekeeping
 
-/// A missing object or an unreachable server. Ends a command with one line.
+/// An error such as a missing object or an unreachable server. The command exits with a one-line message.
 package struct InspectionError: Error, Hashable, CustomStringConvertible {
   package var description: String
 
   package init(_ description: String) { self.description = description }
 }
 
-/// Answers questions about a cluster: reads the API, asks speakers if wanted, and evaluates the answers.
+/// Inspects a cluster by reading the API, optionally querying the speakers, and evaluating the results.
 package struct Inspector: Sendable {
   package let client: APIClient
   package let commands: PastedCommands
-  /// Whether speakers are asked and connections are tried.
+  /// Whether to query speakers and attempt connections.
   package let probes: Bool
-  /// Whether the inspector waits a moment while another node may be taking over.
+  /// Whether to wait briefly while another node may be taking over.
   private let settles: Bool
-  /// The namespace of MetalLB that the user gave.
+  /// The MetalLB namespace that the user specified.
   private let metalLBNamespace: String?
   private let time: TimeSource
 
@@ -28,7 +28,7 @@ package struct Inspector: Sendable {
     client: APIClient, commands: PastedCommands = PastedCommands(), probes: Bool = true,
     settles: Bool = true, metalLBNamespace: String? = nil, time: TimeSource = .system
   ) {
-    // A user at a prompt should soon learn that the server does not answer.
+    // Use a short timeout so that an interactive user finds out quickly that the server is not responding.
     self.client = client.timeout(.seconds(5))
     self.commands = commands
     self.probes = probes
@@ -37,14 +37,14 @@ package struct Inspector: Sendable {
     self.time = time
   }
 
-  /// The same inspector, but it only reads the API and does not wait.
+  /// A copy of the inspector that only reads the API and does not wait.
   package var reader: Inspector {
     Inspector(
       client: client, commands: commands, probes: false, settles: false,
       metalLBNamespace: metalLBNamespace, time: time)
   }
 
-  /// The namespace of Services that are named without one.
+  /// The default namespace for Service names that do not include one.
   package var namespace: String { client.namespace }
 
   /// - Throws: when the API server cannot be reached, does not answer, or rejects the user's credentials.
@@ -75,7 +75,7 @@ package struct Inspector: Sendable {
       var explanation = ServiceExplanation(
         scene.service, in: scene.cluster, scene.address, wire: wire, commands: commands)
       if explanation.blamesNetwork {
-        // Pods and owners may have changed while the speakers were asked.
+        // Pods and owners may have changed while the speakers were being queried.
         var later = try await self.scene(of: name, reader)
         later.service.networkPolicies = try await reader.list(
           NetworkPolicy.self, in: name.namespace, isNoted: false
@@ -94,11 +94,11 @@ package struct Inspector: Sendable {
     }
   }
 
-  /// A Service and its cluster at the same moment.
+  /// A snapshot of a Service and its cluster.
   private struct Scene {
     var service: ServiceKnowledge
     var cluster: ClusterKnowledge
-    /// The controller's decision, made again once for all that follows.
+    /// The controller's decision, replayed once and shared by all later checks.
     var address: AddressExamination
 
     /// The nodes that packets for the Service go through.
@@ -109,7 +109,7 @@ package struct Inspector: Sendable {
       ]
     }
 
-    /// A terminating Pod may still be an endpoint, but refuse connections.
+    /// A terminating Pod may still be an endpoint while it refuses connections.
     var isChanging: Bool {
       service.pods?.contains { $0.metadata.deletionTimestamp != nil } ?? false
     }
@@ -148,9 +148,9 @@ package struct Inspector: Sendable {
     return "\(text); a Service with this name exists in \(places.inWords())"
   }
 
-  /// The Services that have an address, by name.
+  /// Returns the Services that have the address, sorted by name.
   ///
-  /// - Parameter namespace: the one whose Services are read if this user may not read all Services; nil for the context's
+  /// - Parameter namespace: The namespace to search if the user may not read all Services, or nil for the context's
   ///   namespace.
   package func services(
     on address: IPAddress, orIn namespace: String? = nil
@@ -161,7 +161,7 @@ package struct Inspector: Sendable {
       .map(\.namespacedName).sorted()
   }
 
-  // MARK: Tests on the network
+  // MARK: Network probes
 
   private static let portLimit = 8
 
@@ -172,7 +172,7 @@ package struct Inspector: Sendable {
     let ports = (scene.service.service.spec?.ports ?? []).filter { $0.protocol ?? "TCP" == "TCP" }
       .map(\.port).prefix(Self.portLimit)
     async let attempts = WireProof.Attempt.all(to: addresses, ports: Array(ports))
-    // If the API already shows a fault, no test on a link is needed.
+    // If the API objects already show a problem, there is no need to probe the link.
     let examination = ServiceExamination(
       service: scene.service, cluster: scene.cluster, address: scene.address, wire: .none,
       commands: commands)
@@ -183,7 +183,7 @@ package struct Inspector: Sendable {
     return await WireProof(silence: silence, answers: answers, attempts: attempts)
   }
 
-  /// Asks the speakers that are involved with a Service.
+  /// Queries the speakers that are involved with a Service.
   private func testimonies(
     _ scene: Scene
   ) async throws -> (answers: [String: SpeakerAnswer], silence: WireProof.Silence?) {
@@ -200,26 +200,27 @@ package struct Inspector: Sendable {
       ).ask(questions, about: scene.service.name)
       let silences = wants.filter { $0.value.contains(.answer) }.keys.sorted()
         .map { replies.silence(of: $0) }
-      // One answer is enough.
+      // One response is enough.
       return (replies.answers, silences.contains(nil) ? nil : silences.first ?? .nobody)
     } catch let error as KubernetesError where error.isMissingRight {
       return ([:], .forbidden)
     }
   }
 
-  /// The reason why a cluster has no speaker that can be asked.
+  /// Returns the reason why no speaker in the cluster can be queried.
   private static func silence(of cluster: ClusterKnowledge) -> WireProof.Silence {
     switch cluster.states {
     case .forbidden: .forbidden
     case .unanswered: .undelivered("failed to list \(ConfigurationState.resource.plural)")
     case .lacking: .upstream
-    // Without the right to read the workloads, it is unknown whether the speakers are upstream's.
+    // Without permission to read the workloads, it is unknown whether the speakers are upstream speakers.
     case .found: cluster.parts?.make == .upstream ? .upstream : .nobody
     }
   }
 
-  /// The questions for each node. The owner, or the expected one, reports its own state. The next two nodes of the election
-  /// test the addresses on the link. Two nodes without an established BGP session report its error.
+  /// Returns the queries for each node. The owner, or the expected owner, reports its own state. The next two nodes in
+  /// election order probe the addresses on the link. Two nodes without an established BGP session report the session's
+  /// error.
   private static func wants(
     about scene: Scene, of speakers: Set<String>
   ) -> [String: [SpeakerQuestion.Want]] {
@@ -229,7 +230,7 @@ package struct Inspector: Sendable {
       let owner = cluster.owners(of: service).nodes.first?.name
       let order = (try? cluster.standing(of: service).order) ?? []
       if let node = owner ?? order.first { wants[node] = [.state] }
-      // Nodes that may not announce can test as well.
+      // Nodes that are not eligible to announce can still probe.
       let candidates = order + speakers.sorted().filter { !order.contains($0) }
       for node in candidates.filter({ $0 != owner && speakers.contains($0) }).prefix(2) {
         wants[node, default: []] += [.answer, .connection]
@@ -241,7 +242,7 @@ package struct Inspector: Sendable {
     return wants
   }
 
-  /// The moves of a Service's addresses from node to node, and the frames around the last one.
+  /// Returns the moves of a Service's addresses between nodes, and the frames captured around the last move.
   package func history(of service: NamespacedName) async throws -> (
     history: MoveHistory, now: Timestamp
   ) {
@@ -282,8 +283,9 @@ package struct Inspector: Sendable {
   // MARK: The installation
 
   /// - Parameters:
-  ///   - asksSpeakers: whether the speakers are asked about their own state.
-  ///   - namespace: the one whose Services are read if this user may not read all Services; nil for the context's namespace.
+  ///   - asksSpeakers: Whether to query the speakers for their own state.
+  ///   - namespace: The namespace whose Services are read if the user may not read all Services, or nil for the
+  ///     context's namespace.
   package func status(
     asksSpeakers: Bool = false, orIn namespace: String? = nil
   ) async throws -> StatusReport {
@@ -298,7 +300,8 @@ package struct Inspector: Sendable {
       let undecided = survey?.undecided ?? []
       survey?.note(try await reader.endpoints(of: undecided), in: cluster)
     }
-    // The copy is made before the webhooks are known: if they cannot be read, the rest of the report is still complete.
+    // Copy the unreadable kinds before awaiting the webhooks. If only the webhooks cannot be read, the rest of the
+    // report is still complete.
     cluster.note(reader)
     cluster.unservedWebhooks = try await webhooks
     survey?.admitGaps(in: cluster, isPartial: isPartial)
@@ -324,7 +327,7 @@ package struct Inspector: Sendable {
     return (SessionReport(cluster, answers: answers), reader.unreadable)
   }
 
-  /// Sends the same question to all speakers, and notes those that do not answer.
+  /// Sends the same query to all speakers, and records which speakers do not respond.
   func ask(
     _ want: SpeakerQuestion.Want, in cluster: ClusterKnowledge, _ reader: SourceReader
   ) async throws -> [String: SpeakerAnswer] {
@@ -346,10 +349,10 @@ package struct Inspector: Sendable {
 }
 
 extension SourceReader {
-  /// For more Services than this, the EndpointSlices of the whole cluster are read at once.
+  /// Above this number of Services, the EndpointSlices of the whole cluster are listed together.
   private static let singleLimit = 50
 
-  /// The nodes with endpoints of the Services that are announced only from such nodes.
+  /// Returns the nodes that have endpoints, for the Services that are announced only from nodes with local endpoints.
   func endpoints(
     ofLocal services: [Service]
   ) async throws -> [NamespacedName: UsableEndpoints] {
@@ -357,7 +360,8 @@ extension SourceReader {
     return try await endpoints(of: local.map(\.namespacedName))
   }
 
-  /// The nodes with endpoints of the given Services. If the endpoints cannot be read, the Service counts as having some.
+  /// Returns the nodes that have endpoints of the given Services. A Service whose endpoints cannot be read is assumed
+  /// to have endpoints.
   func endpoints(
     of services: [NamespacedName]
   ) async throws -> [NamespacedName: UsableEndpoints] {

@@ -22,7 +22,7 @@ package struct InstalledParts: Sendable, Hashable {
   package private(set) var parts: [Part] = []
   /// Whether all workloads could be read.
   package private(set) var isComplete = true
-  /// `controller` and `speaker`, if there is no workload of that name.
+  /// The required components (`controller` and `speaker`) for which no workload exists.
   package private(set) var missing: [String] = []
   /// Nil if there are no speakers.
   package private(set) var make: Make?
@@ -36,8 +36,8 @@ package struct InstalledParts: Sendable, Hashable {
   package init() {}
 
   /// - Parameters:
-  ///   - deployments: nil where they may not be read.
-  ///   - daemonSets: nil where they may not be read.
+  ///   - deployments: The Deployments, or nil if the user may not read them.
+  ///   - daemonSets: The DaemonSets, or nil if the user may not read them.
   package init(deployments: [Deployment]?, daemonSets: [DaemonSet]?) {
     for deployment in (deployments ?? []).sorted(by: { $0.metadata.name < $1.metadata.name }) {
       let containers = deployment.spec?.template.spec.containers ?? []
@@ -85,7 +85,7 @@ package struct InstalledParts: Sendable, Hashable {
 
   package subscript(name: String) -> Part? { parts.first { $0.name == name } }
 
-  /// The version of the installation: the speakers', or else the controller's.
+  /// The version of the installation, taken from the speakers or otherwise from the controller.
   package var version: String? { self["speaker"]?.version ?? self["controller"]?.version }
 }
 
@@ -118,8 +118,8 @@ extension ObjectMeta {
 }
 
 extension Container {
-  /// Upstream has one image for each component, also in builds of others (`metallb-speaker`). This project has one image for
-  /// all.
+  /// Whether the image is an upstream speaker image. Upstream has one image per component, including in third-party
+  /// builds (`metallb-speaker`), whereas this project has a single image.
   var isUpstreamSpeaker: Bool { imageName.hasSuffix("speaker") }
 
   /// The last part of the image's name, without tag and digest.

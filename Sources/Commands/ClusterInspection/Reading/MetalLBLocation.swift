@@ -12,14 +12,14 @@ package struct MetalLBLocation: Sendable, Hashable {
   ]
 
   package var namespace: String
-  /// Further namespaces with speakers.
+  /// Other namespaces that contain speakers.
   package var others: [String] = []
   /// False if neither the user nor any object names the namespace.
   package var isKnown = true
 
   package init(namespace: String) { self.namespace = namespace }
 
-  /// - Parameter name: the namespace that the user gave; empty or nil if none was given.
+  /// - Parameter name: The namespace that the user specified, or empty or nil if none was specified.
   package init(named name: String?, reader: SourceReader) async throws {
     // The speakers may be missing, so the pools' namespace is looked up as well.
     async let pools = reader.list(IPAddressPool.self, isNoted: false)

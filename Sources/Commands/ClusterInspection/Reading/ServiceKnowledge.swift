@@ -2,22 +2,23 @@ package import KubernetesAPI
 import KubernetesClient
 import MetalLBAPI
 
-/// The objects of one Service, in addition to ``ClusterKnowledge``, as far as the user may read them.
+/// The objects that belong to one Service, limited to what the user may read. Complements ``ClusterKnowledge``.
 package struct ServiceKnowledge: Sendable {
   package var service: Service
-  /// Nil where they may not be read.
+  /// The Service's EndpointSlices, or nil if the user may not read them.
   package var endpoints: [EndpointSlice]?
-  /// The Pods that the Service's selector selects; nil where they may not be read.
+  /// The Pods that match the Service's selector, or nil if the user may not read them.
   package var pods: [Pod]?
-  /// The Pods of the namespace, if the selector selects none; nil where they may not be read.
+  /// All Pods in the namespace if the selector matches none. Nil if the user may not read them.
   package var neighbors: [Pod]?
-  /// The events on the Service, in order of time.
+  /// The Service's events in chronological order.
   package var events: [Event]
-  /// The Pods on the node that announces the Service; nil where they may not be read.
+  /// The Pods on the node that announces the Service, or nil if the user may not read them.
   package var ownerPods: [Pod]?
   /// All load balancer Services, if they are needed to explain why this one has no address.
   package var rivals: [Service]?
-  /// The NetworkPolicies of the namespace. Read only when connections fail; nil where they may not be read.
+  /// The NetworkPolicies in the namespace, which are read only when connections fail. Nil if the user may not read
+  /// them.
   package var networkPolicies: [NetworkPolicy]?
 
   package init(
@@ -52,8 +53,8 @@ package struct ServiceKnowledge: Sendable {
     }
   }
 
-  /// The node that announces the Service on layer 2 by its last event. It is the only source in older installations, and for
-  /// users who may read only their own namespace.
+  /// The node that announces the Service on layer 2 according to the last event. Events are the only source in older
+  /// installations, and for users who may read only their own namespace.
   package var nodeAssigned: (node: String, since: Timestamp)? {
     for event in events.reversed() where event.reason == AnnouncementEvent.assignedReason {
       // The message has upstream's fixed format, in which the node and the protocol are quoted.
@@ -115,10 +116,10 @@ extension SourceReader {
     ).value
   }
 
-  /// All Services of type LoadBalancer, without the parts that no decision needs. Older API servers do not support this field
-  /// selector.
+  /// Lists all Services of type LoadBalancer, without the fields that no decision needs. Older API servers do not
+  /// support this field selector.
   ///
-  /// - Parameter namespace: nil for all.
+  /// - Parameter namespace: The namespace, or nil for all namespaces.
   package func loadBalancers(in namespace: String? = nil) async throws -> Source<[Service]> {
     try await read(Service.resource, in: namespace) {
       do {

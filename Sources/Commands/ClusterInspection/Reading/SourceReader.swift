@@ -4,14 +4,14 @@ package import KubernetesClient
 import Synchronization
 package import Timekeeping
 
-/// The result of reading one kind of objects.
+/// The result of reading the objects of one kind.
 package enum Source<Value: Sendable>: Sendable {
   case found(Value)
-  /// The server does not have the kind, as in older installations or those of upstream.
+  /// The server does not serve the kind, as in older or upstream installations.
   case lacking
-  /// This user may not read it.
+  /// The user is not allowed to read the kind.
   case forbidden
-  /// The server did not answer in time, or failed.
+  /// The request timed out or failed.
   case unanswered
 
   package var value: Value? { if case .found(let value) = self { value } else { nil } }
@@ -37,12 +37,12 @@ package enum ReadFailure: String, Sendable {
   package func message(_ objects: String) -> String { "cannot read \(objects): \(rawValue)" }
 }
 
-/// Reads kinds of objects independently of each other. If one is forbidden, fails or hangs, it is noted, and the command
-/// continues.
+/// Reads each kind of object independently. If a request is forbidden, fails or hangs, the failure is recorded and the
+/// command continues.
 package final class SourceReader: Sendable {
-  /// The time limit of one request.
+  /// The timeout for a single request.
   private static let requestTimeout = Duration.seconds(5)
-  /// The time limit of all requests together. After it, each further request gets only a moment.
+  /// The timeout for all requests combined. After it expires, each further request gets only a very short timeout.
   private static let totalTimeout = Duration.seconds(15)
   private static let moment = Duration.milliseconds(200)
 
@@ -55,23 +55,23 @@ package final class SourceReader: Sendable {
     var unreadable = Unreadable()
     var missing: Set<ResourceKind> = []
     var unanswered: Set<ResourceKind> = []
-    /// Kinds that were not answered in time. They are not read again.
+    /// The kinds whose request timed out. They are not read again.
     var hanging: [ResourceKind: KubernetesError] = [:]
-    /// Whether the server has answered any request, even with an error.
+    /// Whether the server has responded to any request, even with an error.
     var hasAnswered = false
   }
 
   /// What a command could not read.
   package struct Unreadable: Sendable, Hashable {
-    /// Forbidden kinds: `nodes`, `ipaddresspools in metallb-system`.
+    /// The forbidden kinds, for example `nodes` or `ipaddresspools in metallb-system`.
     package var forbidden: Set<String> = []
-    /// Kinds that failed, and speakers that did not answer, with the reason.
+    /// The kinds whose request failed and the speakers that did not respond, with the reason.
     package var failed: Set<String> = []
-    /// MetalLB's namespace, if this user may not ask the speakers.
+    /// MetalLB's namespace, if the user is not allowed to query the speakers.
     package var mayNotAskIn: String?
     /// The namespaces of other installations.
     package var otherInstallations: [String] = []
-    /// The name of this user, if a role would help. Nil if the server does not report it.
+    /// The user's name, if granting a role would help. Nil if the server does not report the name.
     package var user: String?
 
     package init() {}
@@ -85,7 +85,7 @@ package final class SourceReader: Sendable {
     deadline = time.now.advanced(by: Self.totalTimeout)
   }
 
-  /// A client whose requests end in time.
+  /// A client whose request timeout respects the overall deadline.
   package var client: APIClient {
     server.timeout(min(Self.requestTimeout, max(Self.moment, time.now.duration(to: deadline))))
   }
@@ -93,19 +93,20 @@ package final class SourceReader: Sendable {
   package var unreadable: Unreadable { notes.withLock(\.unreadable) }
   /// The kinds that could not be read although the command needs them.
   package var missing: Set<ResourceKind> { notes.withLock(\.missing) }
-  /// The kinds for which the server did not answer. A role would not change that.
+  /// The kinds for which the server did not respond. Granting a role would not help with these.
   package var unanswered: Set<ResourceKind> { notes.withLock(\.unanswered) }
 
-  /// - Throws: the first time-out if no request has been answered so far, because all others would hang as well.
+  /// - Throws: The first timeout error if no request has received a response so far, because all further requests would
+  ///   hang as well.
   package func checkServer() throws {
     let silence = notes.withLock { $0.hasAnswered ? nil : $0.hanging.values.first }
     if let silence { throw silence }
   }
 
-  /// All objects of a kind.
+  /// Lists all objects of a kind.
   ///
-  /// - Parameter isNoted: whether to tell the user if the kind cannot be read.
-  /// - Throws: when the API server cannot be reached, or rejects the user's credentials.
+  /// - Parameter isNoted: Whether to report to the user that the kind cannot be read.
+  /// - Throws: An error if the API server is unreachable or rejects the user's credentials.
   package func list<R: KubernetesResource>(
     _ type: R.Type = R.self, in namespace: String? = nil, options: ListOptions = ListOptions(),
     isNoted: Bool = true
@@ -115,7 +116,7 @@ package final class SourceReader: Sendable {
     }
   }
 
-  /// One object; nil if there is none of this name.
+  /// Reads one object. The value is nil if no object has this name.
   package func find<R: KubernetesResource>(
     _ type: R.Type = R.self, _ name: String, in namespace: String? = nil, isNoted: Bool = true
   ) async throws -> Source<R?> {
@@ -147,12 +148,12 @@ package final class SourceReader: Sendable {
     }
   }
 
-  /// Changes the notes that are printed in the last lines of a command.
+  /// Updates the notes that are printed at the end of a command's output.
   package func note(_ change: (inout Unreadable) -> Void) {
     notes.withLock { change(&$0.unreadable) }
   }
 
-  /// Notes a kind that could not be read.
+  /// Records a kind that could not be read.
   package func note(_ kind: ResourceKind, in namespace: String?, _ error: KubernetesError) {
     let place = namespace.map { " in \($0)" } ?? ""
     notes.withLock { notes in
@@ -166,9 +167,9 @@ package final class SourceReader: Sendable {
     }
   }
 
-  /// Finds out the user's name, if a role would help this user. API servers before Kubernetes 1.28 do not report it.
+  /// Looks up the user's name if granting a role would help. API servers before Kubernetes 1.28 do not report it.
   ///
-  /// - Parameter mayNotAsk: whether this user may not ask speakers.
+  /// - Parameter mayNotAsk: Whether the user is not allowed to query speakers.
   func identifyUser(mayNotAsk: Bool = false) async {
     let unreadable = unreadable
     guard unreadable.user == nil,
@@ -185,7 +186,7 @@ package final class SourceReader: Sendable {
 }
 
 extension KubernetesError {
-  /// The reason in words: the server's message, or else its HTTP status.
+  /// A description of the error: the server's message, or otherwise its HTTP status.
   var words: String {
     message.isEmpty ? code.map { "HTTP status \($0)" } ?? "\(failure)" : message
   }

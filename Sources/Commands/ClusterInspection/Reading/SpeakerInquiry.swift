@@ -4,33 +4,33 @@ package import MetalLBAPI
 import Synchronization
 package import Timekeeping
 
-/// Asks speakers questions and collects their answers, through annotations of their `ConfigurationState`.
+/// Sends queries to speakers and collects their responses through annotations of their `ConfigurationState`.
 ///
 /// ```
-/// read state ─▶ another client's question? wait ─▶ write ours at that version ─▶ watch for the answer ─▶ remove both
+/// read state ─▶ another client's query?    wait ─▶ write ours at that version ─▶ watch for the answer ─▶ remove both
 ///      ▲                                                  │ conflict
 ///      └──────────────────────────────────────────────────┘
 /// ```
 ///
-/// Only speakers that announce this ability are asked.
+/// Only speakers that advertise support for queries are queried.
 package struct SpeakerInquiry: Sendable {
-  /// The time limit for the answer of one speaker.
+  /// How long to wait for one speaker's response.
   package static let timeout = Duration.seconds(3)
   private static let pause = Duration.milliseconds(50)
 
   package struct Question: Sendable {
-    /// From ``speakers(_:)``.
+    /// The speaker's state object, as returned by ``speakers(_:)``.
     var speaker: ConfigurationState
     var want: [SpeakerQuestion.Want]
   }
 
   package struct Replies: Sendable {
-    /// By node.
+    /// The responses, keyed by node name.
     package var answers: [String: SpeakerAnswer] = [:]
-    /// By node: what the API server did instead of delivering the question.
+    /// The API server's error for each query that it did not deliver, keyed by node name.
     package var undelivered: [String: String] = [:]
 
-    /// Why a speaker gave no useful answer. Nil if it gave one.
+    /// Returns the reason why a speaker sent no usable response, or nil if it sent one.
     func silence(of node: String) -> WireProof.Silence? {
       undelivered[node].map { .undelivered($0) } ?? WireProof.Silence(answers[node])
     }
@@ -47,7 +47,7 @@ package struct SpeakerInquiry: Sendable {
     self.time = time
   }
 
-  /// The speakers that can be asked, by node.
+  /// Returns the speakers that support queries, keyed by node name.
   package static func speakers(_ states: [ConfigurationState]) -> [String: ConfigurationState] {
     let able = states.filter { $0.metadata.annotations[SpeakerAnswer.readiness] != nil }
     return Dictionary(
@@ -57,9 +57,9 @@ package struct SpeakerInquiry: Sendable {
     ) { first, _ in first }
   }
 
-  /// Asks several speakers at the same time. Speakers that do not answer in time are left out.
+  /// Queries several speakers concurrently. Speakers that do not respond in time are omitted.
   ///
-  /// - Throws: a `KubernetesError` when this user may not ask.
+  /// - Throws: A `KubernetesError` if the user is not allowed to query speakers.
   package func ask(
     _ questions: [Question], about service: NamespacedName?
   ) async throws -> Replies {
@@ -90,7 +90,7 @@ package struct SpeakerInquiry: Sendable {
     case undelivered(String)
   }
 
-  /// If the API server is slow or fails, the speaker is not reported as silent.
+  /// Queries one speaker. If the API server is slow or fails, the speaker is not reported as unresponsive.
   private func reply(
     to question: SpeakerQuestion, of speaker: ConfigurationState
   ) async throws -> Reply {
@@ -112,7 +112,7 @@ package struct SpeakerInquiry: Sendable {
     guard let delivered = delivery.withLock(\.self) else {
       return .undelivered("the request timed out after \(Self.timeout.components.seconds) s")
     }
-    // The speaker needs several such requests for its answer, so a slow delivery explains the time-out.
+    // The speaker needs several similar requests in order to respond, so slow delivery explains the timeout.
     let delay = delivered - start
     return delay * 4 < Self.timeout
       ? .silent
@@ -124,14 +124,15 @@ package struct SpeakerInquiry: Sendable {
     String(UInt64.random(in: .min ... .max), radix: 16)
   }
 
-  /// - Parameter onDelivery: called when the question is written where the speaker reads it.
+  /// - Parameter onDelivery: Called once the query has been written to the object that the speaker watches.
   private func ask(
     _ question: SpeakerQuestion, _ speaker: ConfigurationState,
     onDelivery: @Sendable () -> Void
   ) async throws -> SpeakerAnswer? {
     var speaker = speaker
     while true {
-      // Another client's question is answered first. If that client never removes it, ``released(_:)`` gives up waiting.
+      // Another client's query is answered first. If that client never removes its query, ``released(_:)`` stops
+      // waiting.
       if speaker.metadata.annotations[SpeakerQuestion.annotation] != nil {
         speaker = try await released(speaker)
       }
@@ -147,7 +148,7 @@ package struct SpeakerInquiry: Sendable {
     }
   }
 
-  /// Waits until the other client's question is gone, or is old enough to be replaced.
+  /// Waits until the other client's query is removed or is old enough to be replaced.
   private func released(_ speaker: ConfigurationState) async throws -> ConfigurationState {
     let text = speaker.metadata.annotations[SpeakerQuestion.annotation]
     let deadline = time.now.advanced(by: .seconds(2))
@@ -160,7 +161,7 @@ package struct SpeakerInquiry: Sendable {
     return speaker
   }
 
-  /// Writes only if the object still has this version, so that two clients do not overwrite each other's questions.
+  /// Writes the query only if the resource version is unchanged, so that clients do not overwrite each other's queries.
   private func write(
     _ question: String?, to speaker: ConfigurationState
   ) async throws -> ConfigurationState {
@@ -193,7 +194,7 @@ package struct SpeakerInquiry: Sendable {
     return nil
   }
 
-  /// Removes the question and its answer, unless another client has asked in the meantime.
+  /// Removes the query and its response, unless another client has written a query in the meantime.
   private func withdraw(_ question: SpeakerQuestion, _ name: String) async throws {
     let speaker: ConfigurationState = try await client.get(
       ConfigurationState.self, name, namespace: namespace)

@@ -3,16 +3,16 @@ package import KubernetesAPI
 import KubernetesClient
 import MetalLBAPI
 
-/// A Service that API servers call before they accept changes of MetalLB's objects, but that has no ready Pod.
+/// A webhook Service that API servers call before accepting changes to MetalLB's objects, but that has no ready Pod.
 package struct UnservedWebhook: Sendable, Hashable {
   package var service: NamespacedName
-  /// The kinds whose changes are all refused, as sorted plurals.
+  /// The kinds for which all changes are rejected, as sorted plural names.
   package var refused: [String] = []
   /// The kinds whose older versions can be neither read nor written.
   package var unconverted: [String] = []
   /// The Deployment that should run the Pods; nil if none is found.
   package var deployment: String?
-  /// The number of Pods that the Deployment wants.
+  /// The Deployment's desired number of replicas.
   package var replicas: Int?
 
   package init(service: NamespacedName) { self.service = service }

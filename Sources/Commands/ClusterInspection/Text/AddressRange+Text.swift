@@ -1,13 +1,13 @@
 import NetworkAddresses
 
 extension AddressRange {
-  /// In the notation of pools: `192.0.2.0/28`, `192.0.2.7`, `192.0.2.6-192.0.2.14`.
+  /// The range in pool notation, for example `192.0.2.0/28`, `192.0.2.7` or `192.0.2.6-192.0.2.14`.
   var notation: String {
     if first == last { return "\(first)" }
     return blocks.count == 1 ? blocks.map(\.description).joined() : description
   }
 
-  /// The rest of the range without these addresses, in order.
+  /// Returns the subranges that remain after removing the addresses, in ascending order.
   func subtracting(_ addresses: some Sequence<IPAddress>) -> [AddressRange] {
     var rest: [AddressRange] = []
     var start: IPAddress? = first

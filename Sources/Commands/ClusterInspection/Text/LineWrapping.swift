@@ -1,16 +1,16 @@
-/// Wraps lines for terminals. Other outputs get each text on one line, for programs that read lines.
+/// Wraps lines for terminals. Other outputs are not wrapped, so that line-oriented tools can process them.
 extension TerminalStyle {
-  /// If fewer columns are left, the text goes to the next line.
+  /// The minimum number of columns. If fewer remain, the text starts on the next line.
   static let narrowest = 28
 
-  /// Whether a text fits between a column and the edge, on several lines if necessary.
+  /// Returns whether the text fits between the column and the right margin, on several lines if necessary.
   func hasRoom(for text: String, at column: Int) -> Bool {
     let longest = text.breakable(width - column).map(\.visibleCount).max() ?? 0
     return width - column >= max(Self.narrowest, longest)
   }
 
-  /// Breaks a text between words. All its lines begin in the same column. If the text does not fit there, it begins on the next
-  /// line, further left.
+  /// Wraps text at word boundaries and aligns all lines at the same column. If the text does not fit there, it starts
+  /// on the next line with less indentation.
   func wrapped(_ text: String, at column: Int = 0) -> String {
     guard isTerminal else { return text }
     guard column <= 2 || hasRoom(for: text, at: column) else {
@@ -32,14 +32,14 @@ extension TerminalStyle {
     return lines.joined(separator: "\n" + String(repeating: " ", count: column))
   }
 
-  /// A sentence followed by a command, which is never broken, so that it can be copied.
+  /// Formats a sentence followed by a command. The command is never wrapped, so that it can be copied.
   func line(_ sentence: String, _ command: String) -> String {
     isTerminal ? "\(wrapped(sentence))\n  \(command)\n" : "\(sentence) \(command)\n"
   }
 }
 
 extension String {
-  /// The words. Long lists without spaces are also split after their commas.
+  /// Splits the text into words. Long lists without spaces are also split after their commas.
   fileprivate func breakable(_ width: Int) -> [String] {
     split(separator: " ", omittingEmptySubsequences: false).flatMap { word -> [String] in
       guard word.count > width, word.contains(",") else { return [String(word)] }
@@ -50,7 +50,7 @@ extension String {
     }
   }
 
-  /// Without the escape sequences for colours.
+  /// The number of characters, excluding color escape sequences.
   fileprivate var visibleCount: Int {
     contains("\u{1B}") ? replacing(/\u{1B}\[[0-9]*m/, with: "").count : count
   }

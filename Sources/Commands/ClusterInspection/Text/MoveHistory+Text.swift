@@ -36,7 +36,7 @@ extension MoveHistory {
 }
 
 extension WireProof.Silence {
-  /// The reason why there is no history.
+  /// The reason why no history is available.
   package var historyText: String {
     switch self {
     case .upstream: "upstream MetalLB speakers do not record moves"
@@ -47,7 +47,7 @@ extension WireProof.Silence {
 }
 
 extension Duration {
-  /// The time without an owner: `0.74 s`.
+  /// The time during which the address had no owner, for example `0.74 s`.
   package var gapText: String {
     let hundredths =
       components.seconds * 100 + (components.attoseconds + 5_000_000_000_000_000)

@@ -12,7 +12,7 @@ package struct ObjectExplanation: Sendable {
 }
 
 extension StatusReport {
-  /// Explains an address that no Service has: the pool that may assign it.
+  /// Explains an address that is not assigned to any Service by showing the pool that may assign it.
   package func explanation(
     ofUnused address: IPAddress, _ style: TerminalStyle = .plain, _ commands: PastedCommands
   ) -> ObjectExplanation {
@@ -32,7 +32,7 @@ extension StatusReport {
       result: result, text: "\(text)\n\(unreadable.text(commands, style))", json: .object(json))
   }
 
-  /// The Services that hold addresses of a pool, those that wait, and the reasons.
+  /// Explains a pool by listing the Services that have its addresses, the pending Services, and the reasons.
   package func explanation(
     ofPool name: String, _ style: TerminalStyle = .plain, _ commands: PastedCommands
   ) throws(InspectionError) -> ObjectExplanation {
@@ -78,7 +78,7 @@ extension StatusReport {
     return ObjectExplanation(result: result, text: text, json: json(ofObject: name, result, own))
   }
 
-  /// The Services that a node announces, and why it does not announce more.
+  /// Explains which Services a node announces, and why it does not announce others.
   package func explanation(
     ofNode name: String, _ style: TerminalStyle = .plain, _ commands: PastedCommands
   ) throws(InspectionError) -> ObjectExplanation {
@@ -114,7 +114,7 @@ extension StatusReport {
     return ObjectExplanation(result: result, text: text, json: json(ofObject: name, result, own))
   }
 
-  /// Whether all Services can be read, and the nodes that announce them.
+  /// Whether all Services, and the nodes that announce them, can be read.
   private var knowsServices: Bool {
     survey.map { !$0.isPartial && $0.count(.unknown) == 0 } ?? false
   }

@@ -1,8 +1,8 @@
 package import KubernetesAPI
 
-/// Lists and durations in words.
+/// Human-readable formatting of lists and durations.
 extension BidirectionalCollection where Element == String {
-  /// `a`, `a and b`, `a, b and c`; of long lists the first elements and the number of the others.
+  /// Formats the list as `a`, `a and b` or `a, b and c`. Long lists show the first elements and a count of the rest.
   package func inWords(limit: Int = 5) -> String {
     guard count > limit + 1 else {
       let head = dropLast().joined(separator: ", ")
@@ -11,15 +11,15 @@ extension BidirectionalCollection where Element == String {
     return "\(prefix(limit).joined(separator: ", ")) and \(count - limit) more"
   }
 
-  /// Nodes within a sentence: their names, or only their number if there are many.
+  /// The node names for use within a sentence, or only their number if there are many.
   package var asNodes: String { count <= 6 ? inWords() : "\(count) nodes" }
 
-  /// The same at the beginning of a sentence: `worker-1, worker-2, worker-3`.
+  /// The node names for use at the start of a sentence, for example `worker-1, worker-2, worker-3`.
   package var asList: String { count <= 6 ? joined(separator: ", ") : "\(count) nodes" }
 }
 
 extension Duration {
-  /// Only the largest unit, as in kubectl's column AGE: `42s`, `4m`, `5h`, `3d`.
+  /// The duration in its largest unit only, as in kubectl's AGE column: `42s`, `4m`, `5h`, `3d`.
   package var ageText: String {
     let seconds = Swift.max(0, components.seconds)
     return switch seconds {
@@ -45,13 +45,13 @@ extension Int {
   }
 }
 
-/// Commands for the user to paste, with the options for the cluster that the user gave.
+/// Builds commands for the user to paste, including the cluster options that the user specified.
 package struct PastedCommands: Sendable, Hashable {
-  /// `--context NAME` and `--kubeconfig FILE`, as given.
+  /// The `--context NAME` and `--kubeconfig FILE` options, as specified.
   package var cluster: [String]
-  /// `--metallb-namespace NAME`, as given. Only the commands of this project know it.
+  /// The `--metallb-namespace NAME` option, as specified. Only this project's commands accept it.
   private var installation: [String]
-  /// The name of this user, as the API server knows it. Nil if it is unknown.
+  /// The user's name as reported by the API server, or nil if it is unknown.
   package var user: String?
 
   package init(
@@ -68,7 +68,7 @@ package struct PastedCommands: Sendable, Hashable {
       .joined(separator: " ")
   }
 
-  /// Gives this user a role of the installation. It has to be run by an administrator.
+  /// Returns a command that grants the user one of the installation's roles. An administrator must run it.
   func grant(_ role: String, in namespace: String? = nil) -> String {
     let kind = namespace == nil ? "clusterrolebinding" : "rolebinding"
     var (name, subject) = ("NAME", "--user=USER")
@@ -86,12 +86,13 @@ package struct PastedCommands: Sendable, Hashable {
       "create \(kind) \(name) --clusterrole=\(role) \(subject)", in: namespace)
   }
 
-  /// `kubectl metallb explain web -n shop --context lab`: kubectl does not accept options before a plug-in's name.
+  /// Returns a command such as `kubectl metallb explain web -n shop --context lab`. The options come last because
+  /// kubectl does not accept options before a plugin name.
   package func metallb(_ command: String) -> String {
     (["kubectl metallb", command] + installation + cluster).joined(separator: " ")
   }
 
-  /// The same for another installation.
+  /// Returns a `kubectl metallb` command for another installation.
   package func metallb(_ command: String, installation namespace: String) -> String {
     var commands = self
     commands.installation = ["--metallb-namespace", namespace]
@@ -105,7 +106,7 @@ package struct PastedCommands: Sendable, Hashable {
       in: reference.namespace)
   }
 
-  /// Applies an object that is part of the command, in a form that can be pasted with spaces before it.
+  /// Returns a command that applies an inline object. The command still works if it is pasted with leading spaces.
   package func apply(_ object: JSONValue) -> String {
     "echo '\(object.jsonText)' | \(kubectl("apply -f -"))"
   }

@@ -2,7 +2,7 @@ import KubernetesAPI
 
 /// A row of a report. Its fields are described once, for tables and for JSON.
 protocol ReportRow {
-  /// In the order of the columns.
+  /// The fields in column order.
   static var fields: [ReportField<Self>] { get }
 }
 
@@ -23,23 +23,23 @@ extension Array where Element: ReportRow {
 
 /// A column of a table, a member of JSON objects, or both.
 struct ReportField<Row>: Sendable {
-  /// The heading. Nil for a field that only JSON has.
+  /// The column heading, or nil if the field appears only in JSON.
   var column: String?
-  /// Nil for a field that only tables have.
+  /// The JSON key, or nil if the field appears only in tables.
   var key: String?
-  /// The first table with the column.
+  /// The lowest level of detail at which the column is shown.
   var detail = ReportDetail.overview
-  /// The cell of a row without a value. JSON leaves the member out.
+  /// The cell text for a row without a value. In JSON the member is omitted.
   var placeholder = "-"
   let value: @Sendable (Row) -> JSONValue?
 }
 
-/// The tables with the same rows. Each has the columns of those before it.
+/// The level of detail of a table. Each level includes the columns of the previous levels.
 enum ReportDetail: Comparable {
   case overview, list, wide
 }
 
-/// The values of fields. Rows without one have a ``ReportField/placeholder`` in tables.
+/// Constructors for field values. Tables show a ``ReportField/placeholder`` for a missing value.
 extension Optional where Wrapped == JSONValue {
   static func text(_ text: String?) -> Self { text.map { .string($0) } }
 
@@ -59,7 +59,7 @@ extension Optional where Wrapped == JSONValue {
 }
 
 extension TextTable {
-  /// - Parameter below: the lines below a row, without the last line break.
+  /// - Parameter below: Returns the lines to show below a row, without a trailing newline.
   init<Row: ReportRow>(
     _ rows: [Row], _ detail: ReportDetail = .overview, below: (Row) -> String? = { _ in nil }
   ) {

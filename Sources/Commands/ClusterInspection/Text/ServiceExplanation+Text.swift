@@ -2,9 +2,9 @@ package import KubernetesAPI
 import NetworkAddresses
 
 extension ServiceExplanation {
-  /// The result in one line, then a line for each check.
+  /// Formats the result as one line, followed by one line per check.
   ///
-  /// - Parameter isWide: also explains why earlier pools were skipped.
+  /// - Parameter isWide: Whether to also explain why earlier pools were skipped.
   package func text(_ style: TerminalStyle = .plain, isWide: Bool = false) -> String {
     var text = style.wrapped(headline(style)) + "\n\n"
     let names = ([Check.Link.connection.rawValue] + checks.map(\.label)).map(\.count).max() ?? 0
@@ -22,7 +22,7 @@ extension ServiceExplanation {
           + "  \(style.wrapped(detail.text, at: names + width + 6))\n"
       }
     }
-    // A text that does not fit starts on the next line, which leaves spaces at the end of this one.
+    // Text that does not fit starts on the next line, which leaves trailing spaces on this line.
     if style.isTerminal { text = text.replacing(#/ +\n/#, with: "\n") }
     return text + checks.map { $0.fix.fixText(style) }.joined()
   }
@@ -54,7 +54,7 @@ extension ServiceExplanation {
 }
 
 extension CheckState {
-  /// The word, coloured if the style has colours, and padded with spaces.
+  /// Returns the state's name, padded with spaces and colored if the style supports color.
   func text(_ style: TerminalStyle, width: Int) -> String {
     let space = String(repeating: " ", count: max(0, width - rawValue.count))
     let word =
@@ -81,7 +81,7 @@ extension String {
 }
 
 extension SourceReader.Unreadable {
-  /// The last lines of every command that could not read everything.
+  /// Returns the footer of a command that could not read everything.
   package func text(_ commands: PastedCommands, _ style: TerminalStyle = .plain) -> String {
     var commands = commands
     commands.user = user

@@ -32,9 +32,9 @@ extension SessionReport {
     omissions.map { "BGPPeer \($0.peer) does not select node \($0.node)\n" }.joined()
   }
 
-  /// One line for each prefix and peer.
+  /// Formats one line per prefix and peer.
   ///
-  /// - Parameter namespace: shows only the routes of its Services; nil for all.
+  /// - Parameter namespace: Limits the output to the routes of Services in this namespace. Nil shows all routes.
   package func routesText(
     _ style: TerminalStyle = .plain, namespace: String? = nil
   ) -> String {
@@ -53,7 +53,7 @@ extension SessionReport {
         ])
       }
     }
-    // Speakers leave out routes if their answer would become too long.
+    // Speakers omit routes if the response would be too long.
     let omissions = sessions.compactMap { session -> String? in
       let listed = session.reported?.routes?.count ?? 0
       guard let sent = session.reported?.sent, sent > listed else { return nil }

@@ -9,9 +9,9 @@ package enum StatusView: String, Sendable, Hashable, CaseIterable {
 }
 
 extension StatusReport {
-  /// The number of rows in each table of the overview.
+  /// The maximum number of rows in each table of the overview.
   private static let rowLimit = 10
-  /// The number of lines of the whole overview.
+  /// The maximum number of lines in the overview.
   private static let lineLimit = 59
 
   /// The overview, which stays below 60 lines whatever the size of the cluster.
@@ -82,15 +82,15 @@ extension StatusReport {
   }
 
   /// - Parameters:
-  ///   - limit: the number of problems; nil for all of them.
-  ///   - lines: the number of lines; nil for any number.
+  ///   - limit: The maximum number of problems, or nil for no limit.
+  ///   - lines: The maximum number of lines, or nil for no limit.
   package func problemText(
     _ style: TerminalStyle = .plain, limit: Int? = nil, lines: Int? = nil, commands: PastedCommands
   ) -> String {
     guard !problems.isEmpty else { return "" }
     let width = problems.map(\.state.rawValue.count).max() ?? 0
     var text = "\nPROBLEMS\n"
-    // Three lines are needed for the empty one, the heading, and the number of further problems.
+    // Reserve three lines for the blank line, the heading, and the count of remaining problems.
     var left = (lines ?? .max) - 3
     var shown = 0
     for problem in problems.prefix(limit ?? problems.count) {
@@ -111,9 +111,9 @@ extension StatusReport {
 
   // MARK: Views
 
-  /// The overall result, then a view, then the problems.
+  /// Formats the overall result, a view, and the problems, in that order.
   ///
-  /// - Throws: ``InspectionError`` when there is nothing of this name.
+  /// - Throws: ``InspectionError`` if no object has this name.
   package func page(
     _ view: StatusView, name: String?, namespace: String?, isWide: Bool,
     _ style: TerminalStyle = .plain, commands: PastedCommands
@@ -161,8 +161,8 @@ extension StatusReport {
   }
 
   /// - Parameters:
-  ///   - name: a pool, a node or a Service; nil for all.
-  ///   - namespace: the Services' namespace; nil for all.
+  ///   - name: The name of a pool, node or Service, or nil for all.
+  ///   - namespace: The namespace of the Services, or nil for all namespaces.
   package func text(
     _ view: StatusView, name: String?, namespace: String?, isWide: Bool,
     style: TerminalStyle = .plain

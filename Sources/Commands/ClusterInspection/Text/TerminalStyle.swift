@@ -4,7 +4,7 @@
   private import Darwin
 #endif
 
-/// What an output can display.
+/// The display capabilities of an output stream.
 package struct TerminalStyle: Sendable, Hashable {
   package var isTerminal: Bool
   package var hasColor: Bool
@@ -17,7 +17,7 @@ package struct TerminalStyle: Sendable, Hashable {
     self.width = width
   }
 
-  /// Without colours and wrapping, as for a pipe.
+  /// A style without color or wrapping, as used for pipes.
   package static let plain = TerminalStyle(isTerminal: false, hasColor: false)
 
   package static func standardOutput() -> TerminalStyle { TerminalStyle(descriptor: STDOUT_FILENO) }
@@ -34,7 +34,7 @@ package struct TerminalStyle: Sendable, Hashable {
     width = hasSize ? Int(size.ws_col) : 80
   }
 
-  /// Replaces the line with the cursor.
+  /// Returns text that overwrites the current line.
   package func movingLine(_ text: String) -> String {
     "\r\u{1B}[K" + faint(String(text.prefix(width - 1)))
   }

@@ -10,7 +10,7 @@ package struct TextTable: Sendable {
 
   package init(header: [String]) { rows = [Row(cells: header)] }
 
-  /// - Parameter below: lines below the row, without the last line break.
+  /// - Parameter below: The lines to show below the row, without a trailing newline.
   package mutating func add(_ row: [String], below: String? = nil) {
     rows.append(Row(cells: row, below: below))
   }
@@ -18,8 +18,9 @@ package struct TextTable: Sendable {
   package var isEmpty: Bool { rows.count == 1 }
   package var text: String { text(.plain) }
 
-  /// Every row ends with a line break, without spaces before it. Words that report a fault are coloured if the style has
-  /// colours. On a terminal the last column may take several lines. If it does not fit, it goes below its row.
+  /// Formats the table. Every row ends with a newline and has no trailing spaces. Words that indicate a problem are
+  /// colored if the style supports color. On a terminal the last column may wrap, and it moves below its row if it does
+  /// not fit.
   package func text(_ style: TerminalStyle) -> String {
     let columns = rows.map(\.cells.count).max() ?? 0
     let widths = (0..<columns).map { column in
