@@ -44,14 +44,14 @@ let subprocess = Target.Dependency.product(name: "Subprocess", package: "swift-s
 let unixSignals = Target.Dependency.product(
   name: "UnixSignals", package: "swift-service-lifecycle")
 
-/// A target without sockets, clocks and logging: values go in, values come out. `hack/check-layers` holds it to that.
+/// A target without sockets, clocks or logging, which only transforms values. `hack/check-layers` enforces this.
 func pure(
   _ name: String, _ dependencies: [Target.Dependency] = [], exclude: [String] = []
 ) -> Target {
   .target(name: name, dependencies: dependencies, exclude: exclude, swiftSettings: settings)
 }
 
-/// A target that drives pure ones: it may wait, open sockets and read clocks.
+/// A target that drives pure targets. It may wait, open sockets and read clocks.
 func shell(_ name: String, _ dependencies: [Target.Dependency] = []) -> Target {
   .target(name: name, dependencies: dependencies, swiftSettings: settings)
 }
@@ -66,7 +66,7 @@ func tests(
     resources: resources, swiftSettings: settings)
 }
 
-/// The targets of one subject, in `Sources/<name>/<Target>` and `Tests/<name>/<Target>Tests`.
+/// The targets of one module group, in `Sources/<name>/<Target>` and `Tests/<name>/<Target>Tests`.
 func wing(_ name: String, _ targets: [Target]) -> [Target] {
   for target in targets {
     target.path = "\(target.isTest ? "Tests" : "Sources")/\(name)/\(target.name)"
@@ -74,7 +74,7 @@ func wing(_ name: String, _ targets: [Target]) -> [Target] {
   return targets
 }
 
-/// METALLB_ONLY=BGPTests,BFDTests keeps these targets and what they need: a quick loop on a part.
+/// With METALLB_ONLY=BGPTests,BFDTests, keeps only those targets and their dependencies, for faster iteration.
 func part(of targets: [Target]) -> [Target] {
   guard let only = Context.environment["METALLB_ONLY"] else { return targets }
   var (kept, waiting) = (Set<String>(), only.split(separator: ",").map(String.init))
@@ -97,7 +97,7 @@ let wings: [[Target]] = [
       .systemLibrary(name: "CLibCrypto", providers: [.apt(["libssl-dev"])]),
       pure("Cryptography", ["CLibCrypto"]),
       shell("ErrorText", [nioCore, nioPosix]),
-      // the files of crds/ and the dashboard, which the program carries
+      // The files in crds/ and the dashboard, which are embedded in the binary
       .target(name: "CEmbeddedFiles"),
       .target(name: "CLinuxNetwork"),
       shell("LinuxNetwork", ["CLinuxNetwork", "NetworkAddresses"]),
@@ -486,7 +486,7 @@ let wings: [[Target]] = [
         ], exclude: ["Golden"]),
     ]),
   [
-    // Shared by tests, and the tests of everything together
+    // Test support targets, and integration tests
     .target(
       name: "SpeakerSimulation",
       dependencies: [
@@ -498,7 +498,7 @@ let wings: [[Target]] = [
       name: "BGPSimulation",
       dependencies: ["NetworkAddresses", "BGPMessages", "BGP", "SeededRandomness", heapModule],
       path: "Tests/Support/BGPSimulation", swiftSettings: settings),
-    // lives of clusters by the thousand: `swift run -c release simulate-speakers 10000`
+    // Simulates thousands of cluster lifetimes: `swift run -c release simulate-speakers 10000`
     .executableTarget(
       name: "simulate-speakers", dependencies: ["SpeakerSimulation"],
       path: "Tests/Support/SimulateSpeakers", swiftSettings: settings),
@@ -568,7 +568,7 @@ if let store = Context.environment["METALLB_TEST_INDEX"] {
 
 let package = Package(
   name: "metallb",
-  // Every target is a product, for Benchmarks/.
+  // Every target is exposed as a product so that Benchmarks/ can depend on it.
   products: targets.compactMap { target in
     switch target.type {
     case .regular: .library(name: target.name, targets: [target.name])

@@ -4,14 +4,14 @@ package import NetworkAddresses
 internal import NetworkLab
 internal import Timekeeping
 
-/// The certificates of a cluster and the kubeconfigs of its clients, as files in one folder.
+/// The certificates of a cluster and the kubeconfigs of its clients, stored as files in one directory.
 ///
 /// | File | |
 /// |---|---|
-/// | `ca.crt` | the authority, whose key is forgotten |
-/// | `NAME.crt`, `NAME.key` | of the API server and of each account |
-/// | `NAME.conf` | a kubeconfig that holds all it needs |
-/// | `accounts.key`, `accounts.pub` | signs tokens of service accounts |
+/// | `ca.crt` | the CA certificate, whose key is discarded |
+/// | `NAME.crt`, `NAME.key` | the certificate and key of the API server and of each account |
+/// | `NAME.conf` | a self-contained kubeconfig |
+/// | `accounts.key`, `accounts.pub` | the key pair that signs service account tokens |
 package struct ClusterIdentities: Sendable {
   private static let lifetime: Int64 = 30 * 86_400
 
@@ -22,8 +22,9 @@ package struct ClusterIdentities: Sendable {
   private let server: String
 
   /// - Parameters:
-  ///   - server: the URL of the API server. It has the host names `kubernetes.default.svc` and `localhost`.
-  ///   - addresses: of the API server.
+  ///   - server: The URL of the API server. Its certificate includes the host names `kubernetes.default.svc` and
+  ///     `localhost`.
+  ///   - addresses: The IP addresses of the API server.
   package init(folder: String, server: String, addresses: [IPAddress]) throws {
     self.folder = folder
     try LabFiles.makeDirectory(folder, mode: 0o700)
@@ -46,7 +47,7 @@ package struct ClusterIdentities: Sendable {
     try LabFiles.write(accounts.publicKeyPEM, to: "\(folder)/accounts.pub")
   }
 
-  /// Returns the text of the account's kubeconfig, which is in the file `NAME.conf`, too.
+  /// Adds an account and returns its kubeconfig, which is also written to `NAME.conf`.
   @discardableResult
   package func addAccount(
     _ name: String, user: String, group: String? = nil

@@ -2,7 +2,7 @@ package import NetworkAddresses
 package import NetworkLab
 
 extension ClusterTopology {
-  /// The AS of the router, and the one that all nodes are in.
+  /// The router's ASN, and the ASN that all nodes share.
   package static let routerASN: UInt32 = 64512
   package static let nodeASN: UInt32 = 64513
 
@@ -11,17 +11,17 @@ extension ClusterTopology {
     LabAddress(network.first.advanced(by: 3) ?? network.first, prefixLength: network.prefixLength)
   }
 
-  /// Addresses for load balancers that only the router can reach, as they belong to no link. They lie above the Pods'
-  /// networks of all nodes.
+  /// Load balancer addresses that are reachable only through the router, because they belong to no link. They are above
+  /// the Pod CIDRs of all nodes.
   package var routedLoadBalancers: CIDRBlock? {
     pods.first.advanced(by: 200 << 8).flatMap { CIDRBlock($0, prefixLength: 24) }
   }
 }
 
 extension ClusterNetwork {
-  /// Adds a router with all nodes as neighbours, and a route of the client through it. The router does not run yet.
+  /// Adds a router that has all nodes as neighbors, and routes the client through it. The router is not started.
   ///
-  ///     client .2 ── router .3 ── nodes .11 …      all of them on the one local network
+  ///     client .2 ── router .3 ── nodes .11 …      all on the same local network
   package func addRouter(_ software: RouterSoftware) async throws -> LabRouter {
     guard case .v4(let address) = topology.router.address else {
       throw LabError.invalidName("\(topology.router)")

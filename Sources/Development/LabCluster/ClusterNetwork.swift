@@ -1,23 +1,23 @@
 package import NetworkAddresses
 package import NetworkLab
 
-/// The namespaces, links and routes of a cluster, without anything that runs in them.
+/// The namespaces, links and routes of a cluster, without the processes that run in them.
 ///
-/// The switch is a bridge in a namespace of its own, so that the machine's firewall never sees what
-/// nodes and client say to each other.
+/// The switch is a bridge in its own namespace, so that the machine's firewall never sees traffic between the nodes and
+/// the client.
 package struct ClusterNetwork: Sendable {
   package let lab: Lab
   package let topology: ClusterTopology
-  /// A host on the local network that is no part of the cluster.
+  /// A host on the local network that is not part of the cluster.
   package let client: LabNamespace
-  /// By name.
+  /// The nodes' namespaces, keyed by node name.
   package let nodes: [String: LabNamespace]
-  /// The switch between all of them; its bridge is `lan`.
+  /// The namespace of the switch that connects all hosts. Its bridge is named `lan`.
   package let bridge: LabNamespace
   /// The machine's interface on the local network.
   package let machineInterface: String
 
-  /// Why there can be no network.
+  /// The reason why the network cannot be created.
   package enum Failure: Error, CustomStringConvertible {
     case noFreeNetwork
     case tooManyNodes(Int)
@@ -62,7 +62,7 @@ package struct ClusterNetwork: Sendable {
       for key in ["net.ipv4.ip_forward", "net.ipv6.conf.all.forwarding"] {
         try await namespace.setSysctl(key, "1")
       }
-      // Replies may come back on another way than packets went.
+      // Disable reverse path filtering, because replies may return on a different path.
       for key in ["all", "default", "eth0"] {
         try await namespace.setSysctl("net.ipv4.conf.\(key).rp_filter", "0")
       }
@@ -87,14 +87,14 @@ package struct ClusterNetwork: Sendable {
     for topology in ClusterTopology.candidates(
       nodes: count, isDualStack: isDualStack, avoiding: used)
     {
-      // Another lab may be choosing at the same moment.
+      // Another lab may be choosing a network at the same time.
       let name = "network-\(topology.network.address)"
       if try await lab.reserve(name) { return topology }
     }
     throw Failure.noFreeNetwork
   }
 
-  /// Gives a node the routes that it loses with its link: to the Pods of the others, and out.
+  /// Adds the routes that a node loses when its link goes down: those to the other nodes' Pods, and the default route.
   package func addRoutes(to node: ClusterTopology.Node) async throws {
     let others = topology.nodes.filter { $0 != node }
     try await nodes[node.name]?.ip(
@@ -103,7 +103,7 @@ package struct ClusterNetwork: Sendable {
         + others.compactMap(\.second).map { "route replace \($0.pods) via \($0.address.address)" })
   }
 
-  /// The name of the node with a hardware address.
+  /// Returns the name of the node that has the MAC address.
   package func node(owning address: MACAddress) async throws -> String? {
     for (name, namespace) in nodes
     where try await namespace.hardwareAddress(of: "eth0") == address {

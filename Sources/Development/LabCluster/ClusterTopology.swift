@@ -10,17 +10,17 @@ package import NetworkLab
 ///     control plane .4 ──┘
 ///     free for load balancers .200–.239, and .240–.249 for a second pool
 ///
-/// Only the local network and the Pods' network are routed on the machine, so they must be free
-/// there; cluster IPs exist inside of the nodes alone.
+/// Only the local network and the Pods' network are routed on the machine, so they must be unused
+/// there; cluster IPs exist only inside the nodes.
 package struct ClusterTopology: Sendable, Hashable {
   package struct Node: Sendable, Hashable {
     package let name: String
     package let address: LabAddress
     package let pods: CIDRBlock
-    /// The same with IPv6, in clusters that have it.
+    /// The node's IPv6 addresses in a dual-stack cluster.
     package let second: SecondFamily?
 
-    /// The node's addresses, as its kubelet takes them.
+    /// The node's addresses in the format that the kubelet accepts.
     var addresses: String {
       ([address] + (second.map { [$0.address] } ?? [])).map { "\($0.address)" }
         .joined(separator: ",")
@@ -35,7 +35,7 @@ package struct ClusterTopology: Sendable, Hashable {
   package let network: CIDRBlock
   package let machine: LabAddress
   package let client: LabAddress
-  /// Has the API server.
+  /// The address of the control plane host, which runs the API server.
   package let control: LabAddress
   package let nodes: [Node]
   package let pods: CIDRBlock
@@ -43,7 +43,7 @@ package struct ClusterTopology: Sendable, Hashable {
   /// Free addresses on the local network.
   package let loadBalancers: AddressRange
   package let furtherLoadBalancers: AddressRange
-  /// The IPv6 side of clusters that have both families.
+  /// The IPv6 addresses of a dual-stack cluster.
   package let second: IPv6Side?
 
   package struct IPv6Side: Sendable, Hashable {
@@ -63,16 +63,16 @@ package struct ClusterTopology: Sendable, Hashable {
     }
   }
 
-  /// Pods of all nodes, and cluster IPs, as programs of Kubernetes take the blocks of both families.
+  /// The Pod CIDRs of the whole cluster and the Service CIDRs, in the comma-separated format that Kubernetes accepts.
   var allPods: String { ([pods] + (second.map { [$0.pods] } ?? [])).commaSeparated }
   var allServices: String { ([services] + (second.map { [$0.services] } ?? [])).commaSeparated }
 
-  /// The largest number of nodes.
+  /// The maximum number of nodes.
   package static let nodeLimit = 50
   static let choices = 64
 
-  /// The topology with a number from 0 to 63, which sets its networks apart; `nil` for an
-  /// impossible number or count of nodes.
+  /// Creates the topology with a number from 0 to 63, which selects distinct networks. Returns nil if the number or the
+  /// node count is out of range.
   package init?(number: Int, nodes count: Int, isDualStack: Bool = false) {
     guard 0..<Self.choices ~= number, 1...Self.nodeLimit ~= count else { return nil }
     let base = UInt32(172) << 24 | 29 << 16 | UInt32(number) << 8
@@ -120,8 +120,7 @@ package struct ClusterTopology: Sendable, Hashable {
     }
   }
 
-  /// The destinations in what `ip -4 route show table all` prints. The default route is no network
-  /// of its own.
+  /// Parses the destinations in the output of `ip -4 route show table all`. The default route is skipped.
   static func destinations(inRoutes text: String) -> [CIDRBlock] {
     text.split(separator: "\n").compactMap { line in
       let words = line.split { $0 == " " }

@@ -1,9 +1,10 @@
 internal import NetworkLab
 
-/// The control groups of this machine (cgroups(7)), as containers need them.
+/// The cgroups of this machine (cgroups(7)), which containers require.
 ///
-/// Version 1 has a tree of folders for each controller, version 2 a single one in which folders pass controllers on. Inside of a
-/// container the trees are often read-only, or the container's own processes are in the way.
+/// cgroup v1 has one hierarchy per controller, while v2 has a single hierarchy in which each directory delegates
+/// controllers to its children. Inside a container the hierarchies are often read-only, or the container's own
+/// processes prevent delegation.
 struct ControlGroups: Sendable {
   static let needed = ["cpu", "cpuset", "memory", "pids"]
 
@@ -11,7 +12,7 @@ struct ControlGroups: Sendable {
 
   private var isUnified: Bool { LabFiles.exists("\(root)/cgroup.controllers") }
 
-  /// Why nodes cannot use them; nil when they can.
+  /// Returns the reason why nodes cannot use cgroups, or nil if they can.
   func obstacle() -> ClusterObstacle? {
     guard isUnified else {
       let missing = Self.needed.filter { !LabFiles.exists("\(root)/\($0)") }

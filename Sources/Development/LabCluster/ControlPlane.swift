@@ -1,16 +1,16 @@
 internal import NetworkAddresses
 internal import NetworkLab
 
-/// etcd, the API server, the controller manager and the scheduler of a cluster, on a host of its own.
+/// A cluster's etcd, API server, controller manager and scheduler, which run on a dedicated host.
 struct ControlPlane: Sendable {
   let programs: KubernetesPrograms
   let host: LabNamespace
   let address: IPAddress
-  /// CIDR blocks of cluster IPs, one for each family.
+  /// The Service CIDRs, one per IP family.
   let services: String
-  /// With certificates (``ClusterIdentities``) in `pki`.
+  /// The working directory. Its `pki` subdirectory contains the certificates (``ClusterIdentities``).
   let folder: String
-  /// The time without a heartbeat after which a Node is not ready. Nil is Kubernetes' own.
+  /// The time without a heartbeat after which a Node becomes not ready, or nil for the Kubernetes default.
   let nodeGracePeriod: Duration?
 
   private var commands: [[String]] {
@@ -27,7 +27,7 @@ struct ControlPlane: Sendable {
         "--kubelet-client-certificate=\(pki)/admin.crt", "--kubelet-client-key=\(pki)/admin.key",
         "--kubelet-preferred-address-types=InternalIP",
         "--enable-admission-plugins=NodeRestriction",
-        // There is no kube-proxy here that would lead to webhooks.
+        // This host has no kube-proxy to route requests to webhooks.
         "--enable-aggregator-routing=true",
       ],
       ["kube-controller-manager"] + client("manager") + [
@@ -44,7 +44,7 @@ struct ControlPlane: Sendable {
     ]
   }
 
-  /// Runs all of them until cancellation. One that ends is started again.
+  /// Runs all components until the task is canceled. A component that exits is restarted.
   func run() async throws {
     try await withThrowingTaskGroup(of: Void.self) { group in
       for command in commands {

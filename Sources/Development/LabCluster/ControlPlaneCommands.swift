@@ -1,10 +1,10 @@
-/// The command lines that control planes have in common, wherever they run.
+/// The command lines shared by all control planes, wherever they run.
 package struct ControlPlaneCommands: Sendable {
-  /// It has what ``ClusterIdentities`` writes.
+  /// The directory that contains the files written by ``ClusterIdentities``.
   package var identities: String
   /// The URL of etcd.
   package var storage: String
-  /// CIDR blocks for cluster IPs, one for each family, with commas between them.
+  /// The comma-separated Service CIDRs, one per IP family.
   package var services: String
 
   package init(identities: String, storage: String, services: String) {
@@ -14,8 +14,8 @@ package struct ControlPlaneCommands: Sendable {
   }
 
   /// - Parameters:
-  ///   - folder: For its data, which may be lost with the machine.
-  ///   - peers: A URL for other members, of which there are none.
+  ///   - folder: The data directory. The data does not need to survive a crash of the machine.
+  ///   - peers: The peer URL, although there are no other members.
   package func etcd(folder: String, peers: String) -> [String] {
     [
       "etcd", "--data-dir=\(folder)", "--unsafe-no-fsync", "--listen-client-urls=\(storage)",
@@ -23,7 +23,7 @@ package struct ControlPlaneCommands: Sendable {
     ]
   }
 
-  /// - Parameter address: What Pods reach it by.
+  /// - Parameter address: The address at which Pods reach the API server.
   package func apiServer(address: String, port: Int, authorization: String) -> [String] {
     [
       "kube-apiserver", "--etcd-servers=\(storage)", "--secure-port=\(port)",

@@ -1,17 +1,18 @@
 package import NetworkAddresses
 internal import NetworkLab
 
-/// A real Kubernetes on one machine: control plane and nodes are hosts on the switch of a lab, and each node runs containerd,
-/// kubelet and kube-proxy.
+/// A real Kubernetes cluster on one machine. The control plane and the nodes are hosts on a lab's switch, and each node
+/// runs containerd, kubelet and kube-proxy.
 ///
-/// It leaves out: cluster DNS, storage, and registries. Images come from archives that every node imports at its first start.
+/// The cluster has no DNS, storage or registry. Images come from archives that every node imports when it first starts.
 package final class KubernetesCluster: Sendable {
   package struct Settings: Sendable {
     package var programs: KubernetesPrograms
-    /// For containers, beside the one that holds Pods together.
+    /// The container images, in addition to the pause image.
     package var images: [ProgramArchive]
     package var proxyMode = ProxyMode.nftables
-    /// The time without a heartbeat after which a Node is not ready. Nil is Kubernetes' own, 40 to 50 seconds.
+    /// The time without a heartbeat after which a Node becomes not ready, or nil for the Kubernetes default of 40 to 50
+    /// seconds.
     package var nodeGracePeriod: Duration?
 
     package init(programs: KubernetesPrograms, images: [ProgramArchive]) {
@@ -26,7 +27,7 @@ package final class KubernetesCluster: Sendable {
   /// An administrator's kubeconfig.
   package let kubeconfig: String
 
-  /// Why there can be no cluster on this machine. Nil when there can, as far as it can be told beforehand.
+  /// Returns the reason why this machine cannot run a cluster, or nil if no obstacle can be detected in advance.
   package static func obstacle() -> ClusterObstacle? { ControlGroups().obstacle() }
 
   /// Connects a control plane to the network of nodes, and prepares all files.
@@ -89,14 +90,14 @@ package final class KubernetesCluster: Sendable {
     self.nodes = nodes
   }
 
-  /// A line of kubelet's configuration. A node tells of itself four times in its grace period.
+  /// Returns a line of kubelet configuration that makes a node send four heartbeats per grace period.
   static func heartbeat(gracePeriod: Duration?) -> String {
     guard let seconds = gracePeriod?.components.seconds else { return "" }
     return
       "nodeLeaseDurationSeconds: \(seconds)\nnodeStatusUpdateFrequency: \(max(1, seconds / 4))s"
   }
 
-  /// Runs control plane and nodes until cancellation.
+  /// Runs the control plane and the nodes until the task is canceled.
   package func run() async throws {
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { try await self.control.run() }
@@ -112,10 +113,10 @@ package final class KubernetesCluster: Sendable {
 
   // MARK: Faults and changes
 
-  /// Takes a node's power away, without a word to anybody.
+  /// Powers off a node without warning.
   package func crash(_ name: String) async throws { try await node(name).cutPower() }
 
-  /// Gives a crashed node its power back.
+  /// Powers a crashed node back on.
   package func restart(_ name: String) async throws {
     let node = try node(name)
     try await node.namespace.setLink("eth0", up: true)
@@ -123,32 +124,32 @@ package final class KubernetesCluster: Sendable {
     node.restorePower()
   }
 
-  /// Cuts the node's link or mends it. Everything on the node goes on, unheard.
+  /// Takes the node's link down or brings it back up. Everything on the node keeps running.
   package func setLink(of name: String, up: Bool) async throws {
     let node = try node(name)
     try await node.namespace.setLink("eth0", up: up)
     if up { try await network.addRoutes(to: node.plan) }
   }
 
-  /// Has kube-proxy work otherwise on all nodes: it ends, its rules are removed, and it starts again.
+  /// Changes the kube-proxy mode on all nodes by stopping kube-proxy, removing its rules and restarting it.
   package func setProxyMode(_ mode: ProxyMode) async throws {
     for node in nodes.values { try await node.set(.proxyMode, to: mode.rawValue) }
   }
 
-  /// Starts a node's kubelet again with another of the node's addresses, which Pods on its network then have.
+  /// Restarts a node's kubelet with another of the node's addresses, which host-network Pods then use.
   ///
-  /// - Parameter address: nil for those that the node had first.
+  /// - Parameter address: The new address, or nil to restore the node's original addresses.
   package func setAddress(of name: String, _ address: IPAddress?) async throws {
     let node = try node(name)
     try await node.set(.address, to: address.map { "\($0)" } ?? node.plan.addresses)
   }
 
-  // MARK: What runs
+  // MARK: Processes and logs
 
-  /// The processes of a node and its Pods on the machine.
+  /// Returns the host process IDs of a node and its Pods.
   package func processes(on name: String) -> [Int32] { nodes[name]?.processes ?? [] }
 
-  /// The last lines of the programs that make a node.
+  /// Returns the last log lines of a node's components.
   package func logs(of name: String) -> String {
     ["node", "containerd", "kubelet", "kube-proxy"].map { program in
       "--- \(program) of \(name)\n\(nodes[name]?.lastLines(of: program, count: 5) ?? "")"

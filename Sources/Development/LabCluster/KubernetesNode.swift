@@ -1,14 +1,14 @@
 internal import NetworkLab
 private import Synchronization
 
-/// A node with containerd, kubelet and kube-proxy, and with a power switch.
+/// A node that runs containerd, kubelet and kube-proxy, and that can be powered on and off.
 final class KubernetesNode: Sendable {
-  /// The files of a node that its programs read when they start.
+  /// The files that a node's components read at startup.
   enum Setting: String {
     case address
     case proxyMode = "proxy-mode"
 
-    /// The program that reads it.
+    /// The component that reads the file.
     var program: String {
       switch self {
       case .address: "kubelet"
@@ -19,7 +19,7 @@ final class KubernetesNode: Sendable {
 
   let plan: ClusterTopology.Node
   let namespace: LabNamespace
-  /// The node's disk.
+  /// The directory that serves as the node's disk.
   private let folder: String
   private let command: LabCommand
   private let state = Mutex(State())
@@ -31,7 +31,7 @@ final class KubernetesNode: Sendable {
     var switched: CheckedContinuation<Void, Never>?
   }
 
-  /// - Parameter environment: of ``NodeScript``, without what is the node's own.
+  /// - Parameter environment: The environment of ``NodeScript``, without the node-specific variables.
   init(
     _ plan: ClusterTopology.Node, in namespace: LabNamespace, folder: String, proxyMode: ProxyMode,
     environment: [String: String]
@@ -51,7 +51,7 @@ final class KubernetesNode: Sendable {
       in: namespace,
       [
         "sh", "-c",
-        // The clock of the node begins when the node does.
+        // The node's boot time clock starts at zero when the node starts.
         """
         exec unshare --mount --uts --ipc --pid --time --boottime="-$(cut -d. -f1 /proc/uptime)" --fork --kill-child \
           --mount-proc --propagation private bash -c "$0"
@@ -62,7 +62,7 @@ final class KubernetesNode: Sendable {
     try write(proxyMode.rawValue, to: .proxyMode)
   }
 
-  /// Lives whenever there is power, until cancellation. Throws when the node cannot start.
+  /// Runs the node whenever it is powered on, until the task is canceled. Throws if the node cannot start.
   func run() async throws {
     var failures = 0
     while !Task.isCancelled {
@@ -106,7 +106,8 @@ final class KubernetesNode: Sendable {
     }?.resume()
   }
 
-  /// Ends everything on the node at once. Returns when nothing of it runs any more, and its kernel has forgotten all rules.
+  /// Kills everything on the node immediately. Returns once all of its processes have exited and its kernel rules have
+  /// been cleared.
   func cutPower() async throws {
     try await namespace.setLink("eth0", up: false)
     state.withLock { state in
@@ -118,15 +119,15 @@ final class KubernetesNode: Sendable {
     _ = try await namespace.attempt(["conntrack", "--flush"])
   }
 
-  /// Starts the node again. Its disk is as it was.
+  /// Starts the node again with its disk unchanged.
   func restorePower() {
     state.withLock { $0.isOn = true }
     wake()
   }
 
-  // MARK: Programs
+  // MARK: Processes
 
-  /// Changes a setting and starts the program again that reads it.
+  /// Changes a setting and restarts the component that reads it.
   func set(_ setting: Setting, to value: String) async throws {
     try write(value, to: setting)
     for process in processes
@@ -139,10 +140,10 @@ final class KubernetesNode: Sendable {
     try LabFiles.write("\(value)\n", to: "\(folder)/\(setting.rawValue)")
   }
 
-  /// All that runs on the node, also in Pods.
+  /// All processes on the node, including those in Pods.
   var processes: [Int32] { state.withLock(\.process)?.descendants() ?? [] }
 
-  /// What a program of the node wrote last: `node` itself, `containerd`, `kubelet` or `kube-proxy`.
+  /// Returns the last log lines of a component: `node` itself, `containerd`, `kubelet` or `kube-proxy`.
   func lastLines(of program: String, count: Int) -> String {
     let text = (try? LabFiles.read("\(folder)/\(program).log")) ?? ""
     return text.split(separator: "\n").suffix(count).joined(separator: "\n")

@@ -1,6 +1,6 @@
 package import NetworkLab
 
-/// The programs of Kubernetes, all in one folder, as `hack/kubernetes` brings them.
+/// The Kubernetes binaries in a single directory, as installed by `hack/kubernetes`.
 package struct KubernetesPrograms: Sendable, Hashable {
   package let folder: String
 
@@ -10,7 +10,7 @@ package struct KubernetesPrograms: Sendable, Hashable {
     "portmap",
   ]
 
-  /// The programs that nodes call beside them.
+  /// The other tools that nodes run.
   package static let tools = [
     RequiredTool(name: "iptables", package: "iptables"),
     RequiredTool(name: "conntrack", package: "conntrack"),
@@ -19,7 +19,7 @@ package struct KubernetesPrograms: Sendable, Hashable {
     RequiredTool(name: "sha256sum", package: "coreutils"),
   ]
 
-  /// A program of Kubernetes that a folder lacks.
+  /// An error that lists the Kubernetes binaries that are missing from a directory.
   package struct Missing: Error, Sendable, Hashable, CustomStringConvertible {
     package var names: [String]
     package var folder: String
@@ -30,7 +30,8 @@ package struct KubernetesPrograms: Sendable, Hashable {
     }
   }
 
-  /// - Parameter folder: nil takes `.build/kubernetes/bin` of the checkout that this program was built in.
+  /// - Parameter folder: The directory, or nil for `.build/kubernetes/bin` in the checkout in which this binary was
+  ///   built.
   package init(folder: String?) throws(Missing) {
     let folder = folder ?? Self.defaultFolder
     let missing = LabRequirements.missingTools(

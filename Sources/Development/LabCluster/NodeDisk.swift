@@ -1,16 +1,16 @@
 internal import NetworkLab
 
-/// The folder for the files of nodes and their containers.
+/// The directory for the files of nodes and their containers.
 ///
-/// containerd lays the files of a container over those of its image (overlayfs), which not every file system allows: one that is an
-/// overlay itself, as in a container, does not. Nodes also stop taking Pods when their disk is full.
+/// containerd uses overlayfs to layer a container's files over its image. Not every file system supports that, for
+/// example one that is itself an overlay, as in a container. Nodes also stop accepting Pods when their disk is full.
 enum NodeDisk {
   private static let common = "/var/lib/metallb-lab"
 
-  /// In bytes: images, and what containers and etcd write.
+  /// Returns the space in bytes that is needed for images and for the data that containers and etcd write.
   static func need(nodes: Int) -> UInt64 { 1_000_000_000 + UInt64(nodes) * 500_000_000 }
 
-  /// Makes the folder, which goes with the lab.
+  /// Creates the directory, which is removed together with the lab.
   static func make(for lab: Lab, nodes: Int) async throws -> String {
     var reasons: [String] = []
     for folder in ["\(common)/\(lab.name)", "\(lab.directory)/kubernetes"] {
@@ -28,7 +28,7 @@ enum NodeDisk {
     throw ClusterObstacle.noDisk(reasons)
   }
 
-  /// Why a folder will not do; nil when it will.
+  /// Returns the reason why a directory is unsuitable, or nil if it is suitable.
   static func fault(of folder: String, need: UInt64) async throws -> String? {
     let free = LabFiles.freeBytes(in: folder)
     guard free >= need else {

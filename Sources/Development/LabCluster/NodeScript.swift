@@ -1,10 +1,19 @@
-/// The first process of a node, in namespaces for mounts, processes and the host name of its own. With it all ends that runs on the
-/// node.
+/// The init process of a node, which runs in its own mount, PID and UTS namespaces. When it exits, everything on the
+/// node is killed.
 ///
-/// Its environment: `NODE` is the node's name; `PODS` and `ALL_PODS` are CIDR blocks; `SERVICES` is the first cluster IP; `PKI`,
-/// `PROGRAMS` and `LAB` are folders, and in the last one `STATE`, the node's disk; `CGROUP` is the lab's; `NODES` is their number;
-/// `ARCHIVES` hold images; `HEARTBEAT` are further lines for kubelet. The files `address` and `proxy-mode` in `STATE` may change while
-/// the node runs; kubelet and kube-proxy read them when they start.
+/// It reads these environment variables:
+/// - `NODE`: the node's name.
+/// - `PODS` and `ALL_PODS`: CIDR blocks.
+/// - `SERVICES`: the first cluster IP.
+/// - `PKI`, `PROGRAMS` and `LAB`: directories.
+/// - `STATE`: the node's disk, a directory in `LAB`.
+/// - `CGROUP`: the lab's cgroup.
+/// - `NODES`: the number of nodes.
+/// - `ARCHIVES`: the image archives.
+/// - `HEARTBEAT`: additional lines of kubelet configuration.
+///
+/// The files `address` and `proxy-mode` in `STATE` may change while the node runs. The kubelet and kube-proxy read them
+/// at startup.
 enum NodeScript {
   /// The image of the container that holds the namespaces of a Pod.
   static let pauseImage = "docker.io/lab/pause:1"

@@ -1,18 +1,19 @@
 internal import KubernetesAPI
 package import NetworkLab
 
-/// Container images that are made of programs of this machine with their shared libraries, as an OCI archive that
-/// `ctr images import` takes.
+/// Container images built from this machine's binaries and their shared libraries, as an OCI archive for `ctr images
+/// import`.
 package struct ProgramArchive: Sendable {
   /// A set of files in an image.
   ///
   /// The first layer of an archive is the base of all its images. The other layers omit the shared libraries that it contains.
   package struct Layer: Sendable, Hashable {
-    /// Programs and other files of this machine, by their absolute paths in the image. Shared libraries come with them.
+    /// Binaries and other files from this machine, keyed by their absolute path in the image. Their shared libraries
+    /// are included.
     package var files: [String: String]
     /// Symbolic links by path.
     package var links: [String: String] = [:]
-    /// Small text files by path, which may be run.
+    /// Small executable text files, keyed by path.
     package var texts: [String: String] = [:]
     package var folders: [String] = []
 
@@ -20,7 +21,7 @@ package struct ProgramArchive: Sendable {
   }
 
   package struct Image: Sendable, Hashable {
-    /// With a tag.
+    /// The image name, including a tag.
     package var name: String
     package var entrypoint: [String]
     /// The index of the layer that the image adds to the base layer, if any.
@@ -102,7 +103,8 @@ package struct ProgramArchive: Sendable {
     }
   }
 
-  /// Copies files with what `ldd` names. Reads lines of path and source, with a tab between them.
+  /// Copies files and the libraries that `ldd` lists for them. Each input line contains a path and a source, separated
+  /// by a tab.
   private static let script = #"""
     set -eu
     root=$1/root layer=$1/layer base=$1/../0/root
@@ -168,7 +170,7 @@ package struct ProgramArchive: Sendable {
     return try await move(file, output: output, to: blobs)
   }
 
-  /// - Parameter output: the size of the file, and a line of `sha256sum`.
+  /// - Parameter output: The size of the file, followed by a line of `sha256sum` output.
   private func move(_ file: String, output: String, to blobs: String) async throws -> Blob {
     let words = output.split(whereSeparator: \.isWhitespace)
     guard words.count > 1, let size = Int(words[0]) else {

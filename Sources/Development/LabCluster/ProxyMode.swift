@@ -1,4 +1,4 @@
-/// How kube-proxy leads packets to Pods.
+/// The mechanism that kube-proxy uses to forward packets to Pods.
 package enum ProxyMode: String, Sendable, Hashable, CaseIterable {
   case nftables, iptables
 

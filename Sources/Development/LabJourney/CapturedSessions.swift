@@ -5,19 +5,19 @@ import NetworkLab
 struct CapturedSessions: Sendable, Hashable {
   private static let port: UInt16 = 179
 
-  /// The number of sessions that each node began.
+  /// The number of sessions that each node opened.
   private(set) var counts: [IPv4Address: Int] = [:]
-  /// Nodes that began one before their last one had ended: two speakers.
+  /// The nodes that opened a session before their previous session was closed, which indicates two speakers.
   private(set) var doubled: Set<IPv4Address> = []
 
-  /// - Parameter router: the end that is no node.
+  /// - Parameter router: The router's address. The other end of each session is a node.
   init(in frames: [CapturedFrame], with router: IPv4Address) {
     var open: [IPv4Address: Set<UInt16>] = [:]
     for frame in frames {
       guard let segment = Segment(frame.bytes), segment.ports.contains(Self.port) else { continue }
       let isFromNode = segment.source != router
       let node = isFromNode ? segment.source : segment.destination
-      // Both may have called: the pair of ports stands for the connection.
+      // Either side may have initiated the connection, so identify it by its ephemeral port.
       let connection = segment.ports.first { $0 != Self.port } ?? Self.port
       if segment.isLast {
         open[node]?.remove(connection)
@@ -35,9 +35,9 @@ struct CapturedSessions: Sendable, Hashable {
     var source: IPv4Address
     var destination: IPv4Address
     var ports: [UInt16]
-    /// FIN or RST.
+    /// Whether FIN or RST is set.
     var isLast: Bool
-    /// The data begins with an OPEN message (RFC 4271 §4.1).
+    /// Whether the payload starts with an OPEN message (RFC 4271 §4.1).
     var isOpenMessage: Bool
 
     init?(_ frame: [UInt8]) {

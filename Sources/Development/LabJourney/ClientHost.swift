@@ -1,8 +1,8 @@
 internal import NetworkAddresses
 internal import NetworkLab
 
-/// The host outside of the cluster that uses what the cluster offers: it fetches with curl and
-/// resolves with its kernel's ARP and with arping, none of which the product has a part in.
+/// The host outside the cluster that accesses its Services. It makes requests with curl and resolves addresses with
+/// kernel ARP and arping, all of which are independent of MetalLB.
 struct ClientHost: Sendable {
   let namespace: LabNamespace
 
@@ -11,33 +11,33 @@ struct ClientHost: Sendable {
     RequiredTool(name: "arping", package: "iputils-arping"),
   ]
 
-  /// The time for one attempt to connect: enough for a local network, and short enough to notice when an address answers
-  /// again.
+  /// The timeout for one connection attempt, in seconds. It is long enough for a local network, and short enough to
+  /// detect promptly when an address responds again.
   static let connectTimeout = "0.1"
 
-  /// Runs `body` beside a capture of the ARP packets that the client sees.
+  /// Runs `body` while capturing the ARP packets that the client sees.
   func watchingARP<Value: Sendable>(
     _ body: (PacketCapture) async throws -> Value
   ) async throws -> Value {
     try await namespace.withCapture(on: "eth0", filter: "arp") { try await body($0) }
   }
 
-  /// The result of an attempt to fetch.
+  /// The result of one HTTP request.
   enum Fetch: Sendable, Hashable {
     case answered(EchoAnswer)
-    /// The connection was made, and broke.
+    /// The connection was established and then broke.
     case broken
-    /// No connection was made.
+    /// No connection was established.
     case unanswered
   }
 
-  /// One attempt to fetch; `nil` when it fails.
+  /// Makes one HTTP request. Returns nil if it fails.
   func fetch(_ address: String, port: Int = 80) async throws -> EchoAnswer? {
     guard case .answered(let answer) = try await attempt(address, port: port) else { return nil }
     return answer
   }
 
-  /// One attempt to fetch.
+  /// Makes one HTTP request.
   func attempt(_ address: String, port: Int = 80) async throws -> Fetch {
     let host = address.contains(":") ? "[\(address)]" : address
     let result = try await namespace.attempt([
@@ -50,12 +50,12 @@ struct ClientHost: Sendable {
     return Self.hasConnected(curl: result.error) ? .broken : .unanswered
   }
 
-  /// Reads `0.000642`, the time until there was a connection; zero is none.
+  /// Parses curl's connect time, such as `0.000642`. Zero means that no connection was established.
   static func hasConnected(curl text: String) -> Bool {
     (Double(text.split(whereSeparator: \.isWhitespace).last ?? "") ?? 0) > 0
   }
 
-  /// Fetches until it succeeds. Returns the answer, when it came, and how many attempts failed.
+  /// Repeats the request until it succeeds. Returns the response, its arrival time, and the number of failed attempts.
   func fetchUntilSuccess(
     _ address: String, port: Int = 80, limit: Duration = .stepTimeout
   ) async throws -> (answer: EchoAnswer, at: ContinuousClock.Instant, failures: Int) {
@@ -70,14 +70,14 @@ struct ClientHost: Sendable {
       last: "\(failures) requests failed")
   }
 
-  /// The MAC address in the client's neighbour table. Nil when it has none.
+  /// Returns the MAC address in the client's neighbor table, or nil if there is none.
   func neighbor(_ address: String) async throws -> MACAddress? {
     let output = try await Tool.run(
       ["ip", "-n", namespace.name, "neighbor", "show", "to", address, "dev", "eth0"])
     return Self.hardwareAddress(inNeighbor: output)
   }
 
-  /// Makes the client's kernel forget the owner of an address, as it does by itself after a while.
+  /// Flushes an address from the client's neighbor table, as the kernel eventually does by itself.
   func forget(_ address: String) async throws {
     try await namespace.ip(["neighbor flush to \(address) dev eth0"])
   }
@@ -90,7 +90,7 @@ struct ClientHost: Sendable {
     return MACAddress(words[index + 1])
   }
 
-  /// Asks the network for the owner of an address, up to three times, and returns every host that answers.
+  /// Sends up to three ARP requests for an address, and returns the MAC address of every host that replies.
   func resolve(_ address: String) async throws -> Set<MACAddress> {
     let result = try await namespace.attempt([
       "arping", "-c", "3", "-w", "2", "-I", "eth0", address,

@@ -4,7 +4,7 @@ internal import LabCluster
 internal import NetworkLab
 
 extension LabSession {
-  /// The first facts to read when a journey fails: Pods, warnings, the end of each log.
+  /// Returns diagnostics for a failed scenario: the Pods, the warnings, and the end of each log.
   package func diagnosis() async -> String {
     var lines: [String] = []
     let pods = (try? await client.list(Pod.self).items) ?? []

@@ -5,9 +5,9 @@ package import Logging
 internal import NIOCore
 internal import ServiceLifecycle
 
-/// Answers every request with one line that says which Pod on which node answered, and whom: what a
-/// lab's Service serves. A request for `/stream` gets a line every 250 ms until the client closes, one for
-/// `/stream?slow` every 2 s, and one for `/large` a million bytes.
+/// The backend of the lab's Services. It responds to every request with one line that names the Pod, the node and the
+/// client. `/stream` sends a line every 250 ms until the client disconnects, `/stream?slow` sends a line every 2 s, and
+/// `/large` returns a million bytes.
 package struct EchoServer: ServiceLifecycle.Service {
   private let host: String
   private let port: Int
@@ -38,7 +38,7 @@ package struct EchoServer: ServiceLifecycle.Service {
       }
       let answer = EchoAnswer(pod: pod, node: node, client: client?.ipAddress ?? "unknown")
       var response = Response.text(.ok, "\(answer)\n", type: "text/plain")
-      // One connection for each request, so that each one is balanced.
+      // Use one connection per request, so that every request is load balanced.
       response.headers[.connection] = "close"
       return response
     }

@@ -2,9 +2,9 @@ internal import LabCluster
 internal import NetworkLab
 internal import OperatorRendering
 
-/// FRR's own image as far as Pods use it, made of the FRR that is installed on this machine.
+/// The parts of the official FRR image that Pods use, built from the FRR installation on this machine.
 enum FRRImage {
-  /// As the operator names it.
+  /// The image name that the operator uses.
   static var name: String { OperatorEnvironment.defaultFRRImage }
   static let entrypoint = ["/sbin/tini", "--", start]
 
@@ -16,11 +16,11 @@ enum FRRImage {
   private static let start = "/usr/lib/frr/docker-start"
   private static let folder = "/usr/lib/frr"
   private static let reload = "\(folder)/frr-reload.py"
-  /// The daemons that the operator's configuration starts, and what watches over them.
+  /// The daemons that the operator's configuration starts, and the tools that supervise them.
   private static let programs = [
     "watchfrr", "zebra", "bgpd", "bfdd", "staticd", "watchfrr.sh", "frrcommon.sh", "frr-reload.py",
   ]
-  /// What FRR's scripts and the Pod's commands call.
+  /// The commands that FRR's scripts and the Pod's containers run.
   private static let commands = [
     "sh", "bash", "cat", "chmod", "chown", "cp", "date", "dirname", "echo", "env", "grep", "head",
     "id", "install",
@@ -62,7 +62,8 @@ enum FRRImage {
     return layer
   }
 
-  /// Files that no `ldd` names: what FRR's tool imports, and the module by which vtysh lets everybody in.
+  /// Returns the files that `ldd` does not list: the modules that FRR's reload tool imports, and the PAM module that
+  /// lets any user run vtysh.
   private static func modules() async throws -> [String] {
     let script = """
       names = ["encodings", "glob", "os", "runpy", "sys"]

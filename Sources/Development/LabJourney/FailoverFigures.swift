@@ -1,52 +1,52 @@
 package import KubernetesAPI
 
-/// The figures of a client while an address moved, again and again.
+/// The results that a client measured over repeated failovers of an address.
 package struct FailoverFigures: Sendable, Hashable {
-  /// The way in which the node lost the address.
+  /// The reason why the node lost the address.
   package enum Cause: String, Sendable, Hashable, CaseIterable {
-    /// All its processes are killed and its link is cut.
+    /// All of the node's processes are killed and its link is taken down.
     case crash
-    /// Its speaker is asked to end.
+    /// The node's speaker is shut down gracefully.
     case termination
-    /// Its speaker stands still for a while, and goes on as if nothing had been.
+    /// The node's speaker is paused for a while and then resumed.
     case pause
   }
 
-  /// A fault around speakers that go on, in which no Service loses its address.
+  /// A fault during which the speakers keep running and no Service loses its address.
   package enum Fault: String, Sendable, Hashable, CaseIterable {
     /// The link of the node that has the address is down for 0.7 s.
     case linkDown
-    /// The kernel of that node refuses what its speaker gossips, for three seconds.
+    /// The owner's kernel rejects its speaker's gossip packets for three seconds.
     case refusal
     /// The speaker of another node gossips at an address of the other IP family.
     case otherFamily
-    /// The interface for an address appears on all nodes after the address was given.
+    /// The interface for an address appears on all nodes after the address was assigned.
     case lateInterface
   }
 
   package struct FaultTrial: Sendable, Hashable {
     package var fault: Fault
-    /// Fetches that the client began from the fault on, and what became of them.
+    /// The requests that the client started after the fault began, and their outcomes.
     package var attempts: Int
     package var losses: Losses
   }
 
   package struct Trial: Sendable, Hashable {
     package var cause: Cause
-    /// From the cause to the first frame in which another node says that it has the address.
+    /// The time from the failure to the first frame in which another node announces the address.
     package var announced: Duration
-    /// From the cause to the first answer that the client got from then on.
+    /// The time from the failure to the first subsequent response that the client received.
     package var answered: Duration
-    /// Fetches that the client began while the address moved, and what became of them.
+    /// The requests that the client started while the address was moving, and their outcomes.
     package var attempts: Int
     package var losses: Losses
-    /// While the address moved back.
+    /// The requests lost while the address moved back.
     package var lossesOnReturn: Losses
   }
 
-  /// Fetches without an answer.
+  /// Requests that received no response.
   package struct Losses: Sendable, Hashable {
-    /// No node took the connection, as the address had no owner.
+    /// No node accepted the connection, because the address had no owner.
     package var unanswered = 0
     /// The connection was open when the address moved. Its state stays behind on the old node, however fast the failover is.
     package var broken = 0
@@ -151,14 +151,15 @@ package struct FailoverFigures: Sendable, Hashable {
 
 /// The distribution of a duration over many trials.
 package struct Distribution: Sendable, Hashable {
-  /// The shortest first.
+  /// The durations in ascending order.
   package let durations: [Duration]
 
   package init(_ durations: [Duration]) {
     self.durations = durations.sorted()
   }
 
-  /// The shortest time that the given share of all did not exceed; `nil` without any.
+  /// Returns the shortest duration that the given fraction of the samples did not exceed, or nil if there are no
+  /// samples.
   package func percentile(_ share: Double) -> Duration? {
     guard !durations.isEmpty else { return nil }
     let rank = Int((share * Double(durations.count)).rounded(.up))

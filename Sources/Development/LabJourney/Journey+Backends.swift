@@ -6,9 +6,9 @@ internal import NetworkAddresses
 internal import NetworkLab
 private import Synchronization
 
-/// Has another program speak BGP on all nodes, one after the other, while a client fetches and the router's link is watched.
+/// Switches the BGP backend on one node after another, while a client sends requests and the router's link is captured.
 extension Journey {
-  /// - Returns: the figures of the way to FRR and of the way back.
+  /// - Returns: The results of switching to FRR and of switching back.
   func switchBackends(
     _ address: IPAddress, _ router: LabRouter
   ) async throws -> [RouterFigures.Switch] {
@@ -55,7 +55,7 @@ extension Journey {
     }
   }
 
-  /// Returns when all speakers are those of the backend.
+  /// Sets the backend and waits until all speakers use it.
   private func setBackend(_ backend: String) async throws {
     let metalLB = objects.metalLB.metadata
     let changed = try await client.patch(
@@ -74,7 +74,7 @@ extension Journey {
   }
 }
 
-/// Looks at the router's route to an address again and again.
+/// Polls the router's route to an address.
 private final class RouteWatch: Sendable {
   /// The longest time without any next hop.
   var longestAbsence: Duration { state.withLock { $0 } }

@@ -8,7 +8,7 @@ internal import OperatorRendering
 private import Glibc
 
 extension Journey {
-  /// Crashes the node that has the address and fetches until another one answers.
+  /// Crashes the node that owns the address, and sends requests until another node responds.
   func failOver(
     _ address: String, from owner: String, _ summary: inout JourneySummary
   ) async throws {
@@ -51,7 +51,7 @@ extension Journey {
     summary.failoverTime = took
   }
 
-  /// Gives the crashed node its power back and waits until everything runs on it again.
+  /// Powers the crashed node back on and waits until everything on it is running again.
   func bringBack(_ node: String, _ address: String) async throws {
     try await timeline.step("restart \(node)") {
       try await restore(node)
@@ -61,9 +61,9 @@ extension Journey {
     }
   }
 
-  /// Gives a crashed node its power back. Returns once its speaker runs again.
+  /// Powers a crashed node back on and waits until its speaker is running again.
   ///
-  /// Until its kubelet has told of that, the API server shows everything there as it was before the crash.
+  /// Until the kubelet reports the restart, the API server shows the node's Pods as they were before the crash.
   func restore(_ node: String) async throws {
     let last = try await speakerRun(on: node)
     try await session.cluster.restart(node)
@@ -83,7 +83,7 @@ extension Journey {
     try await awaitSpeakers()
   }
 
-  /// Which run of a node's speaker the API server knows of.
+  /// Returns the current instance of a node's speaker according to the API server.
   private func speakerRun(on node: String) async throws -> (id: String, isReady: Bool) {
     let pods = try await client.list(Pod.self, namespace: objects.operatorNamespace).items
     let speaker = pods.first {
@@ -93,7 +93,7 @@ extension Journey {
     return ("\(speaker?.metadata.uid ?? "") \(runs.sorted())", speaker?.isReady ?? false)
   }
 
-  /// Deletes the MetalLB object and looks for anything that is left.
+  /// Deletes the MetalLB object and checks for leftovers.
   func uninstall(
     _ metalLB: MetalLB, _ before: ObjectCensus, _ address: String,
     _ summary: inout JourneySummary
@@ -115,7 +115,7 @@ extension Journey {
           "ARP requests for \(address) still get replies from "
             + repliers.map(\.description).sorted().joined(separator: ", "))
       }
-      // The nodes would still pass it on to a client that remembers one of them.
+      // The nodes would still forward traffic for a client that has one of them in its neighbor table.
       try await host.forget(address)
       guard try await host.fetch(address) == nil else {
         throw JourneyError.failed("\(address) is still reachable")
@@ -133,8 +133,8 @@ extension Journey {
     summary.objectsLeft = left
   }
 
-  /// Waits until nothing is left of what was not there before the MetalLB object, and returns what
-  /// is left when the time is over.
+  /// Waits until everything that was created after the MetalLB object is gone. Returns the objects that remain when the
+  /// timeout expires.
   private func awaitNothing(
     of metalLB: MetalLB, _ before: ObjectCensus
   ) async throws -> [ObjectCensus.Entry] {
@@ -149,20 +149,20 @@ extension Journey {
     }
   }
 
-  /// The objects that the operator writes for its own installation, with or without a MetalLB object.
+  /// Returns whether the operator writes the object for its own installation, with or without a MetalLB object.
   private func isOperators(_ entry: ObjectCensus.Entry) -> Bool {
     entry.kind == ConfigMap.resource.kind && entry.name.name == ObjectName.tlsSettings
   }
 
-  /// The objects that the user made and keeps: the echo application and the pool.
+  /// Returns whether the object belongs to the user's echo application or pool, which are kept.
   private func isUsers(_ entry: ObjectCensus.Entry) -> Bool {
     entry.name.namespace == JourneyObjects.namespace
       || entry.name == NamespacedName(name: JourneyObjects.namespace)
       || entry.kind == AddressPool.resource.kind || entry.name.name == RoutedObjects.name
   }
 
-  /// Processes of controller and speakers, by the names of their programs. The webhook server is the
-  /// controller's program too, and stays: it belongs to the operator.
+  /// Returns the names of the running controller and speaker processes. The webhook server also uses the controller
+  /// binary, but it belongs to the operator and keeps running.
   private func programs() -> [String] {
     var result: [String] = []
     for process in session.topology.nodes.flatMap({ session.cluster.processes(on: $0.name) }) {
@@ -175,7 +175,7 @@ extension Journey {
     return result
   }
 
-  /// Since 1970, by the clock that stamps captured frames.
+  /// The time since the Unix epoch, from the clock that timestamps captured frames.
   static var wallTime: Duration {
     var now = timespec()
     clock_gettime(CLOCK_REALTIME, &now)
@@ -183,12 +183,12 @@ extension Journey {
   }
 }
 
-/// A question and its answer among captured frames.
+/// An ARP request and its reply in a capture.
 struct ARPExchange: Sendable, Hashable {
   var duration: Duration
 
-  /// The first request for the address by which the client's kernel asked, and the first reply
-  /// after it; `nil` without both.
+  /// Finds the first request that the client's kernel sent for the address, and the first reply after it. Returns nil
+  /// unless both are present.
   init?(_ frames: [CapturedFrame], address: String) {
     var asked: Duration?
     for frame in frames {

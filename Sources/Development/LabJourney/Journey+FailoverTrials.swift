@@ -6,17 +6,18 @@ internal import NetworkLab
 private import Glibc
 private import Synchronization
 
-/// Takes an address from its node again and again, and measures from packets at the client.
+/// Repeatedly takes an address away from its node, and measures the failover from packets at the client.
 ///
-/// The client fetches all the time, one connection after the other, each with a tenth of a second to connect. Lost is what
-/// did not come back within that time. When another node takes over is when its first gratuitous ARP packet reaches the client.
-/// Only a crash of the node moves the address: while its speaker restarts or stands still, another one answers in its place.
+/// The client sends requests continuously, one connection at a time, with a connect timeout of 100 ms. A request that
+/// exceeds the timeout counts as lost. Another node has taken over when its first gratuitous ARP packet reaches the
+/// client. Only a node crash moves the address. While a speaker is restarting or paused, another speaker responds on
+/// its behalf.
 extension Journey {
-  /// The time for which a speaker stands still after another one has taken over.
+  /// How long a speaker stays paused after another speaker has taken over.
   private static let pause = Duration.seconds(4)
 
-  /// Installs MetalLB, exposes a Service, and takes its address away `rounds` times by each cause. Then as many times each
-  /// fault happens that takes nothing away.
+  /// Installs MetalLB, exposes a Service, and triggers `rounds` failovers for each cause. Then injects each fault that
+  /// does not move the address the same number of times.
   package func measureFailovers(
     rounds: Int, causes: [FailoverFigures.Cause] = FailoverFigures.Cause.allCases,
     faults: [FailoverFigures.Fault] = FailoverFigures.Fault.allCases
@@ -53,7 +54,8 @@ extension Journey {
     return figures
   }
 
-  /// The first steps of every journey that measures an installation. Returns the address of a Service, and its node.
+  /// Performs the first steps of every scenario that measures an installation. Returns a Service's address and its
+  /// owner.
   func installAndExpose() async throws -> (address: String, owner: String) {
     var summary = JourneySummary()
     try await awaitNodes()
@@ -88,9 +90,9 @@ extension Journey {
         let answered = load.lastAnswer - begin
         var (attempts, losses) = load.takeCounts()
         switch cause {
-        // Until then the Service leads to the dead echo Pod too, whichever node has the address.
+        // Until then the Service also forwards to the dead echo Pod, regardless of which node has the address.
         case .crash: try await awaitEchoes { !$0.contains(owner) }
-        // What would be lost when the old owner stops. Its kubelet does not start it again.
+        // Measure what is lost when the old owner stops. Its kubelet does not restart it.
         case .termination:
           try await replaceSpeaker(on: owner)
           try await awaitEnd(of: speaker)
@@ -108,7 +110,8 @@ extension Journey {
         _ = try await announcement(of: address, in: capture, after: back) { $0 == hardware }
         try await awaitSpeakers()
         if cause == .crash { try await awaitEchoes { $0.contains(owner) } }
-        // The others take a moment to leave the address to its owner, and must not be asked back in between.
+        // The other speakers need a moment to return the address to its owner, and must not be made to take over again
+        // in the meantime.
         try await Task.sleep(for: .seconds(2))
         try await load.answers()
         let lossesOnReturn = load.takeCounts().losses
@@ -126,7 +129,7 @@ extension Journey {
     }
   }
 
-  /// When a host that fits first told the network that it has the address.
+  /// Returns the time at which a matching host first announced the address.
   private func announcement(
     of address: String, in capture: PacketCapture, after wall: Duration,
     by fits: @escaping @Sendable (MACAddress) -> Bool
@@ -155,7 +158,7 @@ extension Journey {
     return frame.time
   }
 
-  /// Waits for the nodes to which the Service leads.
+  /// Waits until the set of nodes with endpoints of the Service satisfies the predicate.
   private func awaitEchoes(_ fit: (Set<String>) -> Bool) async throws {
     let end = ContinuousClock.now + .stepTimeout
     while ContinuousClock.now < end {
@@ -164,7 +167,7 @@ extension Journey {
         $0.conditions?.ready != false
       }
       if fit(Set(ready.compactMap(\.nodeName))) {
-        // The proxies read the same slices.
+        // Give the proxies time to read the same EndpointSlices.
         try await Task.sleep(for: .milliseconds(200))
         return
       }
@@ -176,7 +179,7 @@ extension Journey {
 
   // MARK: Speakers
 
-  /// The process.
+  /// Returns the process ID of a node's speaker.
   func speaker(on node: String) throws -> Int32 {
     let speaker = session.cluster.processes(on: node).first {
       LabFiles.arguments(ofProcess: $0).first == "/speaker"
@@ -196,7 +199,7 @@ extension Journey {
       what: "the speaker to exit", after: .seconds(30), last: "process \(process) is still running")
   }
 
-  /// Has the DaemonSet make a new Pod, so that no delay grows with the number of restarts.
+  /// Makes the DaemonSet create a new Pod, which avoids the growing restart backoff.
   func replaceSpeaker(on node: String) async throws {
     let pods = try await client.list(Pod.self, namespace: objects.operatorNamespace).items
     for pod in pods
@@ -214,7 +217,7 @@ extension Journey {
   }
 }
 
-/// A client that fetches all the time.
+/// A client that sends requests continuously.
 final class FetchLoad: Sendable {
   private struct State {
     var attempts = 0
@@ -227,9 +230,9 @@ final class FetchLoad: Sendable {
 
   private let state = Mutex(State())
 
-  /// Fetches until the task is cancelled.
+  /// Sends requests until the task is canceled.
   ///
-  /// - Parameter pause: between two fetches.
+  /// - Parameter pause: The delay between requests.
   func run(_ host: ClientHost, _ address: String, pause: Duration = .zero) async throws {
     defer { end() }
     while !Task.isCancelled {
@@ -266,7 +269,7 @@ final class FetchLoad: Sendable {
     for gate in waiters { gate.resume() }
   }
 
-  /// Returns once a fetch that began after this call was answered.
+  /// Waits for a response to a request that started after this call.
   func answers() async throws {
     let now = ContinuousClock.now
     await withCheckedContinuation { gate in
@@ -280,10 +283,10 @@ final class FetchLoad: Sendable {
   }
 
   var lastAnswer: ContinuousClock.Instant { state.withLock { $0.lastAnswer } }
-  /// The time of the last fetch that failed.
+  /// The time of the last failed request.
   var lastLoss: ContinuousClock.Instant? { state.withLock { $0.lastLoss } }
 
-  /// Fetches since the last call, and what was lost of them.
+  /// Returns the number of requests and losses since the last call.
   func takeCounts() -> (attempts: Int, losses: FailoverFigures.Losses) {
     state.withLock { state in
       defer { (state.attempts, state.losses) = (0, .init()) }

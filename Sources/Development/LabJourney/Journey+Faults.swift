@@ -5,11 +5,11 @@ internal import MetalLBAPI
 internal import NetworkAddresses
 internal import NetworkLab
 
-/// Has things go wrong on the network that no speaker may end by, and for which no Service may lose its address.
+/// Injects network faults that must not make any speaker exit or any Service lose its address.
 extension Journey {
-  /// Whether everything went on is judged this long after a fault has ended.
+  /// How long to wait after a fault has ended before checking that everything still works.
   private static let recoveryTime = Duration.seconds(5)
-  /// Gossip's, on all nodes.
+  /// The gossip port on all nodes.
   private static let gossipPort = 7946
 
   func endure(
@@ -57,7 +57,7 @@ extension Journey {
 
   // MARK: Faults
 
-  /// The kernel of a node refuses what its speaker sends to others, as a firewall does.
+  /// Makes a node's kernel reject the packets that its speaker sends to other speakers, like a firewall.
   private func refuseGossip(of node: String, _ body: () async throws -> Void) async throws {
     guard let namespace = session.network.nodes[node] else { return }
     try await namespace.nft(
@@ -74,7 +74,7 @@ extension Journey {
     try await namespace.nft("delete table inet lab-refusal\n")
   }
 
-  /// The speaker of a node begins anew with an IPv6 address, and again with its old one.
+  /// Restarts a node's speaker with an IPv6 address, and afterwards with its original address.
   private func gossipAtIPv6(_ node: String, _ body: () async throws -> Void) async throws {
     guard let namespace = session.network.nodes[node], let ip = IPAddress("fd4c:4200::6") else {
       return
@@ -90,7 +90,8 @@ extension Journey {
     try await namespace.removeAddress(LabAddress(ip, prefixLength: 64), from: "eth0")
   }
 
-  /// A Service gets an address that is only announced on an interface which no node has. Then all get it.
+  /// Assigns a Service an address that is announced only on an interface that no node has, and then adds that interface
+  /// to all nodes.
   private func appearLate() async throws {
     let late = objects.lateObjects
     _ = try await client.create(late.pool)
@@ -132,7 +133,7 @@ extension Journey {
     }
   }
 
-  // MARK: What must stay
+  // MARK: Invariants
 
   private func requireOneOwner(of address: String) async throws {
     let repliers = try await host.resolve(address)

@@ -3,7 +3,7 @@ internal import LabCluster
 internal import NetworkAddresses
 internal import NetworkLab
 
-/// Has kube-proxy work otherwise in the running cluster, and then does again what a client takes part in.
+/// Changes the kube-proxy mode in the running cluster, and then repeats the steps that involve a client.
 extension Journey {
   func switchProxies(_ address: String) async throws {
     let mode = session.proxyMode.other
@@ -25,7 +25,7 @@ extension Journey {
     try await bringBack(owner, address)
   }
 
-  /// Returns once the proxy of a node says that it uses the mode, and its kernel has the rules of that mode alone.
+  /// Waits until a node's proxy reports that it uses the mode, and the node's kernel has only that mode's rules.
   private func awaitProxy(of node: String, _ mode: ProxyMode) async throws {
     guard let namespace = session.network.nodes[node] else { return }
     let end = ContinuousClock.now + .stepTimeout

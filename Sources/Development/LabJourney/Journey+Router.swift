@@ -5,14 +5,14 @@ internal import MetalLBAPI
 internal import NetworkAddresses
 internal import NetworkLab
 
-/// Announces a Service to a router and takes nodes away. The router's kernel routes and the client's answers decide whether a
-/// step has worked.
+/// Announces a Service to a router and removes nodes. Each step is verified with the router's kernel routes and the
+/// responses that the client receives.
 extension Journey {
   private var routed: RoutedObjects {
     RoutedObjects(namespace: objects.operatorNamespace, topology: session.topology)
   }
 
-  /// The steps that need a router. All nodes are back afterwards; the objects stay.
+  /// Runs the steps that need a router. Afterwards all nodes are running again, and the objects are kept.
   func useRouter(_ router: LabRouter) async throws -> RouterFigures {
     let (address, routesAfter) = try await announce(to: router)
     try await shareConnections(address)
@@ -61,7 +61,8 @@ extension Journey {
     }
   }
 
-  /// Returns once nodes and router watch each other, which begins seconds after their BGP sessions.
+  /// Waits until the BFD sessions between the nodes and the router are up, which happens seconds after the BGP
+  /// sessions.
   private func awaitBFD() async throws {
     let end = ContinuousClock.now + .stepTimeout
     while true {
@@ -79,7 +80,7 @@ extension Journey {
     }
   }
 
-  /// Fetches until every node has answered.
+  /// Sends requests until every node has responded.
   private func shareConnections(_ address: IPAddress) async throws {
     try await timeline.step("send requests over ECMP") {
       var answers: [String: Int] = [:]
@@ -107,7 +108,7 @@ extension Journey {
     }
   }
 
-  /// Takes one node away while the client fetches without a pause.
+  /// Removes one node while the client sends requests continuously.
   private func lose(
     _ node: String, of address: IPAddress, _ router: LabRouter, by cause: String,
     _ leave: @escaping @Sendable (String) async throws -> Void,
@@ -124,7 +125,7 @@ extension Journey {
         let begin = ContinuousClock.now
         try await leave(node)
         let gone = try await awaitNextHops(of: address, router, nodes: all.filter { $0 != node })
-        // For connections that were already on their way to the node.
+        // Allow for connections that were already in flight to the node.
         try await Task.sleep(for: .seconds(1))
         try await load.answers()
         let lastLoss = load.lastLoss.map { max(.zero, $0 - begin) } ?? .zero
@@ -144,7 +145,7 @@ extension Journey {
     return loss
   }
 
-  /// As `kubectl cordon` does.
+  /// Cordons or uncordons a node, like `kubectl cordon`.
   private func cordon(_ node: String, _ isCordoned: Bool) async throws {
     _ = try await client.patch(
       Node.self, node, .merge(["spec": ["unschedulable": isCordoned ? true : nil]]))
@@ -173,7 +174,7 @@ extension Journey {
     }
   }
 
-  /// Waits until the router has no route after the uninstallation.
+  /// Waits until the router has removed the route after MetalLB was uninstalled.
   func forget(_ address: IPAddress, _ router: LabRouter) async throws {
     try await timeline.step("check the router") {
       let begin = ContinuousClock.now

@@ -4,18 +4,19 @@ internal import LabCluster
 internal import NetworkLab
 private import Synchronization
 
-/// Uses an installation for a long time.
+/// Runs a soak test on an installation.
 ///
-/// Two clients fetch all the time: one over layer 2, and one over the router if there is one. A Service is created and another
-/// one deleted every three seconds, and their Pods come and go. Every minute or so begins with one of three disturbances; what
-/// the clients lose until it has settled is counted for it.
+/// Two clients send requests continuously: one over layer 2, and one through the router if there is one. Every three
+/// seconds one Service is created and another is deleted, and their Pods are started and stopped. About once a minute,
+/// one of three disturbances occurs. Requests that are lost before the cluster has recovered are attributed to that
+/// disturbance.
 extension Journey {
-  /// Between two fetches of a client. The rest of the machine's time is for what is tried.
+  /// The delay between a client's requests, which leaves CPU time for the system under test.
   private static let fetchInterval = Duration.milliseconds(100)
-  /// The time that a disturbance lasts, and the time after it in which losses are its own.
+  /// The duration of a disturbance, and the period after it during which losses are attributed to it.
   private static let absence = Duration.seconds(10)
   private static let recoveryTime = Duration.seconds(15)
-  /// The time after that, in which nothing may be lost.
+  /// The period after recovery, during which no request may be lost.
   private static let calm = Duration.seconds(35)
 
   package func soak(for length: Duration) async throws -> SoakFigures {
@@ -82,7 +83,7 @@ extension Journey {
     }.sorted().joined(separator: ", ")
   }
 
-  /// The nodes that may crash: the processes of operator and controller are to live to the end.
+  /// Returns the nodes that may be crashed. The operator and controller processes must survive until the end.
   private func nodesWithoutLeaders() async throws -> [String] {
     let pods = try await client.list(Pod.self, namespace: objects.operatorNamespace).items
     let leaders = pods.filter { pod in
@@ -131,12 +132,12 @@ extension Journey {
   }
 }
 
-/// Creates and deletes Services, and starts and ends their Pods.
+/// Creates and deletes Services, and starts and stops their Pods.
 private final class ServiceChurn: Sendable {
   private static let name = "churn"
-  /// The number of Services at a time.
+  /// The number of Services that exist at the same time.
   private static let count = 7
-  /// More would keep the lab itself busy, which starts a process for every step.
+  /// The time between changes. A higher rate would overload the lab, which starts a process for every step.
   private static let interval = Duration.seconds(3)
 
   private let journey: Journey
@@ -144,7 +145,7 @@ private final class ServiceChurn: Sendable {
 
   init(journey: Journey) { self.journey = journey }
 
-  /// The Services that were made, and those that never had an address.
+  /// The number of Services that were created, and the number that never got an address.
   var counts: (made: Int, withoutAddress: Int) { state.withLock { $0 } }
 
   /// Runs until the task is cancelled.

@@ -7,21 +7,21 @@ internal import NetworkAddresses
 internal import NetworkLab
 internal import OperatorRendering
 
-/// The way of a user through MetalLB, from the manifest to the uninstallation, on a cluster that
-/// runs: each step is done as a user does it, and measured from outside.
+/// An end-to-end scenario that follows a user from applying the manifest to uninstalling MetalLB on a running cluster.
+/// Each step is performed as a user would perform it, and is measured externally.
 ///
-/// What counts as having worked is what the client sees: its packets, its kernel's neighbours, its
-/// answers. Nothing here asks MetalLB whether it is content, except where a user would.
+/// Success is determined by what the client observes: its packets, its neighbor table and its responses. MetalLB's own
+/// status is consulted only where a user would consult it.
 package struct Journey: Sendable {
   let session: LabSession
   let timeline: Timeline
-  /// The installation as YAML, as it is shipped.
+  /// The installation manifest as it is shipped, in YAML.
   let manifest: String
   let objects: JourneyObjects
   let host: ClientHost
   let changes: Set<Change>
 
-  /// What a journey may change in the running cluster.
+  /// A setting that a scenario may change in the running cluster.
   package enum Change: Sendable {
     /// The BGP backend, to FRR and back.
     case backend
@@ -45,7 +45,7 @@ package struct Journey: Sendable {
 
   var client: APIClient { session.client }
 
-  /// Walks the whole way. Throws where a step does not hold.
+  /// Runs the whole scenario. Throws if a step fails.
   package func walk() async throws -> JourneySummary {
     var summary = JourneySummary()
     try await awaitNodes()
@@ -110,7 +110,7 @@ package struct Journey: Sendable {
     }
   }
 
-  /// Finds out how the API names the kind of a document, as kubectl does.
+  /// Looks up the API resource for a document's kind, as kubectl does.
   private func kind(of document: JSONValue) async throws -> ResourceKind {
     let apiVersion = document["apiVersion"]?.stringValue ?? ""
     let root = apiVersion.contains("/") ? "/apis/" : "/api/"
@@ -134,8 +134,8 @@ package struct Journey: Sendable {
     }
   }
 
-  /// Creates an object that a webhook judges. Its Pod may have become ready a moment ago, and its Service may not lead
-  /// there yet.
+  /// Creates an object that a webhook validates. The webhook's Pod may have only just become ready, so its Service may
+  /// not forward to it yet.
   func create<R: KubernetesResource>(_ object: R) async throws -> R {
     let end = ContinuousClock.now + .seconds(60)
     while true {
@@ -225,9 +225,9 @@ package struct Journey: Sendable {
     return (address, assigned)
   }
 
-  /// Fetches, and checks which hosts claim the address.
+  /// Sends a request, and checks which hosts claim the address.
   ///
-  /// - Parameter assigned: when the Service got its address; nil measures from now on.
+  /// - Parameter assigned: The time at which the Service got its address, or nil to measure from now.
   func reach(
     _ address: String, since assigned: ContinuousClock.Instant?, _ summary: inout JourneySummary
   ) async throws -> String {
@@ -270,7 +270,7 @@ package struct Journey: Sendable {
   }
 }
 
-/// Of a CustomResourceDefinition no more than how far it is.
+/// A CustomResourceDefinition, reduced to its status conditions.
 private struct DefinitionConditions: KubernetesResource {
   static let resource = CustomResourceDefinitions.resource
 

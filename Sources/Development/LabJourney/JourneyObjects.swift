@@ -2,7 +2,7 @@ internal import KubernetesAPI
 internal import MetalLBAPI
 internal import NetworkAddresses
 
-/// The objects that the user of a journey creates.
+/// The objects that the user creates in a scenario.
 struct JourneyObjects: Sendable {
   /// The namespace of the user's own objects.
   static let namespace = "demo"
@@ -11,7 +11,7 @@ struct JourneyObjects: Sendable {
 
   let operatorNamespace: String
   let addresses: AddressRange
-  /// Of a second pool.
+  /// The addresses of a second pool.
   let lateAddresses: AddressRange
   let replicas: Int
 
@@ -27,7 +27,7 @@ struct JourneyObjects: Sendable {
       spec: AddressPool.Spec(protocol: "layer2", addresses: [addresses.description]))
   }
 
-  /// A Service whose address is only announced on `ext0`, with what it needs.
+  /// A Service whose address is announced only on `ext0`, with its pool and advertisement.
   var lateObjects: (pool: IPAddressPool, advertisement: L2Advertisement, service: Service) {
     let metadata = ObjectMeta(name: "late", namespace: operatorNamespace)
     var advertisement = L2Advertisement.Spec()

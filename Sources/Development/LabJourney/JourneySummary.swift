@@ -1,28 +1,28 @@
 package import KubernetesAPI
 
-/// The figures of a journey.
+/// The results of a scenario.
 package struct JourneySummary: Sendable, Hashable {
   package var address: String?
   package var ownerBefore: String?
   package var ownerAfter: String?
-  /// From the creation of the MetalLB object until it is Available.
+  /// The time from the creation of the MetalLB object until it is Available.
   package var timeToAvailable: Duration?
-  /// From the creation of the Service until it has an address.
+  /// The time from the creation of the Service until it has an address.
   package var timeToAddress: Duration?
-  /// From then until the client gets its first answer.
+  /// The time from address assignment until the client gets its first response.
   package var timeToReachable: Duration?
-  /// From the crash of the owner until the client gets an answer again.
+  /// The time from the crash of the owner until the client gets a response again.
   package var failoverTime: Duration?
-  /// Only with a router.
+  /// The router results, or nil if the lab has no router.
   package var router: RouterFigures?
   /// Resident memory of the operator, in bytes.
   package var operatorMemory: Int?
-  /// After the MetalLB object was deleted.
+  /// The number of objects that remain after the MetalLB object was deleted.
   package var objectsLeft: Int?
 
   package init() {}
 
-  /// One line for each figure, aligned.
+  /// The results, one per line, aligned.
   package var text: String {
     func text(_ duration: Duration?) -> String { duration?.secondsText ?? "-" }
     let routed = router.map {

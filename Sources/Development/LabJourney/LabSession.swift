@@ -4,17 +4,17 @@ package import LabCluster
 package import NetworkLab
 private import Glibc
 
-/// A cluster that runs on this machine: networks, control plane, nodes.
+/// A cluster that runs on this machine, with its networks, control plane and nodes.
 package struct LabSession: Sendable {
   package let lab: Lab
   package let network: ClusterNetwork
   package let cluster: KubernetesCluster
-  /// The router beside the nodes, where one was asked for.
+  /// The router on the nodes' network, if one was requested.
   package let router: LabRouter?
-  /// As an administrator of the cluster.
+  /// A client with cluster administrator credentials.
   package let client: APIClient
   package let kubeconfigPath: String
-  /// With which the cluster began.
+  /// The proxy mode with which the cluster started.
   package let proxyMode: ProxyMode
 
   package var topology: ClusterTopology { network.topology }
@@ -23,10 +23,10 @@ package struct LabSession: Sendable {
     package var nodes = 3
     /// Whether nodes, Pods and Services have addresses of both families.
     package var isDualStack = false
-    /// The path for the administrator's kubeconfig. Nil keeps it in the lab's folder.
+    /// The path for the administrator's kubeconfig. If nil, it is kept in the lab's directory.
     package var kubeconfig: String?
     package var cluster: KubernetesCluster.Settings
-    /// The software of a router beside the nodes; `nil` for a cluster without one.
+    /// The software of the router on the nodes' network, or nil for a cluster without a router.
     package var router: RouterSoftware?
 
     package init(cluster: KubernetesCluster.Settings) { self.cluster = cluster }
@@ -34,7 +34,7 @@ package struct LabSession: Sendable {
 }
 
 extension LabSession {
-  /// Why there can be no cluster on this machine, or no journey through it; `nil` when there can.
+  /// Returns the reason why this machine cannot run a cluster or a scenario, or nil if it can.
   package static func unmet(
     router: RouterSoftware? = nil, hasFRR: Bool = false
   ) -> (any Error)? {
@@ -44,7 +44,7 @@ extension LabSession {
   }
 }
 
-/// Runs a cluster for the time of `body`, and removes all of it afterwards.
+/// Runs a cluster for the duration of `body`, and then removes it completely.
 package func withLabSession<Value: Sendable>(
   _ options: LabSession.Options, _ body: @escaping @Sendable (LabSession) async throws -> Value
 ) async throws -> Value {
@@ -56,7 +56,7 @@ package func withLabSession<Value: Sendable>(
     let cluster = try await KubernetesCluster(options.cluster, on: network)
     let path = options.kubeconfig ?? "\(lab.directory)/kubeconfig"
     try LabFiles.write(cluster.kubeconfig, to: path, mode: 0o600)
-    // For users who run this with sudo, and kubectl without.
+    // Let users who run the lab with sudo run kubectl without it.
     if let user = getenv("SUDO_UID") { try await Tool.run(["chown", String(cString: user), path]) }
     let session = LabSession(
       lab: lab, network: network, cluster: cluster, router: router,
@@ -96,7 +96,7 @@ extension LabSession {
     }
   }
 
-  /// Returns once all nodes are ready and take Pods.
+  /// Waits until all nodes are ready and schedulable.
   package func waitUntilReady() async throws {
     for node in topology.nodes {
       _ = try await client.wait(for: Node.self, node.name, until: "become ready") {

@@ -1,8 +1,7 @@
 internal import KubernetesAPI
 internal import KubernetesClient
 
-/// Every object of the cluster at one moment, as far as it matters to what an uninstallation must
-/// not leave behind.
+/// A snapshot of all objects in the cluster, used to detect what an uninstallation leaves behind.
 struct ObjectCensus: Sendable, Hashable {
   struct Entry: Sendable, Hashable, Comparable, CustomStringConvertible {
     var kind: String
@@ -17,21 +16,21 @@ struct ObjectCensus: Sendable, Hashable {
   }
 
   var entries: Set<Entry> = []
-  /// Objects with the label that names what an installation made.
+  /// The objects that have the label that marks them as created by an installation.
   var labelled: Set<Entry> = []
-  /// Objects that name one owner.
+  /// The objects that have a given owner.
   var owned: Set<Entry> = []
 
-  /// Kinds that record what happened rather than be something, or what other objects use (`IPAddress`, of a Service).
+  /// Kinds that only record history, or that are derived from other objects (such as the `IPAddress` of a Service).
   static let ignoredKinds: Set<String> = ["Event", "IPAddress"]
-  /// The namespace of the heartbeats of kubelets.
+  /// The namespace of the kubelets' heartbeat Leases.
   static let ignoredNamespace = "kube-node-lease"
 
-  /// Lists every kind that the API server offers.
+  /// Lists the objects of every kind that the API server serves.
   ///
   /// - Parameters:
-  ///   - label: which label counts for `labelled`.
-  ///   - owner: the uid that counts for `owned`.
+  ///   - label: The label that selects objects for `labelled`.
+  ///   - owner: The owner UID that selects objects for `owned`.
   static func take(
     _ client: APIClient, label: String, owner: String?
   ) async throws -> ObjectCensus {
@@ -41,7 +40,7 @@ struct ObjectCensus: Sendable, Hashable {
       do {
         list = try await client.list(kind, options: ListOptions(representation: .metadata))
       } catch let error as KubernetesError where error.isNotFound {
-        continue  // a kind that went away meanwhile
+        continue  // The kind was removed in the meantime.
       }
       for item in list.items {
         let metadata = try item["metadata"]?.decode(ObjectMeta.self) ?? ObjectMeta()

@@ -3,11 +3,11 @@ internal import KubernetesAPI
 internal import KubernetesClient
 internal import Logging
 
-/// Why a journey ends early.
+/// The reason why a scenario stopped early.
 package enum JourneyError: Error, Sendable, CustomStringConvertible {
   /// A wait timed out. `what` completes the phrase "waiting for", and `last` describes the last observed state.
   case timedOut(what: String, after: Duration, last: String)
-  /// Something came out otherwise than it has to.
+  /// A step had an unexpected result.
   case failed(String)
 
   package var description: String {
@@ -20,8 +20,8 @@ package enum JourneyError: Error, Sendable, CustomStringConvertible {
 }
 
 extension APIClient {
-  /// Waits until an object looks as `isRight` wants it, and returns it with the moment at which it
-  /// was seen so. `isRight` gets `nil` while there is no such object.
+  /// Waits until an object satisfies `isRight`, and returns the object and the time at which it was observed. `isRight`
+  /// receives nil while the object does not exist.
   func wait<R: KubernetesResource>(
     for type: R.Type = R.self, _ name: String, namespace: String? = nil,
     until what: String, limit: Duration = .stepTimeout,
@@ -60,7 +60,7 @@ extension APIClient {
 }
 
 extension Duration {
-  /// How long a step may take on a machine that is busy with other things. None waits longer than it must.
+  /// The timeout for a step, which allows for a heavily loaded machine. Steps return as soon as they are done.
   static let stepTimeout = Duration.seconds(300)
 
   /// Seconds as a number.

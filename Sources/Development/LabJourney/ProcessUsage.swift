@@ -1,9 +1,9 @@
 internal import LabCluster
 internal import NetworkLab
 
-/// Memory, descriptors and threads of one process of the product.
+/// The memory, file descriptor and thread usage of one MetalLB process.
 struct ProcessUsage: Sendable, Hashable {
-  /// As containers call them.
+  /// The paths of the binaries inside the containers.
   static let programs = ["/manager", "/controller", "/speaker"]
 
   /// One of ``programs``.
@@ -14,7 +14,7 @@ struct ProcessUsage: Sendable, Hashable {
   var descriptors: Int
   var threads: Int
 
-  /// The processes in all Pods; shells and the like are left out.
+  /// Measures the processes in all Pods, excluding shells and other helpers.
   static func measure(in session: LabSession) -> [ProcessUsage] {
     session.topology.nodes.flatMap { node in
       session.cluster.processes(on: node.name).compactMap { process in

@@ -3,9 +3,9 @@ internal import NetworkLab
 
 /// The container images that a lab imports on its nodes: MetalLB, the echo server and FRR.
 package enum ProgramImage {
-  /// Paths of commands as upstream's images have them.
+  /// The command paths in upstream's images.
   static let commands = ["controller", "speaker", "manager", "metallb-operator"]
-  /// Paths of what the containers beside FRR get from the speaker's image.
+  /// The paths of the tools that FRR's sidecar containers get from the speaker image.
   static let tools = ["cp-tool", "frr-metrics", "frr-reloader.sh"]
 
   /// The image of the echo server, which runs `metallb-lab echo`.
@@ -43,12 +43,13 @@ package enum ProgramImage {
     return archive
   }
 
-  /// The name of an image of upstream. Its tag is the name of the folder, by which the operator knows the release.
+  /// Returns the name of an upstream image. The tag is the name of the directory, from which the operator determines
+  /// the release.
   package static func name(of component: String, upstream folder: String) -> String {
     "localhost/\(component):\(folder.split(separator: "/").last ?? "main")"
   }
 
-  /// - Parameter folder: has the programs `controller` and `speaker`.
+  /// - Parameter folder: The directory that contains the `controller` and `speaker` binaries.
   package static func archive(ofUpstream folder: String) -> ProgramArchive {
     ProgramArchive(
       layers: [

@@ -1,22 +1,22 @@
 internal import KubernetesAPI
 internal import NetworkLab
 
-/// The memory of all processes of one program.
+/// The memory usage of all processes that run one binary.
 struct ProgramMemory: Sendable, Hashable {
-  /// As containers call it: `/speaker`.
+  /// The path of the binary inside the container, for example `/speaker`.
   var program: String
-  /// One for each process, the smallest first.
+  /// The usage of each process, in ascending order.
   var processes: [Amount]
 
   /// In bytes.
   struct Amount: Sendable, Hashable {
-    /// All that is in memory; what is mapped from the program's file counts for each process, and exists once.
+    /// The resident memory. Pages mapped from the binary are shared, but are counted for each process.
     var resident: Int
-    /// The memory that belongs to the process alone.
+    /// The memory that is private to the process.
     var own: Int
   }
 
-  /// The processes of all Pods by the programs that they run.
+  /// Measures the processes in all Pods, grouped by binary.
   static func measure(in session: LabSession) -> [ProgramMemory] {
     let usage = ProcessUsage.measure(in: session)
     return ProcessUsage.programs.map { program in
@@ -51,7 +51,7 @@ extension ProgramMemory.Amount {
 }
 
 extension Journey {
-  /// Looks at the memory of everything that was installed.
+  /// Measures the memory usage of all installed components.
   func weigh(_ summary: inout JourneySummary) async throws {
     summary.operatorMemory = try await timeline.step("measure resident memory") {
       let programs = ProgramMemory.measure(in: session)

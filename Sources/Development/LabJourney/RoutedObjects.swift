@@ -20,13 +20,14 @@ struct RoutedObjects: Sendable {
     var spec = BGPPeer.Spec(
       myASN: ClusterTopology.nodeASN, peerASN: ClusterTopology.routerASN,
       peerAddress: topology.router.address.description)
-    // The router notices a dead node by then, also without BFD.
+    // The router detects a dead node within this time, even without BFD.
     spec.holdTime = "9s"
     spec.bfdProfile = Self.name
     return BGPPeer(metadata: metadata, spec: spec)
   }
 
-  /// Its addresses go only to Services that ask for the pool: hosts on the local network cannot find them by ARP.
+  /// A pool that assigns addresses only to Services that request it, because hosts on the local network cannot resolve
+  /// them with ARP.
   var pool: IPAddressPool {
     IPAddressPool(
       metadata: metadata,
@@ -44,7 +45,7 @@ struct RoutedObjects: Sendable {
     return BGPAdvertisement(metadata: metadata, spec: spec)
   }
 
-  /// Has the Pods of another Service. Each node answers the connections that reach it.
+  /// Returns a Service that selects the same Pods as another Service. Each node serves the connections that reach it.
   func service(like other: Service) -> Service {
     var service = other
     service.metadata = ObjectMeta(

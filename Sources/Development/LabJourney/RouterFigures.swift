@@ -1,15 +1,15 @@
 internal import KubernetesAPI
 package import NetworkAddresses
 
-/// Losses of a client while nodes behind a router went away.
+/// A client's losses while nodes behind a router were removed.
 package struct RouterFigures: Sendable, Hashable {
   package struct Loss: Sendable, Hashable {
-    /// From the cause until the router had one next hop less.
+    /// The time from the failure until the router removed the next hop.
     package var routed: Duration
-    /// Fetches that the client began meanwhile.
+    /// The number of requests that the client started in the meantime.
     package var attempts: Int
     package var losses: FailoverFigures.Losses
-    /// From the cause until the last fetch that failed; zero when none did.
+    /// The time from the failure until the last failed request, or zero if none failed.
     package var lasted: Duration
 
     var text: String {
@@ -26,10 +26,10 @@ package struct RouterFigures: Sendable, Hashable {
     }
   }
 
-  /// Another program speaks BGP on all nodes.
+  /// The results of switching the BGP backend on all nodes.
   package struct Switch: Sendable, Hashable {
     package var backend: String
-    /// Until all nodes had their new speakers.
+    /// The time until all nodes had their new speakers.
     package var took: Duration
     /// The longest time in which the router had no route at all.
     package var withoutRoute: Duration
@@ -53,7 +53,7 @@ package struct RouterFigures: Sendable, Hashable {
   }
 
   package var address: IPAddress
-  /// From the address to a route with all nodes as next hops.
+  /// The time from address assignment until the route had all nodes as next hops.
   package var routesAfter: Duration
   package var crash: Loss
   package var drain: Loss

@@ -1,14 +1,14 @@
 package import KubernetesAPI
 
-/// The figures of an installation that was used for a long time.
+/// The results of a soak test.
 package struct SoakFigures: Sendable, Hashable {
-  /// A thing that happens once in every three minutes.
+  /// A disruption that occurs once every three minutes.
   package enum Disturbance: String, Sendable, Hashable, CaseIterable {
     /// No node reaches the API server, and all connections to it break.
     case serverAway = "API server away"
-    /// A node on which neither the operator nor the controller runs loses its power.
+    /// A node that runs neither the operator nor the controller loses power.
     case nodeCrash = "node crash"
-    /// The router ends all BGP sessions.
+    /// The router resets all BGP sessions.
     case sessionReset = "sessions reset"
 
     /// The name in the text output. The raw value is the key in the JSON report.
@@ -40,17 +40,17 @@ package struct SoakFigures: Sendable, Hashable {
     }
   }
 
-  /// The same value of one process after a sixth of the time, and at the end. By then caches are full.
+  /// A measurement of one process after a sixth of the run, when caches are full, and at the end.
   struct Trend: Sendable, Hashable {
     var early: Int
     var late: Int
   }
 
-  /// A process that lived from the first sample to the last one.
+  /// A process that ran from the first sample to the last.
   struct LongLife: Sendable, Hashable {
     var program: String
     var node: String
-    /// Memory of its own, in bytes.
+    /// The private memory, in bytes.
     var memory: Trend
     var descriptors: Trend
     var threads: Trend
@@ -59,11 +59,11 @@ package struct SoakFigures: Sendable, Hashable {
   /// The nodes that never crash.
   var steadyNodes: Set<String> = []
   var samples: [[ProcessUsage]] = []
-  /// Fetches while nothing was disturbed but Services and endpoints.
+  /// The requests made while only Services and endpoints were changing.
   var quiet = Fetches()
   var disturbed: [Disturbance: Fetches] = [:]
   var services = 0
-  /// Services that had no address twenty seconds or so after they were created.
+  /// The number of Services that had no address about 20 seconds after they were created.
   var servicesWithoutAddress = 0
 
   package init() {}
@@ -185,7 +185,7 @@ package struct SoakFigures: Sendable, Hashable {
 }
 
 extension Sequence<Int> {
-  /// The median, or the larger of the two in the middle. Nil without any.
+  /// The median, or the larger of the two middle values. Nil if there are no values.
   fileprivate var middle: Int? {
     let sorted = sorted()
     return sorted.isEmpty ? nil : sorted[sorted.count / 2]

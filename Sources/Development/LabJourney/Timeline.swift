@@ -3,26 +3,25 @@ internal import ErrorText
 package import KubernetesAPI
 private import Synchronization
 
-/// The output of a journey while it goes on: one line for each step, with the time at which it ended, its length and its
-/// result.
+/// The live output of a scenario: one line per step, with its end time, its duration and its result.
 ///
 ///     ELAPSED  DURATION  STEP                      RESULT
 ///      9.31 s    0.71 s  deploy the echo server    3 Pods are ready
 ///
-/// On a terminal, the step that is going on is shown with its running time. Without one, or with
-/// `NO_COLOR`, there are neither colours nor moving lines.
+/// On a terminal, the current step is shown with its running time. Without a terminal, or with `NO_COLOR`, there are no
+/// colors or progress lines.
 package final class Timeline: Sendable {
   package struct Step: Sendable, Hashable {
     package var title: String
     package var result: String
-    /// Since the beginning of the journey.
+    /// The time from the start of the scenario to the end of the step.
     package var end: Duration
     package var duration: Duration
     package var isSuccess: Bool
     package var figures: JSONObject
   }
 
-  /// The result of a step: a text for people and figures for machines.
+  /// The result of a step, as human-readable text and machine-readable values.
   package struct Outcome: Sendable {
     package var text: String
     package var figures: JSONObject
@@ -43,7 +42,7 @@ package final class Timeline: Sendable {
   private let style: TerminalStyle
   private let write: @Sendable (String) -> Void
 
-  /// - Parameter write: takes text for standard output.
+  /// - Parameter write: Writes text to standard output.
   package init(style: TerminalStyle, write: @escaping @Sendable (String) -> Void) {
     self.style = style
     self.write = write
@@ -51,7 +50,7 @@ package final class Timeline: Sendable {
 
   package var steps: [Step] { state.withLock { $0.steps } }
 
-  /// Performs one step and shows it. What it throws is shown too and thrown on.
+  /// Performs one step and prints it. Errors are printed and rethrown.
   @discardableResult
   package func step<Value: Sendable>(
     _ title: String, _ body: @escaping @Sendable () async throws -> (Value, Outcome)
@@ -69,7 +68,7 @@ package final class Timeline: Sendable {
     }
   }
 
-  /// Runs `body` beside a line that shows how long it has been going on.
+  /// Runs `body` while showing a progress line with the elapsed time.
   private func showingProgress<Value: Sendable>(
     _ title: String, since begin: ContinuousClock.Instant,
     _ body: @escaping @Sendable () async throws -> Value
@@ -118,7 +117,7 @@ package final class Timeline: Sendable {
     write((isSuccess ? lines : style.alarming(lines)) + "\n")
   }
 
-  /// All steps with their figures, for machines.
+  /// All steps and their results as JSON.
   package var json: JSONValue {
     .array(
       steps.map { step in
@@ -163,7 +162,7 @@ enum TimelineText {
     return ([first] + results.dropFirst().map { indent + $0 }).joined(separator: "\n")
   }
 
-  /// Name and value pairs, one below the other.
+  /// Formats name and value pairs, one per line.
   static func table(_ rows: [(String, String)]) -> String {
     let width = (rows.map(\.0.count).max() ?? 0) + 2
     return rows.map { pad($0.0, width) + $0.1 }.joined(separator: "\n")

@@ -2,19 +2,20 @@ package import NetworkAddresses
 private import Glibc
 private import Subprocess
 
-/// Real networks on one machine, from network namespaces and veth pairs: what end-to-end tests and
-/// `metallb-lab` run in.
+/// Real networks on one machine, built from network namespaces and veth pairs. End-to-end tests and `metallb-lab` run
+/// in a lab.
 ///
-/// `withLab` makes a lab and removes all of it at the end: also when the body throws, when
-/// its task is cancelled, and, through a guardian process, when this process is killed. Whatever a
-/// lab makes is named after it, so labs never meet.
+/// `withLab` creates a lab and removes it completely at the end, even if the body throws or its task is canceled. If
+/// this process is killed, a guardian process does the cleanup. Everything that a lab creates is named after the lab,
+/// so labs never conflict.
 ///
-/// It leaves out: VLAN, bond and VRF devices, and traffic shaping, which many kernels lack. Loss
-/// is made with nftables.
+/// Labs do not use VLAN, bond or VRF devices, or traffic shaping, because many kernels lack them. Packet loss is
+/// simulated with nftables.
 package actor Lab {
-  /// Unique on this machine: `mlab-3f2a`. Also the name of its interfaces outside of namespaces.
+  /// A name that is unique on this machine, such as `mlab-3f2a`. The lab's interfaces outside its namespaces are named
+  /// after it.
   package nonisolated let name: String
-  /// A folder for the files of the lab, readable by root alone.
+  /// The directory for the lab's files, readable only by root.
   package nonisolated let directory: String
   package nonisolated let journal: LabJournal
 
@@ -35,9 +36,9 @@ package actor Lab {
     try LabFiles.changeMode(directory, 0o711)
   }
 
-  /// Makes a namespace whose loopback interface is up.
+  /// Creates a namespace whose loopback interface is up.
   ///
-  /// - Parameter label: letters, digits and dashes.
+  /// - Parameter label: A name that consists of letters, digits and dashes.
   package func addNamespace(_ label: String) async throws -> LabNamespace {
     guard !label.isEmpty, label.utf8.count <= 64, label.utf8.allSatisfy(\.isNameByte) else {
       throw LabError.invalidName(label)
@@ -49,7 +50,7 @@ package actor Lab {
     return namespace
   }
 
-  /// Joins two namespaces with a veth pair and takes both ends up. Returns once both carry frames.
+  /// Connects two namespaces with a veth pair and brings both ends up. Returns once both ends have carrier.
   package func connect(_ left: LinkEnd, _ right: LinkEnd) async throws {
     try left.validate()
     try right.validate()
@@ -64,8 +65,8 @@ package actor Lab {
     try await right.awaitCarrier()
   }
 
-  /// Joins a namespace with the one that this process runs in, so that the machine itself takes
-  /// part in the lab's network. Returns the name of the interface on the machine's side.
+  /// Connects a namespace to this process's namespace, so that the machine joins the lab's network. Returns the name of
+  /// the interface on the machine's side.
   package func connectHost(_ end: LinkEnd, address: LabAddress) async throws -> String {
     try end.validate()
     let interface = "\(name)-\(interfaces)"
@@ -84,7 +85,7 @@ package actor Lab {
     return interface
   }
 
-  /// Makes a learning bridge, as a switch does, without spanning tree and multicast snooping.
+  /// Creates a learning bridge without spanning tree or multicast snooping.
   package func addBridge(_ bridge: String, in namespace: LabNamespace) async throws {
     try await namespace.ip([
       "link add name \(bridge) type bridge stp_state 0 mcast_snooping 0 forward_delay 0",
@@ -92,34 +93,34 @@ package actor Lab {
     ])
   }
 
-  /// Takes something of which the machine has one for the time of this lab, such as a network by
-  /// its number. Returns whether no other lab has it.
+  /// Reserves a machine-wide resource, such as a numbered network, for the lifetime of this lab. Returns false if
+  /// another lab has reserved it.
   ///
-  /// A reservation is a link from the thing's name to the lab's, which only one can make.
+  /// A reservation is a symbolic link from the resource's name to the lab's name, which only one lab can create.
   package func reserve(_ thing: String) throws(LabError) -> Bool {
     guard !thing.isEmpty, thing.utf8.allSatisfy(\.isNameByte) else { throw .invalidName(thing) }
     let path = "\(folder)/\(thing).reserved"
     if let holder = LabFiles.target(ofLink: path), holder != name,
       !LabFiles.exists("\(folder)/\(holder)\(LabJournal.suffix)")
     {
-      try LabFiles.remove(path)  // left behind between two lines of a lab that died
+      try LabFiles.remove(path)  // Left behind by a lab that died between two steps.
     }
     guard try LabFiles.linkUnlessThere(path, to: name) else { return false }
     try journal.append(.directory(path))
     return true
   }
 
-  /// Removes everything; what the lab's journal names is gone when this returns.
+  /// Removes everything that is recorded in the lab's journal.
   package func tearDown() async throws { try await journal.cleanUp() }
 }
 
-/// One end of a link: an interface to be made in a namespace.
+/// One end of a link: an interface to create in a namespace.
 package struct LinkEnd: Sendable, Hashable {
   package var namespace: LabNamespace
-  /// At most 15 bytes, as the kernel asks.
+  /// The interface name, which the kernel limits to 15 bytes.
   package var interface: String
   package var addresses: [LabAddress]
-  /// The kernel chooses one at random when absent.
+  /// The MAC address. If nil, the kernel chooses a random address.
   package var hardwareAddress: MACAddress?
   /// The bridge in the same namespace that the interface becomes a port of.
   package var bridge: String?
@@ -141,8 +142,8 @@ package struct LinkEnd: Sendable, Hashable {
     }
   }
 
-  /// The kernel tells bridges and sockets of a carrier a little later than it is there, up to a
-  /// second when links change often; what is sent before is lost.
+  /// Waits for carrier. The kernel notifies bridges and sockets of carrier with a delay, of up to a second if links
+  /// change often, and frames sent before then are lost.
   func awaitCarrier() async throws {
     while true {
       let line = try await Tool.run([
@@ -175,11 +176,11 @@ extension UInt8 {
   }
 }
 
-/// Makes a lab for the time of `body`. Throws `LabError.notPrivileged` or `.missingTools` where
-/// no lab can run (`LabRequirements.unmet()` tells beforehand).
+/// Creates a lab for the duration of `body`. Throws `LabError.notPrivileged` or `.missingTools` if no lab can run,
+/// which `LabRequirements.unmet()` checks in advance.
 ///
-/// Everything that the lab made is gone when this returns or throws. Its guardian, a shell that
-/// waits for the end of its standard input, does the same if this process dies first.
+/// Everything that the lab created has been removed when this function returns or throws. If this process dies first,
+/// the cleanup is done by the lab's guardian, a shell that waits for end of file on its standard input.
 @discardableResult
 package func withLab<Value: Sendable>(
   folder: String = LabJournal.defaultFolder,
@@ -190,9 +191,9 @@ package func withLab<Value: Sendable>(
   let lab = try Lab(name: name, folder: folder)
   var options = PlatformOptions()
   options.createSession = true
-  // When this task is cancelled, the guardian ignores SIGTERM and ends with the lab.
+  // When this task is canceled, the guardian ignores SIGTERM and exits together with the lab.
   options.teardownSequence = [.gracefulShutDown(allowedDurationToNextStep: .seconds(60))]
-  // A tool that ends before it has read its input must not end this process.
+  // A tool that exits before reading its input must not kill this process.
   signal(SIGPIPE, SIG_IGN)
   let outcome = try await Subprocess.run(
     .name("sh"), arguments: ["-c", LabJournal.guardianScript, "sh", lab.journal.path],
@@ -200,7 +201,7 @@ package func withLab<Value: Sendable>(
   ) { guardian in
     let result: Result<Value, any Error>
     do { result = .success(try await body(lab)) } catch { result = .failure(error) }
-    // In a task of its own, so that cancellation cannot interrupt it.
+    // Use a separate task so that cancellation cannot interrupt the teardown.
     let removal = await Task { try await lab.tearDown() }.result
     _ = try? await guardian.standardInputWriter.write("done\n")
     try? await guardian.standardInputWriter.finish()

@@ -2,19 +2,19 @@ private import Glibc
 
 /// An error while a lab is built or used.
 package enum LabError: Error, Sendable, Equatable {
-  /// This process may not make network namespaces. `missing` names the capabilities.
+  /// This process may not create network namespaces. `missing` lists the missing capabilities.
   case notPrivileged(missing: [String])
-  /// Tools that are not on the PATH, each with the Debian package that holds it.
+  /// Tools that are not on the PATH, each with the Debian package that provides it.
   case missingTools([RequiredTool])
-  /// A tool ended with a failure.
+  /// A tool failed.
   case commandFailed(command: String, status: String, message: String)
-  /// A name that the kernel or a file system would not take.
+  /// A name that the kernel or a file system would reject.
   case invalidName(String)
   /// A file of the lab could not be read or written; `code` is an errno.
   case fileFailed(path: String, operation: String, code: Int32)
-  /// A capture was asked for something that the packet stream does not hold.
+  /// The packet stream of a capture is malformed.
   case malformedCapture(String)
-  /// Nothing of what was awaited happened in time.
+  /// A wait timed out.
   case timedOut(String)
 }
 

@@ -35,7 +35,7 @@ package enum LabFiles {
     try write(Array(content.utf8), to: path, mode: mode)
   }
 
-  /// Adds to the end of a file, which is created when it does not exist.
+  /// Appends to a file, creating it if it does not exist.
   package static func append(_ content: String, to path: String) throws(LabError) {
     try write(
       Array(content.utf8), to: path, flags: O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, mode: 0o644)
@@ -58,7 +58,7 @@ package enum LabFiles {
     }
   }
 
-  /// Makes a folder and those above it.
+  /// Creates a directory and its parent directories.
   package static func makeDirectory(_ path: String, mode: UInt32 = 0o755) throws(LabError) {
     var prefix = path.hasPrefix("/") ? "" : "."
     for part in path.split(separator: "/") {
@@ -69,24 +69,24 @@ package enum LabFiles {
     }
   }
 
-  /// The command line of a process, with its program first; empty when it has ended.
+  /// Returns the command line of a process, starting with the executable, or an empty array if the process has exited.
   package static func arguments(ofProcess process: Int32) -> [String] {
     ((try? read("/proc/\(process)/cmdline")) ?? "").split(separator: "\0").map(String.init)
   }
 
   package static func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
 
-  /// Whether this process may change a file or folder, which also a read-only file system forbids.
+  /// Returns whether this process may write to a file or directory. The result is false on a read-only file system.
   package static func isWritable(_ path: String) -> Bool { access(path, W_OK) == 0 }
 
-  /// What a file system has left for root. Zero for a path that does not exist.
+  /// Returns the number of bytes that are available to root on a file system, or zero if the path does not exist.
   package static func freeBytes(in path: String) -> UInt64 {
     var status = statvfs()
     guard statvfs(path, &status) == 0 else { return 0 }
     return UInt64(status.f_bfree) * UInt64(status.f_frsize)
   }
 
-  /// The names in a folder, sorted, without `.` and `..`; none when it does not exist.
+  /// Returns the sorted entries of a directory without `.` and `..`, or an empty array if it does not exist.
   package static func list(_ path: String) -> [String] {
     guard let directory = opendir(path) else { return [] }
     defer { closedir(directory) }
@@ -100,7 +100,7 @@ package enum LabFiles {
     return names.sorted()
   }
 
-  /// Makes or replaces a symbolic link in one step, so that no reader ever misses it.
+  /// Creates or replaces a symbolic link atomically, so that readers never find it missing.
   package static func link(_ path: String, to target: String) throws(LabError) {
     let temporary = "\(path).new"
     unlink(temporary)
@@ -108,14 +108,14 @@ package enum LabFiles {
     guard rename(temporary, path) == 0 else { throw failure(path, "replace") }
   }
 
-  /// Makes a symbolic link. Returns whether nothing had that name before.
+  /// Creates a symbolic link. Returns false if the path already exists.
   static func linkUnlessThere(_ path: String, to target: String) throws(LabError) -> Bool {
     if symlink(target, path) == 0 { return true }
     guard errno == EEXIST else { throw failure(path, "create the link") }
     return false
   }
 
-  /// The target of a symbolic link. Nil when the path is none.
+  /// Returns the target of a symbolic link, or nil if the path is not a symbolic link.
   package static func target(ofLink path: String) -> String? {
     var buffer = [CChar](repeating: 0, count: 4096)
     let count = readlink(path, &buffer, buffer.count)
@@ -139,7 +139,7 @@ package enum LabFiles {
     guard chmod(path, mode) == 0 else { throw failure(path, "change the mode of") }
   }
 
-  /// Removes a file or a whole folder; does nothing when it does not exist. Links are not followed.
+  /// Removes a file or a directory tree, if it exists. Symbolic links are not followed.
   package static func remove(_ path: String) throws(LabError) {
     guard unlink(path) != 0, errno != ENOENT else { return }
     guard errno == EISDIR || errno == EPERM else { throw failure(path, "remove") }

@@ -1,19 +1,19 @@
 private import Glibc
 
-/// The list of what a lab has made outside of its own memory, so that it can be removed by anyone:
+/// A record of the system resources that a lab has created, so that they can be removed by anyone:
 /// by the lab itself, by its guardian when the lab dies, or later by hand.
 ///
-/// One file per lab, one line per thing, written before the thing is made:
+/// Each lab has one file with one line per resource, written before the resource is created:
 ///
 ///     process 1234 5678901        the lab's process: id and start time in clock ticks
-///     directory /run/metallb-lab/mlab-3f2a    a folder, or a reservation beside it
+///     directory /run/metallb-lab/mlab-3f2a    a directory, or a reservation next to it
 ///     interface mlab-3f2a-0       in the namespace of the lab's process
 ///     namespace mlab-3f2a-node-1
 ///     cgroup mlab-3f2a          in every hierarchy
 package struct LabJournal: Sendable, Hashable {
   package let path: String
 
-  /// The default folder of journals and files of labs.
+  /// The default directory for the journals and files of labs.
   package static let defaultFolder = "/run/metallb-lab"
   static let suffix = ".journal"
 
@@ -34,7 +34,7 @@ package struct LabJournal: Sendable, Hashable {
     try LabFiles.append(Self.line(entry) + "\n", to: path)
   }
 
-  /// Each once, though something of the same name may have come and gone before.
+  /// Returns the entries without duplicates, even if a resource of the same name was created more than once.
   package func entries() throws(LabError) -> [Entry] {
     let text = try LabFiles.read(path)
     var found: Set<Entry> = []
@@ -51,7 +51,7 @@ package struct LabJournal: Sendable, Hashable {
     return nil
   }
 
-  /// The journals in a folder: of labs that run and of labs that were interrupted.
+  /// Returns the journals in a directory, for both running and interrupted labs.
   package static func all(in folder: String = defaultFolder) -> [LabJournal] {
     LabFiles.list(folder).filter { $0.hasSuffix(suffix) }.map {
       LabJournal(path: "\(folder)/\($0)")
@@ -82,13 +82,13 @@ package struct LabJournal: Sendable, Hashable {
     }
   }
 
-  /// When a process started, in clock ticks since boot (field 22 of proc(5) `stat`): with the id it
-  /// names one process for ever. `nil` when there is no such process.
+  /// Returns the start time of a process in clock ticks since boot (field 22 of proc(5) `stat`), or nil if there is no
+  /// such process. Together with the ID, it uniquely identifies the process.
   package static func startTime(ofProcess id: Int32) -> UInt64? {
     guard let stat = try? LabFiles.read("/proc/\(id)/stat"),
       let end = stat.lastIndex(of: ")")
     else { return nil }
-    // After the name, which may hold spaces, comes field 3.
+    // Field 3 follows the process name, which may contain spaces.
     let fields = stat[end...].dropFirst().split(separator: " ")
     // A zombie has exited, even if its parent has not collected it yet.
     return fields.count > 19 && fields[0] != "Z" ? UInt64(fields[19]) : nil
@@ -96,11 +96,11 @@ package struct LabJournal: Sendable, Hashable {
 }
 
 extension LabJournal {
-  /// Removes everything that a journal names: processes in its namespaces, the namespaces,
-  /// interfaces, folders, and at last the journal. Its only argument is the journal's path.
+  /// A script that removes everything in a journal: the processes in its namespaces, the namespaces, interfaces and
+  /// directories, and finally the journal itself. Its only argument is the journal's path.
   ///
-  /// One script, so that the guardian of a lab needs nothing but a shell. Processes are found
-  /// through the namespaces that they are in, so none but the lab's can be hit.
+  /// It is a single script so that a lab's guardian needs only a shell. Processes are found through their namespaces,
+  /// so only the lab's processes can be killed.
   static let cleanUpScript = #"""
     export PATH="$PATH:/usr/sbin:/sbin:/usr/bin:/bin"
     journal=$1
@@ -150,11 +150,11 @@ extension LabJournal {
     exit $status
     """#
 
-  /// Waits for the end of its input and then cleans up, unless it was told that this is done.
+  /// A script that waits for end of file on its input and then cleans up, unless it reads `done`.
   static let guardianScript =
     "trap '' INT TERM HUP; read -r word; [ \"$word\" = done ] && exit 0\n" + cleanUpScript
 
-  /// Removes what the journal names. Does not ask whether its owner still runs.
+  /// Removes everything in the journal, without checking whether its owner is still running.
   package func cleanUp() async throws {
     let result = try await Tool.attempt(["sh", "-c", Self.cleanUpScript, "sh", path])
     guard result.status.isSuccess else {
@@ -164,10 +164,10 @@ extension LabJournal {
     }
   }
 
-  /// Ends the lab: asks the process that runs it, if any, and removes what is left by then.
+  /// Stops the lab by signaling the process that runs it, if any, and then removing whatever is left.
   ///
-  /// - Parameter limit: how long the process may take before it is killed.
-  /// - Returns: whether a process was running it.
+  /// - Parameter limit: How long the process may take to exit before it is killed.
+  /// - Returns: Whether a process was running the lab.
   @discardableResult
   package func end(within limit: Duration) async throws -> Bool {
     guard let owner = try? owner(), owner != getpid() else {

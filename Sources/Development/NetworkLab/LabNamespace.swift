@@ -1,6 +1,6 @@
 package import NetworkAddresses
 
-/// A network namespace that a lab made, by the name that `ip netns` shows.
+/// A network namespace that a lab created, identified by the name that `ip netns` shows.
 package struct LabNamespace: Sendable, Hashable, CustomStringConvertible {
   /// Unique on the machine: the lab's name, a dash, and the label.
   package let name: String
@@ -11,28 +11,28 @@ package struct LabNamespace: Sendable, Hashable, CustomStringConvertible {
   package var path: String { "/run/netns/\(name)" }
   package var description: String { label }
 
-  /// The prefix of a command that shall run in this namespace.
+  /// The command prefix that runs a command in this namespace.
   package var enter: [String] { ["nsenter", "--net=\(path)", "--"] }
 
-  /// Runs a command in the namespace and throws unless it succeeds; returns what it printed.
+  /// Runs a command in the namespace and returns its output. Throws if the command fails.
   @discardableResult
   package func run(_ command: [String], input: String = "") async throws -> String {
     try await Tool.run(enter + command, input: input)
   }
 
-  /// Runs a command in the namespace, whatever its end.
+  /// Runs a command in the namespace and returns the result, even if the command fails.
   package func attempt(_ command: [String], input: String = "") async throws -> Tool.Result {
     try await Tool.attempt(enter + command, input: input)
   }
 
-  /// Gives `ip` one command per line, without the word `ip`: `["link set eth0 up"]`. The first
-  /// one that fails ends the rest.
+  /// Runs `ip` commands in a batch, each without the word `ip`, for example `["link set eth0 up"]`. The batch stops at
+  /// the first failure.
   package func ip(_ commands: [String]) async throws {
     try await Tool.run(
       ["ip", "-n", name, "-batch", "-"], input: commands.map { "\($0)\n" }.joined())
   }
 
-  /// Loads nftables rules, all or nothing.
+  /// Loads nftables rules atomically.
   package func nft(_ ruleset: String) async throws {
     try await run(["nft", "-f", "-"], input: ruleset)
   }
@@ -45,7 +45,7 @@ package struct LabNamespace: Sendable, Hashable, CustomStringConvertible {
     try await ip(["address del \(address) dev \(interface)"])
   }
 
-  /// Takes an interface up or down. Down keeps IPv4 addresses and drops IPv6 ones, as in life.
+  /// Brings an interface up or down. As on a real host, taking it down keeps IPv4 addresses and removes IPv6 addresses.
   package func setLink(_ interface: String, up: Bool) async throws {
     try await ip(["link set dev \(interface) \(up ? "up" : "down")"])
   }
@@ -93,7 +93,7 @@ package struct LabAddress: Sendable, Hashable, CustomStringConvertible {
     self.prefixLength = prefixLength
   }
 
-  /// Reads `192.0.2.1/24`; without a length the address stands alone (/32 or /128).
+  /// Parses an address such as `192.0.2.1/24`. The prefix length defaults to /32 or /128.
   package init?(_ text: some StringProtocol) {
     let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
     guard let address = parts.first.flatMap({ IPAddress($0) }) else { return nil }

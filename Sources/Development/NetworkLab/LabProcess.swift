@@ -2,16 +2,16 @@ private import Glibc
 private import Subprocess
 private import Synchronization
 
-/// A program that runs in a namespace until it ends or is ended.
+/// A command that runs in a namespace until it exits or is killed.
 package struct LabCommand: Sendable, Hashable {
   package var namespace: LabNamespace
   /// The program and its arguments.
   package var command: [String]
-  /// The whole environment: nothing is inherited.
+  /// The complete environment. No variables are inherited.
   package var environment: [String: String]
   /// The working directory. `/` when absent.
   package var workingDirectory: String?
-  /// `nil` runs the program as root on the machine's own files.
+  /// The sandbox. If nil, the command runs as root on the machine's own file system.
   package var sandbox: Sandbox?
   /// The file to which output is appended. Without one, output is dropped.
   package var logPath: String?
@@ -27,26 +27,26 @@ package struct LabCommand: Sendable, Hashable {
     self.logPath = logPath
   }
 
-  /// The whole chain of programs, each of which replaces the one before.
+  /// The complete command line, in which each wrapper execs the next.
   var arguments: [String] {
     let redirect = logPath.map { ["sh", "-c", "exec >> \"$0\" 2>&1; exec \"$@\"", $0] } ?? []
     let changeFolder = workingDirectory.map { ["env", "--chdir=\($0)"] } ?? []
     return redirect + namespace.enter + (sandbox?.enter ?? []) + changeFolder + command
   }
 
-  /// Runs the command and returns how it ended.
+  /// Runs the command and returns its termination status.
   ///
-  /// - Parameter started: called once the command itself starts, with the means to signal it; not
-  ///   when setting up its sandbox fails.
+  /// If the task is canceled, the process and its process group are killed immediately.
   ///
-  /// When the task is cancelled, the process and its group are killed at once. Throws
-  /// `LabError.commandFailed` when nothing could be started.
+  /// - Parameter started: Called with a handle for signaling the process once the command itself starts. It is not
+  ///   called if setting up the sandbox fails.
+  /// - Throws: `LabError.commandFailed` if the command could not be started.
   package func run(started: (LabProcess) -> Void = { _ in }) async throws -> Tool.Status {
     var options = PlatformOptions()
     options.createSession = true
     let process = LabProcess()
     let files = Mutex<String?>(nil)
-    // Daemons leave the session of the process, and a container ends with all of its processes.
+    // Daemons leave the process's session, so kill everything in the sandbox, as happens when a container stops.
     defer { if let files = files.withLock(\.self) { Self.killProcesses(in: files) } }
     if let sandbox { try LabFiles.remove(sandbox.readyMark) }
     do {
@@ -74,8 +74,8 @@ package struct LabCommand: Sendable, Hashable {
 }
 
 extension LabCommand {
-  /// Waits for the sandbox to be complete; false when the process ends before. The kernel has no
-  /// event for either that would not need a thread, and setting up takes some ten milliseconds.
+  /// Polls until the sandbox is set up. Returns false if the process exits first. Waiting for a kernel event would
+  /// require a thread, and the setup takes only tens of milliseconds.
   private func isSetUp(process: Int32) async throws -> Bool {
     guard let sandbox else { return true }
     while true {
@@ -85,12 +85,12 @@ extension LabCommand {
     }
   }
 
-  /// The mount namespace of a process (namespaces(7)); nil when it has ended.
+  /// Returns the mount namespace of a process (namespaces(7)), or nil if the process has exited.
   private static func fileSystem(of process: some CustomStringConvertible) -> String? {
     LabFiles.target(ofLink: "/proc/\(process)/ns/mnt")
   }
 
-  /// Kills what still runs in a sandbox, and what that starts meanwhile.
+  /// Kills all processes in a sandbox, including any that they start in the meantime.
   private static func killProcesses(in fileSystem: String) {
     guard fileSystem != self.fileSystem(of: "self") else { return }
     for _ in 0..<10 {
@@ -101,7 +101,7 @@ extension LabCommand {
     }
   }
 
-  /// Whether a child is a zombie, which it stays until its end is collected (proc(5) `stat`).
+  /// Returns whether a child is a zombie, which it remains until it is reaped (proc(5) `stat`).
   private static func hasEnded(_ process: Int32) -> Bool {
     guard let stat = try? LabFiles.read("/proc/\(process)/stat"),
       let end = stat.lastIndex(of: ")")
@@ -114,25 +114,25 @@ extension LabCommand {
 package final class LabProcess: Sendable {
   private let processID = Mutex<Int32?>(nil)
 
-  /// The process id on the machine; `nil` once it has ended.
+  /// The process ID on the host, or nil once the process has exited.
   package var id: Int32? { processID.withLock { $0 } }
 
-  /// Sends a signal to the process, unless it has ended. What kills it kills those that it started
-  /// too; of anything else it may tell them itself, as in a container.
+  /// Sends a signal to the process unless it has exited. SIGKILL is sent to the whole process group. As in a container,
+  /// the process is responsible for forwarding other signals to its children.
   package func send(_ signal: Signal) {
     processID.withLock { id in
       guard let id else { return }
-      // It leads its session and so its process group, whose id no other process can have meanwhile.
+      // The process is a session and process group leader, so the group ID cannot have been reused.
       Glibc.kill(signal == .kill ? -id : id, signal.rawValue)
     }
   }
 
-  /// The processes that it has started, and those that they have, as the machine numbers them. Namespaces hide none.
+  /// Returns the host process IDs of all descendants, including those in other namespaces.
   package func descendants() -> [Int32] {
     guard let id else { return [] }
     var children: [Int32: [Int32]] = [:]
     for process in LabFiles.list("/proc").compactMap({ Int32($0) }) {
-      // After the name, which may hold spaces, come state and parent (proc(5) `stat`).
+      // The state and the parent ID follow the process name, which may contain spaces (proc(5) `stat`).
       guard let stat = try? LabFiles.read("/proc/\(process)/stat"),
         let end = stat.lastIndex(of: ")"),
         let parent = stat[end...].split(separator: " ").dropFirst(2).first.flatMap({ Int32($0) })
@@ -164,15 +164,15 @@ package final class LabProcess: Sendable {
 }
 
 extension LabNamespace {
-  /// The processes in the namespace, as the machine numbers them.
+  /// Returns the host process IDs of the processes in the namespace.
   package func processes() async throws -> [Int32] {
     try await Tool.run(["ip", "netns", "pids", name]).split(separator: "\n").compactMap {
       Int32($0)
     }
   }
 
-  /// Kills every process in the namespace, and those that they start meanwhile, and returns when
-  /// they are gone.
+  /// Kills every process in the namespace, including any that they start in the meantime, and waits until they have
+  /// exited.
   package func killProcesses() async throws {
     for attempt in 0..<200 {
       let processes = try await processes()

@@ -1,6 +1,6 @@
 private import Glibc
 
-/// A program that a lab calls, and where Debian has it.
+/// A tool that a lab runs, and the Debian package that provides it.
 package struct RequiredTool: Sendable, Hashable {
   package let name: String
   package let package: String
@@ -11,9 +11,9 @@ package struct RequiredTool: Sendable, Hashable {
   }
 }
 
-/// The requirements of a lab to the machine.
+/// The requirements that a machine must meet to run a lab.
 package enum LabRequirements {
-  /// Everything that this module calls.
+  /// All tools that this module runs.
   package static let tools = [
     RequiredTool(name: "ip", package: "iproute2"),
     RequiredTool(name: "nft", package: "nftables"),
@@ -24,13 +24,13 @@ package enum LabRequirements {
     RequiredTool(name: "pivot_root", package: "util-linux"),
   ]
 
-  /// The effective capabilities without which namespaces, mounts and links cannot be made, with
-  /// their bit numbers in `linux/capability.h`.
+  /// The effective capabilities that are required to create namespaces, mounts and links, with their bit numbers from
+  /// `linux/capability.h`.
   static let capabilities = [(name: "CAP_NET_ADMIN", bit: 12), (name: "CAP_SYS_ADMIN", bit: 21)]
 
-  /// Why a lab cannot run here; `nil` when it can.
+  /// Returns the reason why a lab cannot run here, or nil if it can.
   ///
-  /// - Parameter further: tools that are needed beside those of this module.
+  /// - Parameter further: Tools that are required in addition to this module's tools.
   package static func unmet(further: [RequiredTool] = []) -> LabError? {
     let status = (try? LabFiles.read("/proc/self/status")) ?? ""
     let missing = missingCapabilities(inStatus: status)
@@ -39,7 +39,7 @@ package enum LabRequirements {
     return absent.isEmpty ? nil : .missingTools(absent)
   }
 
-  /// Reads the line `CapEff` of `/proc/self/status`; a text without it lacks everything.
+  /// Parses the `CapEff` line of `/proc/self/status`. If the line is absent, all capabilities count as missing.
   static func missingCapabilities(inStatus status: String) -> [String] {
     let line = status.split(separator: "\n").first { $0.hasPrefix("CapEff:") }
     let digits = line?.dropFirst("CapEff:".count).drop { $0 == "\t" || $0 == " " } ?? ""
@@ -47,12 +47,12 @@ package enum LabRequirements {
     return capabilities.filter { effective >> UInt64($0.bit) & 1 == 0 }.map(\.name)
   }
 
-  /// The tools that no folder of the search path holds as an executable file.
+  /// Returns the tools that are not executable files in any directory of the search path.
   package static func missingTools(_ tools: [RequiredTool], path: [String]) -> [RequiredTool] {
     tools.filter { tool in !path.contains { access("\($0)/\(tool.name)", X_OK) == 0 } }
   }
 
-  /// The PATH, with the folders that hold system tools even when a user's PATH leaves them out.
+  /// The PATH, extended with the system directories that a user's PATH may omit.
   package static var searchPath: [String] {
     let path = getenv("PATH").map { String(cString: $0) } ?? ""
     return path.split(separator: ":").map(String.init) + ["/usr/sbin", "/sbin", "/usr/bin", "/bin"]

@@ -1,12 +1,12 @@
 package import NetworkAddresses
 
-/// A router of a lab: FRR or BIRD in a namespace. It has a file system of its own, with configuration, sockets and process
-/// ids at the usual places. A router that the machine runs itself is not touched.
+/// A lab router: FRR or BIRD in a namespace. It has its own file system, with configuration, sockets and PID files in
+/// the usual locations, so a router that runs on the machine itself is not affected.
 package struct LabRouter: Sendable {
   package let software: RouterSoftware
   package let namespace: LabNamespace
   package let configuration: RouterConfiguration
-  /// Its root file system; the log lies beside it.
+  /// The router's root file system. The log file is next to it.
   private let folder: String
 
   package init(
@@ -21,13 +21,13 @@ package struct LabRouter: Sendable {
 
   package var logPath: String { "\(folder).log" }
 
-  /// Lets the namespace forward packets, and spread connections over the next hops of a route.
+  /// Enables forwarding and ECMP in the namespace.
   package func prepare() async throws {
     for (key, value) in [
       ("ipv4.ip_forward", "1"), ("ipv6.conf.all.forwarding", "1"),
-      // Spreads the connections of one client, too: ports count beside addresses.
+      // Include ports in the ECMP hash, so that the connections of a single client are spread too.
       ("ipv4.fib_multipath_hash_policy", "1"), ("ipv6.fib_multipath_hash_policy", "1"),
-      // Replies may come back on another way than packets went.
+      // Replies may return on a different path.
       ("ipv4.conf.all.rp_filter", "0"), ("ipv4.conf.default.rp_filter", "0"),
       // No ICMP redirects: a client on the same link would bypass the router.
       ("ipv4.conf.all.send_redirects", "0"), ("ipv4.conf.default.send_redirects", "0"),
@@ -45,7 +45,7 @@ package struct LabRouter: Sendable {
       .map(String.init).filter { !["all", "default", "lo"].contains($0) }
   }
 
-  /// Runs the router until the task is cancelled. Throws when it ends by itself.
+  /// Runs the router until the task is canceled. Throws if the router exits on its own.
   package func run() async throws {
     let status = try await command.run()
     try Task.checkCancellation()
@@ -65,7 +65,7 @@ package struct LabRouter: Sendable {
     }
   }
 
-  /// Ends all BGP sessions, which then begin anew.
+  /// Resets all BGP sessions.
   package func resetSessions() async throws {
     try await Tool.run(["sh", "-c", "\(try await enterCommand()) \(software.reset)"])
   }
@@ -112,8 +112,8 @@ package struct LabRouter: Sendable {
   private var arguments: [String] {
     switch software {
     case .frr:
-      // The router ends with the first of its daemons. They start in watchfrr's order: a bgpd that meets a bfdd which was there
-      // before it may never ask that for a session.
+      // The router exits when any of its daemons exits. The daemons start in watchfrr's order, because a bgpd that
+      // starts after bfdd may never request a BFD session.
       [
         "bash", "-c",
         """

@@ -1,10 +1,10 @@
-/// Faults that a lab can give to a link, as nftables rules in the namespace that receives.
+/// Faults that a lab can inject into a link, implemented as nftables rules in the receiving namespace.
 package enum LinkFaults {
-  /// Loses a share of all frames that arrive at an interface, ARP and IP alike.
+  /// Returns rules that drop a percentage of all frames that arrive at an interface, including ARP.
   ///
-  /// - Parameter percent: 0 to 100; 100 makes the link silently dead while it stays up.
+  /// - Parameter percent: 0 to 100. With 100, the link stays up but silently drops everything.
   static func lossRuleset(percent: Int, interface: String) -> String {
-    // The kernel refuses a comparison that always holds.
+    // The kernel rejects a comparison that is always true.
     """
     table netdev lab-loss {
       chain \(interface) {
@@ -18,13 +18,13 @@ package enum LinkFaults {
 }
 
 extension LabNamespace {
-  /// Loses `percent` of 100 frames that arrive at the interface, until `heal` is called.
+  /// Drops `percent` percent of the frames that arrive at the interface, until `heal` is called.
   package func loseFrames(percent: Int, on interface: String) async throws {
     try await heal()
     try await nft(LinkFaults.lossRuleset(percent: percent, interface: interface))
   }
 
-  /// Ends the loss of frames on all interfaces.
+  /// Stops dropping frames on all interfaces.
   package func heal() async throws {
     // Declaring the table first lets the deletion succeed when there was none.
     try await nft("table netdev lab-loss\ndelete table netdev lab-loss\n")

@@ -1,9 +1,9 @@
 private import Subprocess
 private import Synchronization
 
-/// The frames that an interface has seen since a capture began.
+/// The frames that an interface has seen since a capture started.
 ///
-/// It keeps the newest `limit` frames. Times are the kernel's, not those of reading.
+/// The newest `limit` frames are kept. Timestamps come from the kernel, not from the time of reading.
 package final class PacketCapture: Sendable {
   private struct State {
     var stream = PacketStream()
@@ -23,14 +23,14 @@ package final class PacketCapture: Sendable {
 
   init(limit: Int) { self.limit = limit }
 
-  /// Whether no more frames will come.
+  /// Whether the capture has ended.
   package var hasEnded: Bool { state.withLock { $0.hasEnded } }
 
   /// Oldest first.
   package var frames: [CapturedFrame] { state.withLock { $0.frames } }
 
-  /// Returns the first frame that matches: the oldest one that was captured, or one to come. `nil`
-  /// when the capture ends or the task is cancelled before.
+  /// Returns the oldest matching frame, waiting for one if necessary. Returns nil if the capture ends or the task is
+  /// canceled first.
   package func first(
     where matches: @escaping @Sendable (CapturedFrame) -> Bool
   ) async -> CapturedFrame? {
@@ -82,12 +82,12 @@ package final class PacketCapture: Sendable {
 }
 
 extension LabNamespace {
-  /// Captures on one interface for the time of `body`, which starts when the capture runs. Throws
-  /// `LabError.commandFailed` when the capture ends before the body does.
+  /// Captures on one interface for the duration of `body`, which starts once the capture is running. Throws
+  /// `LabError.commandFailed` if the capture ends before the body does.
   ///
   /// - Parameters:
-  ///   - filter: in the language of pcap-filter(7), such as `arp`.
-  ///   - limit: how many frames are kept, the newest.
+  ///   - filter: A pcap-filter(7) expression, such as `arp`.
+  ///   - limit: The number of most recent frames to keep.
   package func withCapture<Value: Sendable>(
     on interface: String, filter: String = "", limit: Int = 100_000,
     _ body: (PacketCapture) async throws -> Value

@@ -2,9 +2,9 @@ package import NetworkAddresses
 
 /// One frame from a capture.
 package struct CapturedFrame: Sendable, Hashable {
-  /// When the kernel saw it: since 1970-01-01T00:00:00Z, by the machine's real-time clock.
+  /// The kernel's timestamp, as the time since the Unix epoch on the machine's real-time clock.
   package var time: Duration
-  /// The frame from its destination address on, as much of it as was captured.
+  /// The captured bytes of the frame, starting with the destination MAC address.
   package var bytes: [UInt8]
 
   package init(time: Duration, bytes: [UInt8]) {
@@ -13,8 +13,8 @@ package struct CapturedFrame: Sendable, Hashable {
   }
 }
 
-/// Takes a pcap stream apart as it arrives (draft-ietf-opsawg-pcap, both byte orders, microseconds
-/// and nanoseconds).
+/// An incremental parser for pcap streams (draft-ietf-opsawg-pcap). It supports both byte orders, and microsecond and
+/// nanosecond timestamps.
 package struct PacketStream: Sendable {
   private var buffer: [UInt8] = []
   private var header: Header?
@@ -24,13 +24,13 @@ package struct PacketStream: Sendable {
     var nanosecondsPerUnit: Int64
   }
 
-  /// Frames above this size are taken for damage: no link has them.
+  /// The maximum frame size. No link has larger frames, so they are treated as corruption.
   private static let longestFrame = 1 << 18
 
   package init() {}
 
-  /// Takes in more of the stream and returns the frames that it completes. Throws
-  /// `LabError.malformedCapture` for what is no pcap stream; after that the stream is of no use.
+  /// Appends bytes and returns the frames that they complete. Throws `LabError.malformedCapture` if the data is not a
+  /// pcap stream, after which the parser is unusable.
   package mutating func append(_ bytes: some Sequence<UInt8>) throws(LabError) -> [CapturedFrame] {
     buffer.append(contentsOf: bytes)
     if header == nil {
@@ -78,8 +78,8 @@ package struct PacketStream: Sendable {
   }
 }
 
-/// An ARP packet in an Ethernet frame (RFC 826), read independently of what the product uses, so
-/// that one mistake cannot hide in both.
+/// An ARP packet in an Ethernet frame (RFC 826). It is parsed independently of MetalLB's own parser, so that a shared
+/// bug cannot go unnoticed.
 package struct ObservedARP: Sendable, Hashable {
   package enum Operation: Sendable, Hashable {
     case request, reply
@@ -94,10 +94,10 @@ package struct ObservedARP: Sendable, Hashable {
   package var targetHardware: MACAddress
   package var targetAddress: IPv4Address
 
-  /// Whether it announces its sender to everyone (RFC 5227 §1.2): sender and target are the same.
+  /// Whether the packet is a gratuitous ARP (RFC 5227 §1.2), whose sender and target addresses are the same.
   package var isGratuitous: Bool { senderAddress == targetAddress }
 
-  /// `nil` for anything but ARP for IPv4 over Ethernet.
+  /// Returns nil unless the frame contains ARP for IPv4 over Ethernet.
   package init?(frame: [UInt8]) {
     // Ethernet: destination, source, type. ARP: types 1 and 0x0800, lengths 6 and 4.
     guard frame.count >= 42, frame[12..<20] == [0x08, 0x06, 0, 1, 0x08, 0, 6, 4],

@@ -1,7 +1,7 @@
 package import NetworkAddresses
 
-/// The BGP settings of a router, whichever software it runs. It accepts all routes of its neighbours, and its kernel gets
-/// several next hops for one prefix.
+/// The BGP settings of a router, independent of its software. The router accepts all routes from its neighbors and
+/// installs ECMP routes in the kernel.
 package struct RouterConfiguration: Sendable, Hashable {
   package struct Neighbor: Sendable, Hashable {
     package var address: IPAddress
@@ -13,13 +13,13 @@ package struct RouterConfiguration: Sendable, Hashable {
     }
   }
 
-  /// Also its router ID.
+  /// The router's address, which is also its router ID.
   package var address: IPv4Address
   package var asn: UInt32
   package var neighbors: [Neighbor]
-  /// Prefixes that it announces itself.
+  /// The prefixes that the router originates.
   package var networks: [CIDRBlock]
-  /// Whether it watches its neighbours with BFD.
+  /// Whether the router monitors its neighbors with BFD.
   package var usesBFD: Bool
 
   package init(
@@ -33,7 +33,7 @@ package struct RouterConfiguration: Sendable, Hashable {
     self.usesBFD = usesBFD
   }
 
-  /// The next hops of one prefix: the most that BIRD takes. FRR uses all unless a line limits them.
+  /// The maximum number of next hops per prefix that BIRD accepts. FRR uses all next hops unless configured otherwise.
   static let nextHops = 255
 
   package func text(for software: RouterSoftware) -> String {
@@ -45,7 +45,7 @@ package struct RouterConfiguration: Sendable, Hashable {
 
   // MARK: FRR
 
-  /// The file of bgpd.
+  /// The configuration file for bgpd.
   private var frrText: String {
     var lines = [
       "log stdout informational", "!", "router bgp \(asn)", " bgp router-id \(address)",

@@ -2,7 +2,7 @@
 package enum RouterSoftware: String, Sendable, Hashable, CaseIterable {
   case frr, bird
 
-  /// Its name in text.
+  /// The display name.
   package var title: String {
     switch self {
     case .frr: "FRR"
@@ -10,7 +10,7 @@ package enum RouterSoftware: String, Sendable, Hashable, CaseIterable {
     }
   }
 
-  /// Tools beyond those of every lab.
+  /// The tools that are required in addition to those that every lab needs.
   package var tools: [RequiredTool] {
     switch self {
     case .frr:
@@ -29,7 +29,7 @@ package enum RouterSoftware: String, Sendable, Hashable, CaseIterable {
     }
   }
 
-  /// The command that ends all BGP sessions, which then begin anew.
+  /// The command that resets all BGP sessions.
   var reset: String {
     switch self {
     case .frr: "vtysh -c 'clear bgp *'"
@@ -48,7 +48,8 @@ package enum RouterSoftware: String, Sendable, Hashable, CaseIterable {
     return String((result.output + result.error).split(separator: "\n").first ?? "")
   }
 
-  /// Whether a neighbour with BFD in its configuration may connect without running it. FRR 10.2 and 10.3 refuse that.
+  /// Returns whether a neighbor that is configured with BFD may connect without running BFD. FRR 10.2 and 10.3 reject
+  /// such connections.
   package func isBFDOptional() async throws -> Bool {
     let version = try await version()
     return !["bgpd version 10.2", "bgpd version 10.3"].contains { version.hasPrefix($0) }
@@ -56,8 +57,8 @@ package enum RouterSoftware: String, Sendable, Hashable, CaseIterable {
 
   static let frrFolder = "/usr/lib/frr"
 
-  /// Files that let FRR run in a sandbox, by path. It changes to its own user, and vtysh asks PAM. Both users are root here, so
-  /// that all files are their own.
+  /// Files that let FRR run in a sandbox, keyed by path. FRR switches to its own user, and vtysh uses PAM. Both users
+  /// are root here, so they own all files.
   package static let frrUsers = [
     "/etc/passwd": "root:x:0:0::/:/bin/sh\nfrr:x:0:0::/:/bin/sh\n",
     "/etc/group": "root:x:0:\nfrr:x:0:\nfrrvty:x:0:frr\n",

@@ -1,32 +1,32 @@
-/// A mount namespace with a root of its own, in which a router has configuration and sockets at their usual places.
+/// A mount namespace with its own root, in which a router finds its configuration and sockets in the usual locations.
 ///
-/// The root is a tmpfs into which folders of the machine are bound read-only, so that programs find their libraries.
+/// The root is a tmpfs with read-only bind mounts of the machine's directories, so that binaries find their libraries.
 package struct Sandbox: Sendable, Hashable {
-  /// A folder of the machine, unused otherwise, over which the root is mounted.
+  /// An otherwise unused directory on the machine, on which the root is mounted.
   package var root: String
   /// Small text files by path, such as `/etc/hosts`.
   package var files: [String: String] = [:]
-  /// Folders in which programs may write.
+  /// The writable directories.
   package var folders: [String] = []
 
-  /// Folders that appear read-only at their own path. A symbolic link, as `/bin` is where `/usr` is merged, appears as the same link;
-  /// what does not exist is left out.
+  /// The directories that are mounted read-only at their original paths. A symbolic link, such as `/bin` on systems
+  /// with a merged `/usr`, is reproduced as a link. Missing directories are skipped.
   private static let systemFolders = [
     "/usr", "/bin", "/sbin", "/lib", "/lib64", "/opt", "/etc/ssl", "/etc/alternatives",
   ]
 
   package init(root: String) { self.root = root }
 
-  /// The prefix of a command, as root in the right network namespace, to run it in here. The process id stays the same
-  /// from the first program to the command's own.
+  /// The command prefix that runs a command in the sandbox. It must be run as root in the right network namespace. The
+  /// process ID stays the same from the first wrapper to the command itself.
   package var enter: [String] {
     ["unshare", "--mount", "--propagation", "private", "--", "sh", "-c", script, "sh"]
   }
 
-  /// A file that gets its content when the root is complete, right before the command starts.
+  /// A file that is written when the root is complete, immediately before the command starts.
   var readyMark: String { "\(root).ready" }
 
-  /// Builds the root, makes it the process's own, and runs the arguments.
+  /// A script that builds the root, switches to it, and runs its arguments.
   var script: String {
     let root = Self.quoted(self.root)
     var lines = [
@@ -36,7 +36,7 @@ package struct Sandbox: Sendable, Hashable {
       "mkdir -p .machine proc sys dev etc tmp run var",
       "ln -s ../run var/run", "chmod 1777 tmp",
       "mount -t proc proc proc",
-      // As the network namespace is the router's, so are the interfaces in here.
+      // This sysfs shows the interfaces of the router's network namespace.
       "mount -t sysfs -o ro sysfs sys",
     ]
     for device in ["null", "zero", "full", "random", "urandom", "tty"] {
@@ -68,7 +68,7 @@ package struct Sandbox: Sendable, Hashable {
     return lines.joined(separator: "\n")
   }
 
-  /// One word for a POSIX shell, whatever is in it.
+  /// Quotes arbitrary text as a single word for a POSIX shell.
   package static func quoted(_ text: String) -> String {
     "'" + text.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "'\\''")
       + "'"

@@ -1,6 +1,6 @@
 internal import Subprocess
 
-/// Runs a program to its end and takes what it prints.
+/// Runs a command to completion and captures its output.
 package enum Tool {
   /// The exit status and the output of a program. Output past a megabyte makes `run` throw.
   package struct Result: Sendable, Hashable {
@@ -36,11 +36,11 @@ package enum Tool {
     return result.output
   }
 
-  /// Runs `command`, a program with its arguments, whatever its end; throws only when it cannot be started. A cancelled task ends
-  /// the program with SIGKILL.
+  /// Runs `command`, an executable followed by its arguments, and returns the result even if it fails. Throws only if
+  /// the command cannot be started. Canceling the task kills the process with SIGKILL.
   package static func attempt(_ command: [String], input: String = "") async throws -> Result {
     guard let name = command.first else { throw LabError.invalidName("") }
-    // Subprocess takes names and paths apart; `env` takes both.
+    // Subprocess distinguishes between names and paths, whereas `env` accepts both.
     let isPath = name.contains("/")
     let result = try await Subprocess.run(
       .name(isPath ? "env" : name), arguments: .init(isPath ? command : Array(command.dropFirst())),
@@ -49,8 +49,8 @@ package enum Tool {
       ]),
       input: .inputWriter, output: .string(limit: 1 << 20), error: .string(limit: 1 << 16)
     ) { execution in
-      // The program may end before it has read all of it. Subprocess closes the pipe after this, whatever happens; an input that it
-      // writes by itself it may leave open, and then it ends this process.
+      // The process may exit before it has read all input. Subprocess always closes the pipe after this closure. If it
+      // writes the input itself, it may leave the pipe open and then crash this process.
       _ = try? await execution.standardInputWriter.write(Array(input.utf8))
     }
     return Result(

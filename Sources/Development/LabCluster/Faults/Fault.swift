@@ -1,4 +1,4 @@
-/// Something that shall go wrong with requests to an API server: for which of them, how often, and what.
+/// A fault to inject into requests to an API server. It specifies the affected requests, the schedule and the effect.
 package struct Fault: Sendable, Hashable {
   package var effect: Effect
   package var match: Match
@@ -11,30 +11,31 @@ package struct Fault: Sendable, Hashable {
   }
 
   package enum Effect: Sendable, Hashable {
-    /// The request waits before anything is done, or its answer does after it was.
+    /// Delays the request before it is processed or, with `afterwards`, delays the response.
     case latency(Duration, afterwards: Bool = false)
-    /// Refused with a `Status`; the request does nothing. `retryAfter` is in seconds.
+    /// Rejects the request with a `Status` without processing it. `retryAfter` is in seconds.
     case status(Int, retryAfter: Int? = nil)
-    /// 409, as if another write came between. `update` and `patch`, unless the match says otherwise.
+    /// Returns 409, as if another write had intervened. Applies to `update` and `patch` unless the match specifies
+    /// verbs.
     case conflict
-    /// The history is forgotten, as after a compaction: an ERROR event with 410 for watches, 410 for pages of lists after the
-    /// first. `watch` and `list`, unless the match says otherwise.
+    /// Simulates a compaction: watches get an ERROR event with code 410, and list pages after the first get status 410.
+    /// Applies to `watch` and `list` unless the match specifies verbs.
     case gone
-    /// The connection ends without an answer: before anything was done, or after it was.
+    /// Closes the connection without a response, either before or after the request is processed.
     case reset(afterwards: Bool = false)
-    /// A watch's connection ends in the middle of the stream, after so many events.
+    /// Closes a watch connection in midstream, after the given number of events.
     case cutWatch(afterEvents: Int = 0)
   }
 
-  /// Which requests are meant. An empty list leaves its aspect open.
+  /// Selects the requests that a fault applies to. An empty list matches everything.
   package struct Match: Sendable, Hashable {
-    /// As RBAC names them: `get`, `list`, `watch`, `create`, `update`, `patch`, `delete`, `deletecollection`.
+    /// The RBAC verbs: `get`, `list`, `watch`, `create`, `update`, `patch`, `delete`, `deletecollection`.
     package var verbs: [String]
-    /// `pods`, `deployments.apps`, `services/status`. A name without a group means that resource of every group, one without a
-    /// subresource not its subresources.
+    /// The resources, for example `pods`, `deployments.apps` or `services/status`. A name without a group matches that
+    /// resource in every group. A name without a subresource does not match subresources.
     package var resources: [String]
     package var namespaces: [String]
-    /// Names of service accounts' users: `system:serviceaccount:metallb-system:controller`.
+    /// The user names of service accounts, for example `system:serviceaccount:metallb-system:controller`.
     package var users: [String]
 
     package init(
@@ -48,15 +49,15 @@ package struct Fault: Sendable, Hashable {
     }
   }
 
-  /// Which of the meant requests are hit, counted from the first after the injection.
+  /// Determines which matching requests are affected, counting from the first request after the injection.
   package struct Schedule: Sendable, Hashable {
-    /// So many pass before anything else counts.
+    /// The number of requests to let through first.
     package var after: Int
-    /// Of the rest every n-th is hit: 2 spares the first and hits the second.
+    /// Affects every nth remaining request. For example, 2 skips the first request and affects the second.
     package var every: Int
-    /// At most so many are hit.
+    /// The maximum number of affected requests.
     package var count: Int
-    /// Of those that would be hit, this share is; the same ones for the same seed.
+    /// The probability that a scheduled request is affected. The same seed selects the same requests.
     package var probability: Double
     package var seed: UInt64
 

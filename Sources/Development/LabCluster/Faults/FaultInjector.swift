@@ -1,18 +1,18 @@
 private import Synchronization
 
-/// The faults that are in force for one way to an API server, and what they have done.
+/// The active faults for one route to an API server, and their counters.
 ///
-/// A request is held against all of them in the order of their injection: delays add up, the first that decides about the answer
-/// does.
+/// Each request is matched against all faults in injection order. Delays add up, and the first fault that determines
+/// the response wins.
 final class FaultInjector: Sendable {
   private struct Entry {
     let id: Int
     let fault: Fault
-    /// Requests that were meant, and those that were hit.
+    /// The numbers of matching and affected requests.
     var counts = FaultCounts()
     var generator: FaultGenerator
 
-    /// Counts one meant request, and says whether it is hit.
+    /// Counts one matching request and returns whether it is affected.
     mutating func isHit() -> Bool {
       counts.seen += 1
       let schedule = fault.schedule
@@ -28,7 +28,7 @@ final class FaultInjector: Sendable {
 
   private let entries = Mutex<(last: Int, inForce: [Entry])>((0, []))
 
-  /// Puts a fault in force. Returns its number.
+  /// Activates a fault and returns its ID.
   func inject(_ fault: Fault) -> Int {
     entries.withLock { entries in
       entries.last += 1
@@ -39,7 +39,7 @@ final class FaultInjector: Sendable {
     }
   }
 
-  /// Ends a fault.
+  /// Deactivates a fault and returns its counters.
   func end(_ id: Int) -> FaultCounts {
     entries.withLock { entries in
       guard let index = entries.inForce.firstIndex(where: { $0.id == id }) else { return .init() }
@@ -47,7 +47,7 @@ final class FaultInjector: Sendable {
     }
   }
 
-  /// What happens to a request.
+  /// Returns the combined effect of the active faults on a request.
   func strike(_ request: RequestAttributes) -> FaultStrike {
     entries.withLock { entries in
       var strike = FaultStrike()
@@ -60,13 +60,13 @@ final class FaultInjector: Sendable {
   }
 }
 
-/// How many requests a fault meant, and how many of them it hit.
+/// The number of requests that matched a fault, and the number that it affected.
 package struct FaultCounts: Sendable, Hashable {
   package var seen = 0
   package var hits = 0
 }
 
-/// SplitMix64: the same seed, the same faults.
+/// A SplitMix64 generator, so that the same seed produces the same faults.
 private struct FaultGenerator: RandomNumberGenerator {
   var state: UInt64
 
@@ -79,13 +79,13 @@ private struct FaultGenerator: RandomNumberGenerator {
   }
 }
 
-/// The faults of one request together.
+/// The combined effect of all faults on one request.
 struct FaultStrike: Sendable {
   enum Decision: Sendable, Hashable {
     case refusal(code: Int, retryAfter: Int?)
     case gone
     case reset(afterwards: Bool)
-    /// The watch ends after so many events.
+    /// Closes the watch after the given number of events.
     case cut(Int)
   }
 

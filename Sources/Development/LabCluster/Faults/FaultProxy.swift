@@ -10,14 +10,15 @@ internal import NIOSSL
 internal import ServiceLifecycle
 private import Synchronization
 
-/// A proxy on loopback in front of API servers, through which requests go wrong as a test wants it.
+/// A loopback proxy in front of API servers that injects faults into requests for tests.
 ///
-/// It ends TLS: clients reach it by plain HTTP and sign in by token. Each route leads to one API server. It has a path of its own
-/// below the one port, and faults of its own. The proxy lives as long as its process.
+/// The proxy handles TLS to the servers, so clients connect over plain HTTP and authenticate with a token. Each route
+/// forwards to one API server, and has its own path prefix on the shared port and its own faults. The proxy runs until
+/// the process exits.
 package final class FaultProxy: Sendable {
-  /// A way to one API server.
+  /// A route to one API server.
   package final class Route: Sendable {
-    /// Of the API server, for clients: `http://127.0.0.1:PORT/NAME`.
+    /// The URL that clients use for the API server: `http://127.0.0.1:PORT/NAME`.
     package let url: String
     fileprivate let server: String
     fileprivate let faults = FaultInjector()
@@ -28,12 +29,12 @@ package final class FaultProxy: Sendable {
       self.server = server
     }
 
-    /// Puts a fault in force.
+    /// Activates a fault.
     package func inject(_ fault: Fault) -> InjectedFault {
       InjectedFault(id: faults.inject(fault), faults: faults)
     }
 
-    /// Ends the connections of all open watches.
+    /// Closes the connections of all open watches.
     package func cutWatches() {
       for watch in watches.withLock({ Array($0.values) }) { watch.close(promise: nil) }
     }
@@ -49,7 +50,7 @@ package final class FaultProxy: Sendable {
   private init(port: Int) {
     self.port = port
     var tls = TLSConfiguration.makeClientConfiguration()
-    // The test that opened the route vouches for the server.
+    // The server is trusted because a test opened the route to it.
     tls.certificateVerification = .none
     var configuration = HTTPClient.Configuration(
       tlsConfiguration: tls, redirectConfiguration: .disallow)
@@ -95,7 +96,7 @@ package final class FaultProxy: Sendable {
 
   // MARK: Requests
 
-  /// Throws to end the connection.
+  /// Handles a request. Throwing an error closes the connection.
   @concurrent
   private func respond(
     to request: Request, on channel: any Channel, _ writer: consuming ResponseWriter
@@ -141,7 +142,8 @@ package final class FaultProxy: Sendable {
       guard let name = HTTPField.Name(name), !Self.ownFields.contains(name) else { continue }
       head.headerFields.append(HTTPField(name: name, value: value))
     }
-    // Hummingbird closes the connection of a watch at its end. Without notice, the client would send its next request there.
+    // Hummingbird closes the connection when a watch ends. Without this header, the client would reuse the connection
+    // for its next request.
     if attributes.verb == "watch" { head.headerFields[.connection] = "close" }
     var output = try await writer.writeHead(head)
     guard attributes.verb == "watch" else {
@@ -150,7 +152,7 @@ package final class FaultProxy: Sendable {
     }
     route.watches.withLock { $0[ObjectIdentifier(channel)] = channel }
     defer { _ = route.watches.withLock { $0.removeValue(forKey: ObjectIdentifier(channel)) } }
-    // Ends the watch at the server when the client leaves.
+    // Cancel the upstream watch when the client disconnects.
     let body = answer.body
     let isProtobuf = head.headerFields[.contentType]?.contains("protobuf") == true
     try await request.body.consumeWithCancellationOnInboundClose { [output] _ in
@@ -169,12 +171,12 @@ package final class FaultProxy: Sendable {
     try await output.finish(nil)
   }
 
-  /// Those that each of the two connections has for itself.
+  /// The hop-by-hop header fields, which are not forwarded.
   private static let ownFields: Set<HTTPField.Name> = [
     .connection, .contentLength, .transferEncoding,
   ]
 
-  /// As the API server says it.
+  /// Returns a `Status` object like the one that the API server would send.
   private static func status(_ code: Int) -> JSONValue {
     let (reason, message) =
       switch code {
@@ -199,21 +201,21 @@ package final class FaultProxy: Sendable {
   }
 }
 
-/// A fault in force.
+/// An active fault.
 package struct InjectedFault: Sendable {
   fileprivate let id: Int
   fileprivate let faults: FaultInjector
 
-  /// Ends it.
+  /// Deactivates the fault and returns its counters.
   @discardableResult
   package func end() -> FaultCounts { faults.end(id) }
 }
 
-/// Ends a connection without a further word.
+/// An error that closes the connection without sending anything more.
 private struct ConnectionCut: Error {}
 
 extension ByteBuffer {
-  /// Reads one whole event with its framing: a line of JSON, or a length in four bytes and a Protobuf message.
+  /// Reads one complete event with its framing: a line of JSON, or a four-byte length followed by a Protobuf message.
   fileprivate mutating func readWatchEvent(isProtobuf: Bool) -> ByteBuffer? {
     let length =
       isProtobuf

@@ -1,7 +1,7 @@
 internal import FoundationEssentials
 internal import KubernetesAPI
 
-/// The operation of a request in the terms of authorization: the API server's `RequestInfo`.
+/// The authorization attributes of a request, corresponding to the API server's `RequestInfo`.
 struct RequestAttributes: Sendable, Hashable {
   /// `get`, `list`, `watch`, `create`, `update`, `patch`, `delete`, `deletecollection`. Empty for paths that name no resource.
   var verb = ""
@@ -9,14 +9,14 @@ struct RequestAttributes: Sendable, Hashable {
   var resource = ""
   var subresource = ""
   var namespace = ""
-  /// The user of a service account's token. Empty for everybody else.
+  /// The user name from a service account token. Empty for all other clients.
   var user = ""
-  /// A list that goes on where another one ended.
+  /// Whether the request continues a paginated list.
   var isPage = false
 
   /// - Parameters:
-  ///   - target: path and query.
-  ///   - token: of the header `Authorization`.
+  ///   - target: The path and query.
+  ///   - token: The token from the `Authorization` header.
   init(method: String, target: String, token: String?) {
     let parts = target.split(separator: "?", maxSplits: 1)
     let path = (parts.first ?? "").split(separator: "/").map(String.init)
@@ -30,7 +30,7 @@ struct RequestAttributes: Sendable, Hashable {
       rest = path[3...]
     default: return
     }
-    // Two members below `namespaces` name the Namespace itself, or one of its subresources.
+    // A path with only two components after `namespaces` may refer to a subresource of the Namespace itself.
     if rest.first == "namespaces", rest.count > 2,
       rest.count > 3 || !["finalize", "status"].contains(path[path.count - 1])
     {
@@ -52,7 +52,7 @@ struct RequestAttributes: Sendable, Hashable {
     }
   }
 
-  /// The claim `sub` of a JSON Web Token (RFC 7519). Only the API server checks the signature.
+  /// Returns the `sub` claim of a JSON Web Token (RFC 7519). Only the API server verifies the signature.
   private static func subject(ofToken token: String) -> String? {
     let parts = token.split(separator: ".", omittingEmptySubsequences: false)
     guard parts.count == 3 else { return nil }
@@ -64,7 +64,7 @@ struct RequestAttributes: Sendable, Hashable {
 }
 
 extension Fault {
-  /// Whether the request is one of those that are meant.
+  /// Returns whether the fault applies to the request.
   func means(_ request: RequestAttributes) -> Bool {
     if effect == .gone, request.verb == "list", !request.isPage { return false }
     func allows(_ values: [String], _ value: String) -> Bool {
@@ -78,7 +78,7 @@ extension Fault {
 }
 
 extension Fault.Effect {
-  /// The verbs of a match that names none. Empty means all.
+  /// The default verbs for a match that specifies none. An empty list matches all verbs.
   fileprivate var usualVerbs: [String] {
     switch self {
     case .conflict: ["update", "patch"]
@@ -90,7 +90,8 @@ extension Fault.Effect {
 }
 
 extension RequestAttributes {
-  /// `pods`, `pods/status`, `deployments.apps`, `deployments.apps/scale`
+  /// Returns whether the request is for a resource such as `pods`, `pods/status`, `deployments.apps` or
+  /// `deployments.apps/scale`.
   fileprivate func isFor(_ text: String) -> Bool {
     let parts = text.split(separator: "/", maxSplits: 1)
     guard let named = parts.first, parts.dropFirst().first ?? "" == subresource else {
