@@ -2,10 +2,11 @@
 import Foundation
 import PackageDescription
 
-// A package of its own: what benchmarks need is needed for nothing else. `hack/bench` builds and runs it.
+// The benchmarks are a separate package because nothing else needs their dependencies. `hack/bench` builds and runs
+// them.
 
-/// The name by which the compiler knows the package above: that of its folder. Programs that are compiled with it may use what is
-/// declared `package` there.
+/// The compiler's name for the parent package, which is the name of its directory. Targets that are compiled with this
+/// name can use the parent's `package` declarations.
 let packageName = String(
   URL(filePath: Context.packageDirectory).deletingLastPathComponent().lastPathComponent
     .lowercased().map { $0.isLetter || $0.isNumber ? $0 : "_" })
@@ -21,9 +22,9 @@ let settings: [SwiftSetting] = [
   .unsafeFlags(["-package-name", packageName]),
 ]
 
-/// A program.
+/// An executable target.
 ///
-/// - Parameter targets: those of the package above.
+/// - Parameter targets: The targets of the parent package that it depends on.
 func program(
   _ name: String, folder: String, _ targets: [String], _ products: [Target.Dependency] = [],
   plugins: [Target.PluginUsage] = []
@@ -34,7 +35,7 @@ func program(
     path: folder, packageAccess: false, swiftSettings: settings, plugins: plugins)
 }
 
-/// Measurements of the package `benchmark`.
+/// A target of benchmarks that use the `benchmark` package.
 func benchmarks(
   _ name: String, _ targets: [String], _ products: [Target.Dependency] = []
 ) -> Target {
@@ -55,7 +56,7 @@ let package = Package(
   name: "metallb-benchmarks",
   dependencies: [
     .package(name: "metallb", path: ".."),
-    // Without its default traits it needs no malloc interposer; malloc counts then mean nothing.
+    // Without its default traits the package needs no malloc interposer, but its malloc counts are meaningless.
     .package(url: "https://github.com/ordo-one/benchmark", from: "1.38.1", traits: []),
     .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
     .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),

@@ -5,12 +5,13 @@ import Logging
 import NamespaceTesting
 import NetworkAddresses
 
-/// A session of a node's speaker that the router ends and begins again several times a second. Each time it gets all routes.
+/// A BGP session of a node's speaker that the router resets several times per second. The router receives all routes
+/// after every reset.
 enum FlappingSession {
   private static let interval = Duration.milliseconds(125)
   private static let (nodeAddress, routerAddress) = ("fd98::1", "fd98::100")
 
-  /// Runs both until `body` is over. Returns how many sessions there were.
+  /// Runs the speaker and the router until `body` returns. Returns the number of sessions that were established.
   static func with(
     _ routes: Int, from node: (namespace: TestNamespace, interface: String),
     to router: (namespace: TestNamespace, interface: String), _ body: () async throws -> Void

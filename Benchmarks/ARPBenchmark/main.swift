@@ -8,17 +8,19 @@ import NamespaceTesting
 import NetworkAddresses
 import PrometheusMetrics
 
-// arp-benchmark [SECONDS]: how many ARP requests of eight hosts a second an announcer answers on a veth, with 64
-// outstanding, and how long one answer takes when only one is outstanding; beside it, what the kernel does for an address
-// of its own, and the announcer beside a BGP peer with 1,000 routes that comes and goes. Each figure is the best of three
-// turns. Needs root, as it makes network namespaces.
+// arp-benchmark [SECONDS]
+//
+// Measures how many ARP requests per second from eight hosts an announcer replies to on a veth with 64 requests
+// outstanding, and the latency of a reply with one request outstanding. For comparison, it also measures the kernel
+// replying for its own address, and the announcer while a BGP peer with 1,000 routes is flapping. Each result is the
+// best of three runs. Requires root to create network namespaces.
 
 if let missing = TestNamespace.missingPrivilege {
   print("not run: \(missing)")
   exit(1)
 }
 
-/// Asks for addresses in turn from one interface of the thread's namespace.
+/// Sends ARP requests for each address in turn from one interface in the thread's namespace.
 final class Asker {
   private let socket: PacketSocket
   private let poller: Poller
@@ -35,7 +37,7 @@ final class Asker {
     self.addresses = addresses
   }
 
-  /// Sends requests, from eight hosts in turn: fewer would meet the limit for each requester.
+  /// Sends requests from eight hosts in turn. Fewer hosts would hit the per-requester rate limit.
   func ask(_ count: Int) throws {
     outgoing.removeAll()
     for _ in 0..<count {
@@ -51,14 +53,14 @@ final class Asker {
     _ = try socket.send(outgoing)
   }
 
-  /// Waits for answers and returns how many came; none within a second ends the run.
+  /// Waits for replies and returns their number. The run ends if none arrives within a second.
   func answers() throws -> Int {
     try poller.wait(timeout: .seconds(1), into: &tokens)
     guard !tokens.isEmpty else { return 0 }
     try socket.receive(into: &received)
     var count = 0
     for index in 0..<received.count where received.frame(index).byteCount >= 42 {
-      // The operation, behind 14 bytes of Ethernet and 6 of ARP.
+      // The operation field follows 14 bytes of Ethernet header and 6 bytes of ARP.
       if received.frame(index).unsafeLoad(fromByteOffset: 21, as: UInt8.self) == 2 { count += 1 }
     }
     return count
@@ -67,12 +69,12 @@ final class Asker {
 
 struct Figures: Sendable {
   var perSecond = 0
-  /// Of the whole process: the asker's as well.
+  /// The CPU time of the whole process, including the requester.
   var processorTime = Duration.zero
   var median = Duration.zero
   var percentile99 = Duration.zero
 
-  /// The best of each.
+  /// Returns the better value of each measurement.
   func best(_ other: Figures) -> Figures {
     Figures(
       perSecond: max(perSecond, other.perSecond),
@@ -100,7 +102,7 @@ func measure(_ addresses: [IPv4Address], for time: Duration) throws -> Figures {
     try asker.ask(64 - outstanding)
     let count = try asker.answers()
     answered += count
-    // What did not come within a second is lost.
+    // Replies that did not arrive within a second count as lost.
     outstanding = count == 0 ? 0 : max(0, 64 - count)
   }
   var figures = Figures()
@@ -143,13 +145,13 @@ enum Answerer: CaseIterable {
   }
 }
 
-/// One line of the table.
+/// Measures one row of the table.
 func measure(_ answerer: Answerer, addresses count: Int, for time: Duration) async throws {
   let addresses = (0..<UInt32(count)).map { IPv4Address(rawValue: 0x0a63_0000 + $0) }
   try await TestNamespace.with(2) { namespaces in
     try await TestNamespace.connect(
       (namespaces[0], "eth0", "02:00:00:00:00:0d"), (namespaces[1], "c0", "02:00:00:00:00:64"))
-    // Answers for invented hosts arrive, too.
+    // Also receive the replies to simulated hosts.
     try await namespaces[1].ip("link", "set", "c0", "promisc", "on")
     var figures: Figures?
     let client = namespaces[1].networkNamespace
@@ -162,7 +164,7 @@ func measure(_ answerer: Answerer, addresses count: Int, for time: Duration) asy
       }
     }
     if answerer == .kernel {
-      // It answers only hosts that it has a route to.
+      // The kernel replies only to hosts that it has a route to.
       for address in addresses + [IPv4Address(rawValue: 0x0a62_0001)] {
         try await namespaces[0].ip("address", "add", "\(address)/16", "dev", "eth0")
       }

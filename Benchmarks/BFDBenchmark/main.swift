@@ -8,10 +8,12 @@ import NamespaceTesting
 import NetworkAddresses
 import Synchronization
 
-// bfd-benchmark [SECONDS]: 64 sessions of 3 × 50 ms between two speakers on a veth, beside a busy loop on every core. Prints
-// how late the latest packet of one speaker came, as tcpdump saw it, how many sessions went down without cause, and how long
-// the speaker took to notice that the other one is gone; without and with real-time priority. Needs root, as it makes network
-// namespaces.
+// bfd-benchmark [SECONDS]
+//
+// Runs 64 sessions at 3 × 50 ms between two speakers on a veth, with a busy loop on every core. Prints the worst
+// lateness of one speaker's packets as seen by tcpdump, the number of sessions that went down spuriously, and the time
+// that the speaker took to detect the loss of its peer. Runs without and with real-time priority. Requires root to
+// create network namespaces.
 
 let sessionCount = 64
 let interval = Duration.milliseconds(50)
@@ -58,7 +60,7 @@ func beside<Result>(
   }
 }
 
-/// The longest time between two packets of one session, less the interval, from a capture of classic pcap format.
+/// Reads a classic pcap capture and computes the longest gap between two packets of one session, minus the interval.
 func read(_ capture: String, into figures: inout Figures) throws {
   let bytes = try Data(contentsOf: URL(filePath: capture), options: .alwaysMapped)
   var last: [UInt32: Duration] = [:]
@@ -70,7 +72,7 @@ func read(_ capture: String, into figures: inout Figures) throws {
     let time = Duration.seconds(Int64(number(offset))) + .microseconds(Int64(number(offset + 4)))
     let length = Int(number(offset + 8))
     guard offset + 16 + length <= bytes.count else { break }
-    // My Discriminator, behind 14 bytes of Ethernet, 20 of IPv4, 8 of UDP and 4 of BFD.
+    // My Discriminator follows 14 bytes of Ethernet, 20 of IPv4, 8 of UDP and 4 of BFD.
     let session = number(offset + 16 + 46)
     if let previous = last.updateValue(time, forKey: session) {
       figures.worstLateness = max(figures.worstLateness, time - previous - interval)
@@ -100,7 +102,7 @@ func measure(for time: Duration, busy: Int, isRealTime: Bool) async throws -> Fi
       try await TestProcess.until("all sessions are up") {
         speaker.states.count { $0.state == .up } == sessionCount
       }
-      // The slow start is over.
+      // Wait until the slow start has finished.
       try await Task.sleep(for: .seconds(2))
       try await beside(busy) {
         _ = try await far.run(

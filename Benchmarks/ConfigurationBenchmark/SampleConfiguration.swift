@@ -2,7 +2,7 @@ import ClusterConfiguration
 import KubernetesAPI
 import MetalLBAPI
 
-/// A large and valid configuration, of every kind something, in the shapes that users write.
+/// A large, valid configuration with realistic objects of every kind.
 enum SampleConfiguration {
   private static let namespace = "metallb-system"
 
@@ -14,7 +14,8 @@ enum SampleConfiguration {
       creationTimestamp: Timestamp(seconds: Int64(index)), labels: labels)
   }
 
-  /// 40 % pools, 20 % L2 and 20 % BGP advertisements, 10 % peers, 5 % BFD profiles and 5 % communities of `count`.
+  /// Returns `count` objects: 40% pools, 20% L2Advertisements, 20% BGPAdvertisements, 10% peers, 5% BFD profiles and 5%
+  /// communities.
   static func sources(_ count: Int, backend: ConfigurationSources.Backend) -> ConfigurationSources {
     let pools = (0..<count * 4 / 10).map(pool)
     let nodes = (0..<100).map { ["kubernetes.io/hostname": "node-\($0)", "rack": "\($0 % 10)"] }
@@ -42,7 +43,8 @@ enum SampleConfiguration {
       }, nodes: nodes, backend: backend)
   }
 
-  /// A /24 as a block and a part of another one as a range; each third is for certain namespaces.
+  /// Returns a pool with one /24 as a CIDR block and part of another as a range. Every third pool is restricted to
+  /// certain namespaces.
   static func pool(_ index: Int) -> IPAddressPool {
     let (high, low) = (index / 128, index % 128)
     return IPAddressPool(

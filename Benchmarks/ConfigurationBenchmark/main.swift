@@ -2,8 +2,10 @@ import ClusterConfiguration
 import KubernetesAPI
 import MetalLBAPI
 
-// configuration-benchmark [COUNT]: how long it takes to validate a configuration of so many objects from scratch, again after
-// one of them changed, and as an admission webhook does for one change. The median of several runs.
+// configuration-benchmark [COUNT]
+//
+// Measures how long it takes to validate a configuration of COUNT objects from scratch, again after one object has
+// changed, and for a single change as an admission webhook does. Prints the median of several runs.
 
 func median(_ runs: Int = 7, _ body: () -> Void) -> Duration {
   let times = (0..<runs).map { _ in ContinuousClock().measure(body) }

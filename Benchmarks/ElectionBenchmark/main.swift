@@ -5,8 +5,10 @@ import Layer2
 import MetalLBAPI
 import NetworkAddresses
 
-// election-benchmark [NODES] [ADDRESSES]: the work of one speaker in a large cluster, for both ways to choose owners: looking at
-// all Services for the first time, and after a node died, for the next owner of most of its addresses.
+// election-benchmark [NODES] [ADDRESSES]
+//
+// Measures the work of one speaker in a large cluster for both ways of choosing owners. It times the first evaluation
+// of all Services, and the reevaluation after a node failure on the next owner of most of that node's addresses.
 
 /// The state of one speaker whose peers all announce.
 struct Speaker {
@@ -14,7 +16,7 @@ struct Speaker {
   var ownership: Layer2Ownership
   var cluster: ClusterView
   let situations: [ServiceSituation]
-  /// For ``review()``.
+  /// The state that ``review()`` keeps between calls.
   var memory = ElectionMemory()
   let interfaces = LocalInterfaces(["eth0": .answers([.ipv4, .ipv6])])
 
@@ -55,7 +57,7 @@ struct Speaker {
     }
   }
 
-  /// Looks at all Services, as the speaker does with a new view.
+  /// Evaluates all Services, as the speaker does when its view of the cluster changes.
   mutating func look() {
     _ = ownership.settleOwners(cluster)
     for situation in situations {
@@ -64,7 +66,7 @@ struct Speaker {
     }
   }
 
-  /// Looks after all Services, without haste.
+  /// Runs the non-urgent review of all Services.
   mutating func review() {
     for situation in situations {
       _ = AnnouncementObstacle(situation, cluster: cluster, memory: &memory)

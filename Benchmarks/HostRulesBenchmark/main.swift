@@ -6,14 +6,15 @@ import MetalLBSpeaker
 import NamespaceTesting
 import NetworkAddresses
 
-// What the nftables table of announced addresses costs a node: the time of a change, and that of every packet which the node
-// forwards. Arguments: the number of addresses (10000), and of paired runs (10).
+// Measures the cost of the nftables table of announced addresses on a node: the time per change, and the time per
+// forwarded packet. The arguments are the number of addresses (default 10000) and the number of paired runs (default
+// 10).
 
 let count = CommandLine.arguments.dropFirst().first.flatMap { Int($0) } ?? 10_000
 let runs = CommandLine.arguments.dropFirst(2).first.flatMap { Int($0) } ?? 10
 let packets = 200_000
 
-/// A Service with an address of its own, two ports, and endpoints.
+/// Returns a Service with a dedicated address, two ports, and endpoints.
 func service(_ number: Int) -> HostedService {
   let address = IPAddress.v4(IPv4Address(rawValue: 0x0a63_0000 + UInt32(number)))
   return HostedService(
@@ -24,7 +25,7 @@ func name(_ number: Int) -> NamespacedName {
   NamespacedName(namespace: "shop", name: "web-\(number)")
 }
 
-/// Sends datagrams to a host behind the node. A veth link has the node forward each one before the call returns.
+/// Sends datagrams to a host behind the node. On a veth link, the node forwards each datagram before the call returns.
 func send(from client: TestNamespace) async throws -> Duration {
   try await NetworkThread.run(name: "client", in: client.networkNamespace) {
     let socket = socket(AF_INET, Int32(SOCK_DGRAM.rawValue), 0)
@@ -71,7 +72,7 @@ try await TestNamespace.with(3) { namespaces in
     try await host.ip("route", "add", "default", "via", "10.0.\(network).1")
   }
   try await node.run("sysctl", "-qw", "net.ipv4.ip_forward=1")
-  // As kube-proxy does, which has the kernel track all connections.
+  // Add a NAT rule, as kube-proxy does, so that the kernel tracks all connections.
   try await node.run(
     "nft",
     "table ip proxy { chain services { type nat hook prerouting priority dstnat; tcp dport 1 dnat to 10.0.2.2; }; }"

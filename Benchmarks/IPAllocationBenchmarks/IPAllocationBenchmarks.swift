@@ -4,8 +4,8 @@ import IPAllocation
 import NetworkAddresses
 import Synchronization
 
-/// The allocator on one core. What it must do: 1,000,000 operations a second with 100,000 Services in 1,000 pools, and
-/// an answer in 10 µs when one address of a /8 is free.
+/// Benchmarks the allocator on one core. The targets are 1,000,000 operations per second with 100,000 Services in 1,000
+/// pools, and 10 µs to find the only free address in a /8.
 let benchmarks = { @Sendable () -> Void in
   Benchmark(
     "allocate and release, 100,000 Services in 1,000 pools",
@@ -27,7 +27,8 @@ let benchmarks = { @Sendable () -> Void in
     Filled(pools: 1_000, prefixLength: 18, services: 100_000)
   }
 
-  // Each time another address is the free one. Only the kernel's interruptions make the slowest slow.
+  // A different address is free in each iteration. The slowest iterations are slow only because the kernel interrupts
+  // them.
   Benchmark(
     "allocate the only free address of a /8",
     configuration: .init(
@@ -45,11 +46,11 @@ let benchmarks = { @Sendable () -> Void in
   }
 }
 
-/// An allocator with equal pools in 10.0.0.0/8 and Services that have addresses of them in turn.
+/// An allocator with equally sized pools in 10.0.0.0/8, and Services that are assigned to the pools round-robin.
 final class Filled: Sendable {
   private let allocator: Mutex<Allocator>
   private let services: Int
-  /// Of Services that have no address yet.
+  /// The requests of Services that have no address yet.
   let requests: [ServiceRequest]
 
   init(pools: Int, prefixLength: Int, services: Int) {
@@ -76,7 +77,7 @@ final class Filled: Sendable {
       families: .single(.ipv4), requestedPool: "pool-\(pool)")
   }
 
-  /// Of this thread: others may want the core, too.
+  /// Measures the CPU time of this thread, because other threads may compete for the core.
   func cpuTime(_ work: (inout Allocator) -> Void) -> Duration {
     allocator.withLock { allocator in
       let begin = Self.threadTime
@@ -85,7 +86,7 @@ final class Filled: Sendable {
     }
   }
 
-  /// How long it takes, in nanoseconds, to give a Service that lost its address the only free one again.
+  /// Measures the time in nanoseconds to assign the only free address to a Service that has just released its address.
   func timesToRefill(_ count: Int) -> [Int] {
     let services = (0..<count).map { _ in Self.request(.random(in: 0..<self.services), pool: 0) }
     return allocator.withLock { allocator in

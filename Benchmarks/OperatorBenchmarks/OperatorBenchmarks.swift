@@ -1,8 +1,7 @@
 import Benchmark
 
-/// The operator against an API server. What it must do on two cores: one reconcile of an
-/// unchanged MetalLB object in 20 ms, without a write; a deleted DaemonSet back within a second; 500 AddressPools
-/// rendered in 100 ms.
+/// Benchmarks the operator against an API server. The targets on two cores are to reconcile an unchanged MetalLB object
+/// in 20 ms without a write, to recreate a deleted DaemonSet within a second, and to render 500 AddressPools in 100 ms.
 let benchmarks = { @Sendable () -> Void in
   Benchmark.defaultConfiguration.maxDuration = .seconds(20)
 
@@ -44,14 +43,14 @@ let benchmarks = { @Sendable () -> Void in
 }
 
 extension BenchmarkMetric {
-  /// From sending a change that means nothing to the end of the reconcile that it causes.
+  /// The time from sending a no-op change to the end of the reconcile that it triggers.
   static var reconcile: Self {
     .custom("Reconcile (μs)", polarity: .prefersSmaller, useScalingFactor: false)
   }
   static var writes: Self {
     .custom("Writes per reconcile", polarity: .prefersSmaller, useScalingFactor: false)
   }
-  /// From the answer to the deletion until the new object is seen.
+  /// The time from the response to the deletion until the new object is observed.
   static var repair: Self {
     .custom("Time to recreate (μs)", polarity: .prefersSmaller, useScalingFactor: false)
   }

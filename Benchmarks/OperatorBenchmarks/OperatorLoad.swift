@@ -9,13 +9,13 @@ import MetalLBOperator
 import OperatorRendering
 import Synchronization
 
-/// An operator that has installed MetalLB on an API server of its own, and runs.
+/// A running operator that has installed MetalLB on a dedicated API server.
 final class OperatorLoad: Sendable {
   private static let namespace = "metallb-system"
   private static let current = Mutex<OperatorLoad?>(nil)
 
   private let client: APIClient
-  /// Keeps the API server until it is cancelled.
+  /// Keeps the API server running until the task is canceled.
   private let server: Task<Void, any Error>
   private let reconciles: ReconcileCounter
   private let writes: WriteCounter
@@ -27,7 +27,7 @@ final class OperatorLoad: Sendable {
     var writes: Int
   }
 
-  /// Counts the requests of the operator that change something.
+  /// Counts the operator's write requests.
   private final class WriteCounter: Sendable {
     private let value = Atomic(0)
     var count: Int { value.load(ordering: .sequentiallyConsistent) }
@@ -97,7 +97,7 @@ final class OperatorLoad: Sendable {
     try await settle()
   }
 
-  /// Waits until everything is there and a reconcile has nothing to write.
+  /// Waits until all objects exist and a reconcile makes no writes.
   private func settle() async throws {
     while true {
       let writes = try await reconcile().writes
@@ -105,14 +105,15 @@ final class OperatorLoad: Sendable {
     }
   }
 
-  /// Changes what nothing depends on: everything is looked at.
+  /// Makes a change that nothing depends on, which triggers a full reconcile.
   private func touch() async throws {
     _ = try await client.patch(
       MetalLB.self, MetalLB.singletonName, namespace: Self.namespace,
       .merge(["metadata": ["labels": ["touched": .string("\(UInt32.random(in: 0 ... .max))")]]]))
   }
 
-  /// One reconcile of the MetalLB object, with the change that causes it: from sending that to the reconcile's end.
+  /// Triggers one reconcile of the MetalLB object, and measures the time from sending the change to the end of the
+  /// reconcile.
   func reconcile() async throws -> Sample {
     let (seen, before) = (reconciles.count, writes.count)
     let begin = ContinuousClock.now
@@ -123,7 +124,7 @@ final class OperatorLoad: Sendable {
 
   /// Deletes the speakers' DaemonSet.
   ///
-  /// - Returns: how long it was gone.
+  /// - Returns: The time until it was recreated.
   func repair() async throws -> Duration {
     guard let old = try await speaker() else { throw Missing() }
     let changes = try await client.watch(

@@ -1,7 +1,7 @@
 import CoreMetrics
 import Synchronization
 
-/// Metrics that keep one thing: when the operator came to the end of a reconcile of its MetalLB object.
+/// A metrics backend that records only when the operator finishes a reconcile of its MetalLB object.
 final class ReconcileCounter: MetricsFactory {
   private let state = Mutex(State())
 
@@ -13,7 +13,7 @@ final class ReconcileCounter: MetricsFactory {
 
   var count: Int { state.withLock { $0.count } }
 
-  /// Returns when there have been more than `seen`, with the time of the last one.
+  /// Waits until there have been more than `seen` reconciles, and returns the time of the last one.
   @discardableResult
   func wait(beyond seen: Int) async -> ContinuousClock.Instant {
     await withCheckedContinuation { continuation in

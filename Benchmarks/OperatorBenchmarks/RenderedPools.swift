@@ -3,9 +3,9 @@ import KubernetesAPI
 import LegacyConfiguration
 import MetalLBAPI
 
-/// What one look at all AddressPools amounts to: each judged beside the others, and the text of the ConfigMap.
+/// The work of one pass over all AddressPools: validating each pool against the others, and rendering the ConfigMap.
 enum RenderedPools {
-  /// Pools of a range, a network and an IPv6 range each, none of which overlap.
+  /// Returns non-overlapping pools, each with a range, a CIDR block and an IPv6 range.
   static func make(_ count: Int) -> [AddressPool] {
     (0..<count).map { index in
       let (high, low) = (index / 256, index % 256)

@@ -3,14 +3,14 @@ import NamespaceTesting
 import NetworkAddresses
 import NetworkLab
 
-/// A release of a router, installed or in a folder.
+/// A release of router software, either installed or unpacked in a directory.
 struct BenchmarkRouter: Sendable {
   enum Program: String, CaseIterable {
     case frr, bird, gobgp
   }
 
   let program: Program
-  /// Where its files are, `/` for the installed one.
+  /// The root of the router's files, or `/` for the installed release.
   let root: String
 
   /// Reads `bird` or `bird=/folder`.
@@ -34,12 +34,12 @@ struct BenchmarkRouter: Sendable {
     return "\(title) \(number ?? "")"
   }
 
-  /// Runs beside `body` in a namespace, as a neighbour of ``Topology/node``.
+  /// Runs the router in a namespace as a neighbor of ``Topology/node`` while `body` runs.
   func run<Result: Sendable>(
     in namespace: TestNamespace, usesBFD: Bool,
     _ body: @Sendable @escaping () async throws -> Result
   ) async throws -> Result {
-    // Seen under the same path from inside and outside of the router's root, but for what is before it.
+    // The directory has the same path inside and outside the router's root, apart from the root prefix.
     let folder = "/tmp/\(namespace.name)"
     let outside = root == "/" ? folder : root + folder
     try FileManager.default.createDirectory(
@@ -59,7 +59,7 @@ struct BenchmarkRouter: Sendable {
         while: body)
     case .frr:
       try "".write(toFile: "\(outside)/empty", atomically: true, encoding: .utf8)
-      // In a folder of its own it runs as root.
+      // An unpacked release runs as root.
       if root == "/" { try await TestProcess.run("chown", "-R", "frr:frr", folder) }
       func command(_ daemon: String, _ more: String...) -> [String] {
         enter + [
@@ -68,7 +68,7 @@ struct BenchmarkRouter: Sendable {
           "\(folder)/\(daemon == "bgpd" ? "conf" : "empty")",
         ] + more
       }
-      // FRR 10.7 has no such socket any more, and does not start with the option.
+      // FRR 10.7 no longer has this socket, and fails to start with the option.
       let help = try await TestProcess.run("chroot", root, "/usr/lib/frr/bfdd", "--help")
       let control = help.contains("--bfdctl") ? ["--bfdctl", "\(folder)/bfdd.sock"] : []
       let (bfdd, bgpd) = (command("bfdd") + control, command("bgpd"))
@@ -107,7 +107,7 @@ struct BenchmarkRouter: Sendable {
     ).text(for: software)
   }
 
-  /// Follows the route for the Service: in the kernel, or where there is none in the router's own table.
+  /// Monitors the Service's route in the kernel or, if the router installs no kernel routes, in the router's own table.
   func follow<Result: Sendable>(
     _ timeline: Timeline, in namespace: TestNamespace,
     while body: @Sendable @escaping () async throws -> Result

@@ -3,7 +3,7 @@ import NetworkAddresses
 import Subprocess
 import Synchronization
 
-/// When a router had a route for the Service.
+/// Records when a router had a route for the Service.
 final class Timeline: Sendable {
   typealias Instant = ContinuousClock.Instant
 
@@ -12,14 +12,14 @@ final class Timeline: Sendable {
     var isRouted: Bool
   }
 
-  /// In turn, the first one from nothing to a route.
+  /// The changes, which alternate between adding and removing the route. The first change adds it.
   private let changes = Mutex<[Change]>([])
 
   /// How long a state has to last to count as settled.
   private static let quietTime = Duration.seconds(20)
 
-  /// Follows the lines of a command while `body` runs. Those that name the Service tell of its route; `Deleted` and `DELROUTE`
-  /// say that it is gone.
+  /// Monitors a command's output while `body` runs. Lines that mention the Service describe its route, and `Deleted` or
+  /// `DELROUTE` means that the route was removed.
   func follow<Result: Sendable>(
     _ command: [String], while body: @Sendable @escaping () async throws -> Result
   ) async throws -> Result {
@@ -53,7 +53,7 @@ final class Timeline: Sendable {
     }
   }
 
-  /// Waits until there has been a route, or none, for a while.
+  /// Waits until the route has been present, or absent, for a while.
   func settle(_ isRouted: Bool) async throws {
     let begin = Instant.now
     try await TestProcess.until(isRouted ? "a route" : "no route", within: .seconds(500)) {
@@ -63,10 +63,10 @@ final class Timeline: Sendable {
     }
   }
 
-  /// How long the router was wrong about a node.
+  /// Returns how long the router's route disagreed with the actual state of a node.
   /// - Parameters:
-  ///   - turns: when the node came, went, came back, and so on.
-  ///   - span: what counts.
+  ///   - turns: The times at which the node came up, went down, came back, and so on.
+  ///   - span: The period to measure.
   func wrongTime(_ turns: [Instant], in span: ClosedRange<Instant>) -> Duration {
     let changes = changes.withLock { $0 }
     let moments = (changes.map(\.time) + turns).filter(span.contains).sorted()

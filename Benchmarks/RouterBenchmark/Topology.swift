@@ -7,7 +7,7 @@ import NetworkAddresses
 struct Topology: Sendable {
   static let node = IPv4Address(rawValue: 0x0a63_0001)
   static let router = IPv4Address(rawValue: 0x0a63_0002)
-  /// What the node announces.
+  /// The address that the node announces.
   static let service = IPv4Address(rawValue: 0xcb00_7101)
 
   private let namespaces: [TestNamespace]
@@ -38,18 +38,18 @@ struct Topology: Sendable {
     try await namespace.waitForCarrier("eth0")
   }
 
-  /// Switches a node on while `body` runs. Whatever it leaves behind is gone after that, as after a loss of power.
+  /// Powers on a node while `body` runs. All of its state is discarded afterwards, as after a power failure.
   func withNode<Result>(_ body: (TestNamespace) async throws -> Result) async throws -> Result {
     try await TestNamespace.with { namespaces in
       try await join(namespaces[0], address: Self.node, port: "node")
       let result = try await body(namespaces[0])
-      // The namespace may outlive its name, and its kernel would go on to say goodbye.
+      // The namespace may outlive its name, and its kernel would then go on to close the connections gracefully.
       _ = try? await network.ip("link", "delete", "node")
       return result
     }
   }
 
-  /// From now on nothing leaves or reaches a node.
+  /// Disconnects a node from the network.
   func cutOff(_ node: TestNamespace) async throws {
     try await network.ip("link", "set", "node", "down")
   }

@@ -16,7 +16,7 @@ enum Incident: String, CaseIterable {
   case drain = "leaves"
 }
 
-/// What both ends have agreed to use.
+/// The protection mechanisms that both ends have negotiated.
 struct Protection: Hashable {
   var usesGracefulRestart: Bool
   var usesBFD: Bool
@@ -35,7 +35,7 @@ struct Protection: Hashable {
   }
 }
 
-/// One incident, from a session in good order to the next quiet time.
+/// One incident, from a healthy session until the routes have settled again.
 struct Trial {
   let incident: Incident
   let protection: Protection
@@ -43,7 +43,7 @@ struct Trial {
 
   private static let holdTime = Duration.seconds(90)
 
-  /// Returns how long the router was wrong.
+  /// Returns how long the router's route was incorrect.
   func run() async throws -> Duration {
     try await Topology.with { topology in
       let timeline = Timeline()
@@ -55,7 +55,7 @@ struct Trial {
     }
   }
 
-  /// Lets the incident happen, and waits for its end.
+  /// Triggers the incident and waits until it is over.
   private func incur(in topology: Topology, _ timeline: Timeline) async throws -> Duration {
     let came = ContinuousClock.now
     var turns = [came]
@@ -97,7 +97,7 @@ struct Trial {
     case .drain:
       return try await topology.withNode { node in
         try await speak(on: node, ending: .drain) { try await timeline.settle(true) }
-        // Until now others took over, and the node still served who had not noticed.
+        // Up to this point other nodes were taking over, and the node still served traffic that had not moved yet.
         begin = .now
         turns.append(begin)
         try await timeline.settle(false)
@@ -108,7 +108,8 @@ struct Trial {
 
   // MARK: The speaker
 
-  /// Runs both speakers of a node while `body` runs, and ends them in order; nil ends them without a word.
+  /// Runs a node's BGP and BFD speakers while `body` runs, and then shuts them down gracefully. If `ending` is nil,
+  /// they stop without notifying the router.
   private func speak<Result>(
     on node: TestNamespace, ending: BGPShutdown?, _ body: () async throws -> Result
   ) async throws -> Result {

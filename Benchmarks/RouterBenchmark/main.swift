@@ -1,18 +1,22 @@
 import Foundation
 import NamespaceTesting
 
-// routers-benchmark [ROUTER[=FOLDER]…]: what it costs when a node that announces a Service restarts its speaker, dies, loses
-// power for five seconds, or leaves, for each router: frr, bird or gobgp as installed, or from a folder that holds another
-// release (unpacked as by findings/routers.bash). Prints a table of the seconds in which the router was wrong about the node: it
-// had no route although the node would have answered, or sent packets to a node that was away. Hold time 90 s, as without
-// settings; BFD 3 × 300 ms. Takes two to five minutes a router. Needs root, as it makes network namespaces.
+// routers-benchmark [ROUTER[=FOLDER]…]
+//
+// Measures the outage when a node that announces a Service restarts its speaker, dies, loses power for five seconds, or
+// is removed. Each router is frr, bird or gobgp, either as installed or from a directory that contains another unpacked
+// release.
+//
+// Prints a table of the seconds during which the router's route was incorrect: either it had no route although the node
+// would have responded, or it sent packets to a node that was down. The hold time is the default of 90 s, and BFD uses
+// 3 × 300 ms. Takes two to five minutes per router. Requires root to create network namespaces.
 
 if let missing = TestNamespace.missingPrivilege {
   print("not run: \(missing)")
   exit(1)
 }
 
-/// One cell of the table, or why it is empty.
+/// Returns one cell of the table, or the reason why it is empty.
 func measure(_ incident: Incident, _ protection: Protection, _ router: BenchmarkRouter) async
   -> String
 {
@@ -37,7 +41,7 @@ for name in routers {
     exit(2)
   }
   let version = try await router.version()
-  // They wait most of the time, so all run at once.
+  // The trials spend most of their time waiting, so run them all concurrently.
   var cells: [Incident: [Protection: String]] = [:]
   await withTaskGroup { group in
     for incident in Incident.allCases {

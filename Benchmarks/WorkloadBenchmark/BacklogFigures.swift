@@ -1,16 +1,17 @@
 import KubernetesAPI
 import KubernetesClient
 
-/// How a controller serves Services that wait when it starts.
+/// Measures how a controller processes Services that are pending when it starts.
 struct BacklogFigures: Sendable {
-  /// From the start of the process to the last write.
+  /// The time from the start of the process to the last write.
   var time: Duration
-  /// The same for a loop that lists the Services and writes each status, with ``BenchmarkCluster/writers`` requests at a time.
+  /// The corresponding time for a bare loop that lists the Services and writes each status, with
+  /// ``BenchmarkCluster/writers`` concurrent requests.
   var bareTime: Duration
-  /// At the last write.
+  /// The resource usage at the time of the last write.
   var process: ProcessFigures
 
-  /// The Services have no addresses, before and afterwards.
+  /// Runs the measurement. The Services have no addresses before or after it.
   init(_ count: Int, _ implementation: Implementation, _ cluster: BenchmarkCluster) async throws {
     var start = ContinuousClock.now
     var written = try await cluster.changedServices
@@ -43,7 +44,7 @@ struct BacklogFigures: Sendable {
   }
 }
 
-/// How long a Service that is created beside an idle controller waits for its address, as a watch sees it.
+/// Measures how long a new Service waits for its address when the controller is idle, as observed by a watch.
 struct LatencyFigures: Sendable {
   var delays: [Duration]
 
@@ -53,7 +54,7 @@ struct LatencyFigures: Sendable {
       let watch = try await cluster.client.watch(
         Service.resource, namespace: BenchmarkCluster.waiting, options: .init(timeoutSeconds: 120))
       var events = watch.makeAsyncIterator()
-      // The first one waits for the controller to start.
+      // The first Service also waits for the controller to start.
       for index in 0...count {
         let name = "single-\(index)"
         let start = ContinuousClock.now
@@ -70,7 +71,7 @@ struct LatencyFigures: Sendable {
           break
         }
         if index > 0 { delays.append(ContinuousClock.now - start) }
-        // An idle controller: nothing of the last one is under way any more.
+        // Let the controller finish all work for the previous Service.
         try await Task.sleep(for: .milliseconds(20))
       }
       return delays

@@ -5,10 +5,10 @@ import KubernetesTesting
 import KubernetesYAML
 import MetalLBAPI
 
-/// An API server of its own, with the kinds of MetalLB, one pool, and Services.
+/// A dedicated API server with MetalLB's CRDs, one pool, and Services.
 struct BenchmarkCluster: Sendable {
   static let namespace = "metallb-system"
-  /// Where Services wait for the controller.
+  /// The namespace in which Services wait for the controller.
   static let waiting = "waiting"
   /// The node of the speaker, with the address of `eth0`.
   static let node = "node-1"
@@ -16,7 +16,7 @@ struct BenchmarkCluster: Sendable {
   private static let padding = String(
     repeating: "x",
     count: 1024 * (processEnvironment()["METALLB_ANNOTATION_KB"].flatMap { Int($0) } ?? 0))
-  /// How many requests are under way at the same time; as many as the controller has writers.
+  /// The number of concurrent requests, which equals the controller's number of writers.
   static let writers = 16
 
   var program: Program
@@ -25,7 +25,7 @@ struct BenchmarkCluster: Sendable {
 
   private static func kubeconfig(_ program: Program) -> String { "\(program.folder)/kubeconfig" }
 
-  /// Starts a server, fills it and calls `body`.
+  /// Starts and populates a server, and then calls `body`.
   static func running<Result: Sendable>(
     _ program: Program, _ body: (Self) async throws -> Result
   ) async throws -> Result {
@@ -59,7 +59,7 @@ struct BenchmarkCluster: Sendable {
     let pool = IPAddressPool(
       metadata: ObjectMeta(name: "all", namespace: Self.namespace),
       spec: IPAddressPool.Spec(addresses: ["10.0.0.0/8"]))
-    // The kind is served a moment after its definition is stored.
+    // The kind is served shortly after its definition is stored.
     while true {
       do {
         _ = try await client.create(pool)
@@ -70,7 +70,7 @@ struct BenchmarkCluster: Sendable {
     }
   }
 
-  /// Creates Services that want an address. They look like those of users: labels, an annotation, a selector, two ports.
+  /// Creates realistic LoadBalancer Services with labels, an annotation, a selector and two ports.
   func createServices(_ count: Int) async throws {
     try await forEach(0..<count) { index in
       _ = try await client.create(Self.service("web-\(index)"))
@@ -87,7 +87,7 @@ struct BenchmarkCluster: Sendable {
     }
   }
 
-  /// Deletes one by one: the server gives up a request for thousands of them after a minute.
+  /// Deletes objects individually, because a request that deletes thousands of them times out after a minute.
   func deleteAll<R: KubernetesResource>(_ kind: R.Type, in namespace: String) async throws {
     try await forEach(client.list(kind, namespace: namespace).items) { object in
       do { try await client.delete(object) } catch let error as KubernetesError
@@ -108,7 +108,7 @@ struct BenchmarkCluster: Sendable {
       Service.Port(name: "https", protocol: "TCP", port: 443, targetPort: 8443),
     ]
     spec.selector = ["app.kubernetes.io/name": name]
-    // There are fewer ports on nodes than Services here.
+    // There are more Services than available node ports.
     spec.allocateLoadBalancerNodePorts = false
     return Service(
       metadata: ObjectMeta(
@@ -145,13 +145,13 @@ struct BenchmarkCluster: Sendable {
     _ = try await client.updateStatus(pod)
   }
 
-  /// Has every address announced on layer 2.
+  /// Creates an advertisement that announces every address on layer 2.
   func createAdvertisement() async throws {
     _ = try await client.create(
       L2Advertisement(metadata: ObjectMeta(name: "all", namespace: Self.namespace), spec: .init()))
   }
 
-  /// A node with a speaker, and Services with an address and an endpoint on it each.
+  /// Creates a node with a speaker, and Services that each have an address and an endpoint on that node.
   func createAnnouncedServices(_ count: Int) async throws {
     let (node, address) = (Self.node, "192.0.2.1")
     try await createNode(node, address: address)
@@ -171,13 +171,13 @@ struct BenchmarkCluster: Sendable {
     try await serveWaiting(count)
   }
 
-  /// Has a controller give `count` Services their addresses.
+  /// Runs a controller until it has assigned addresses to `count` Services.
   func serveWaiting(_ count: Int) async throws {
     var written = try await changedServices
     _ = try await runningController { _ in try await written.reach(count) }
   }
 
-  /// Calls `body` with every element, for ``writers`` of them at the same time.
+  /// Calls `body` for every element, with ``writers`` concurrent calls.
   func forEach<Element: Sendable>(
     _ elements: some Collection<Element>,
     _ body: @escaping @Sendable (Element) async throws -> Void

@@ -1,11 +1,11 @@
 import KubernetesAPI
 import KubernetesClient
 
-/// Counts the objects of a kind that are written from now on, by a watch. Polling would keep the server from its work.
+/// Uses a watch to count the objects of a kind that are written from now on. Polling would slow down the server.
 struct ChangedObjects {
   private let watch: (_ version: String?) async throws -> EncodedWatchEvents.Iterator
   private var events: EncodedWatchEvents.Iterator
-  /// That of the last event.
+  /// The resource version of the last event.
   private var version: String?
   private var names: Set<String> = []
 
@@ -25,7 +25,7 @@ struct ChangedObjects {
   mutating func reach(_ count: Int) async throws -> ContinuousClock.Instant {
     let deadline = ContinuousClock.now + .seconds(900)
     while names.count < count {
-      // A quiet watch has a bookmark every minute.
+      // An idle watch receives a bookmark every minute.
       guard .now < deadline else {
         throw ProgramFailure(description: "timed out after \(names.count) of \(count) writes")
       }
@@ -37,7 +37,7 @@ struct ChangedObjects {
       case .deleted, .bookmark: break
       case .error(let status):
         throw ProgramFailure(description: "the watch failed: \(status.message ?? "")")
-      // The server ends the watch of a reader that falls behind.
+      // The server closes the watch of a client that falls behind.
       case nil: events = try await watch(version)
       }
     }

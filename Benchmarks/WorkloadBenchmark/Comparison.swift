@@ -1,13 +1,13 @@
 import Glibc
 
-/// Prints a Markdown table of figures, ours beside those of peers. Less is better in every row.
+/// Prints a Markdown table that compares our results with those of other implementations. Lower is better in every row.
 struct Comparison<Figures> {
   /// The runs of each program, ours first.
   private let runs: [[Figures]]
 
-  /// Measures the programs in turn, `rounds` times, and prints the head of the table.
+  /// Measures the programs alternately, `rounds` times, and prints the table header.
   ///
-  /// - Parameter programs: ours first.
+  /// - Parameter programs: The programs to measure, with ours first.
   init<Program: CustomStringConvertible>(
     _ title: String, of programs: [Program], rounds: Int = 1,
     _ measure: (Program) async throws -> Figures
@@ -24,9 +24,9 @@ struct Comparison<Figures> {
     Self.line(Array(repeating: "---", count: programs.count + 1))
   }
 
-  /// Prints the median of each program, and how many times ours a peer's is.
+  /// Prints each program's median, and the ratio of each other program's median to ours.
   ///
-  /// - Parameter value: nil for a run that did not get so far.
+  /// - Parameter value: Returns the measurement, or nil for a run that did not get that far.
   func row(_ name: String, _ unit: String, _ value: (Figures) -> Double?) {
     let medians = runs.map { $0.map { value($0) ?? .infinity }.sorted()[$0.count / 2] }
     let cells = medians.enumerated().map { index, median in

@@ -1,7 +1,7 @@
-/// A MetalLB whose controller and speaker are measured.
+/// A MetalLB implementation whose controller and speaker are measured.
 enum Implementation: Sendable, CustomStringConvertible {
   case ours
-  /// The folder has the programs `controller` and `speaker`.
+  /// Upstream MetalLB. The directory contains the `controller` and `speaker` binaries.
   case upstream(folder: String)
 
   var description: String {
@@ -13,7 +13,7 @@ enum Implementation: Sendable, CustomStringConvertible {
 }
 
 extension BenchmarkCluster {
-  /// Runs a controller beside `body`, which gets its process id.
+  /// Runs a controller while `body` runs, and passes its process ID to `body`.
   func runningController<Result: Sendable>(
     _ implementation: Implementation = .ours, _ body: (Int32) async throws -> Result
   ) async throws -> Result {
@@ -22,8 +22,8 @@ extension BenchmarkCluster {
       variables: [], body)
   }
 
-  /// Runs the speaker of ``node`` beside `body`, which gets its process id. It announces on every interface, and finds no status
-  /// objects of an earlier speaker.
+  /// Runs the speaker of ``node`` while `body` runs, and passes its process ID to `body`. The speaker announces on
+  /// every interface, and starts without status objects from an earlier speaker.
   func runningSpeaker<Result: Sendable>(
     _ implementation: Implementation, variables: [String] = [],
     _ body: (Int32) async throws -> Result

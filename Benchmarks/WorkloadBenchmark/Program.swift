@@ -1,12 +1,12 @@
 import FoundationEssentials
 import Subprocess
 
-/// The binary under test, and a folder for what it reads and prints.
+/// The binary under test, and a directory for its input and output.
 struct Program: Sendable {
   var binary: String
   var folder: String
 
-  /// Runs the program to its end.
+  /// Runs the binary to completion.
   func run(_ arguments: [String]) async throws {
     let outcome = try await Subprocess.run(
       .name("env"), arguments: .init([binary] + arguments), input: .none, output: .discarded,
@@ -16,11 +16,11 @@ struct Program: Sendable {
     }
   }
 
-  /// Runs the program beside `body`, which gets its process id, and ends it with SIGTERM afterwards.
+  /// Runs the binary while `body` runs, passes its process ID to `body`, and stops it with SIGTERM afterwards.
   ///
   /// - Parameters:
-  ///   - name: of the log below the folder.
-  ///   - variables: `NAME=VALUE` each.
+  ///   - name: The name of the log file in the directory.
+  ///   - variables: Environment variables in the form `NAME=VALUE`.
   func running<Result: Sendable>(
     _ arguments: [String], log name: String, variables: [String] = [],
     _ body: (Int32) async throws -> Result
@@ -44,11 +44,11 @@ struct ProgramFailure: Error, CustomStringConvertible {
   var description: String
 }
 
-/// What /proc says about a process (proc(5)).
+/// The resource usage of a process, as reported in /proc (proc(5)).
 struct ProcessFigures: Sendable {
-  /// Bytes in memory at this moment. Parts of the program itself count, which the kernel can drop.
+  /// The current resident memory in bytes, including pages of the binary that the kernel can evict.
   var resident = 0
-  /// Of ``resident``, what is not a file's.
+  /// The part of ``resident`` that is not backed by a file.
   var anonymous = 0
   /// User and system time.
   var processorTime = Duration.zero
@@ -61,7 +61,8 @@ struct ProcessFigures: Sendable {
       if words[0] == "RssAnon:" { anonymous = kilobytes * 1024 }
     }
     let stat = try Self.read("/proc/\(process)/stat")
-    // Behind the program's name, which may have spaces: field 3. `utime` and `stime` are 14 and 15, in ticks of 10 ms.
+    // Field 3 follows the process name, which may contain spaces. `utime` and `stime` are fields 14 and 15, in ticks of
+    // 10 ms.
     let fields = stat[(stat.lastIndex(of: ")") ?? stat.startIndex)...].split(separator: " ")
     if fields.count > 13, let user = Int(fields[12]), let system = Int(fields[13]) {
       processorTime = .milliseconds((user + system) * 10)
@@ -78,7 +79,7 @@ extension Duration {
 }
 
 extension [Duration] {
-  /// Nil without any duration.
+  /// Returns nil if there are no durations.
   func milliseconds(percentile: Int) -> Double? {
     isEmpty ? nil : sorted()[(count - 1) * percentile / 100] / .milliseconds(1)
   }

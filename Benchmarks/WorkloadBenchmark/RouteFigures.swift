@@ -9,7 +9,7 @@ import NetworkAddresses
 import ServiceLifecycle
 import UnixSignals
 
-/// How long a BGP speaker takes to tell routers of many routes that it has, beside what others take for the same.
+/// Measures how long a BGP speaker takes to advertise many routes to routers, compared with other implementations.
 struct RouteFigures: Sendable {
   enum Speaker: String, CaseIterable, CustomStringConvertible {
     case ours
@@ -19,15 +19,15 @@ struct RouteFigures: Sendable {
     var description: String { rawValue }
   }
 
-  /// From the first `connect` to the last route at one router, and at two.
+  /// The time from the first `connect` until the last route arrives, with one router and with two.
   var toOne: Duration
   var toTwo: Duration
   var process: ProcessFigures
 
-  /// Of the speaker, and of the routers: the last one finds out when the speaker has all routes.
+  /// The addresses of the speaker and the routers. The last router is used to detect when the speaker has all routes.
   private static let own = IPv4Address(rawValue: 0xc000_0201)
   private static let routers = (11...14).map { IPv4Address(rawValue: 0xc000_0200 + $0) }
-  /// The peer that gives GoBGP the routes, as GoBGP reads none from a file.
+  /// The peer that sends the routes to GoBGP, which cannot read them from a file.
   private static let source = IPv4Address(rawValue: 0xc000_020a)
   private static let asNumber = ASNumber(64512)
 
@@ -36,7 +36,7 @@ struct RouteFigures: Sendable {
       try await TestProcess.run("ip", "address", "replace", "\(address)/32", "dev", "lo")
     }
     (toOne, toTwo, process) = try await Self.running(speaker, count, program) { process in
-      // Sessions stay, so that the end of one is no work during the next measurement.
+      // Keep the sessions open, so that closing one causes no work during the next measurement.
       var sessions: [RouteSinks] = []
       func time(_ routers: ArraySlice<IPv4Address>) async throws -> Duration {
         let start = ContinuousClock.now
@@ -81,7 +81,7 @@ struct RouteFigures: Sendable {
         try await Program(binary: "gobgpd", folder: program.folder).running(
           ["-f", path, "--api-hosts", "127.0.0.1:50051"], log: "gobgp"
         ) { process in
-          // It ends all connections of its first seconds.
+          // It closes all connections during its first few seconds.
           try await Task.sleep(for: .seconds(8))
           return try await body(process)
         }
@@ -103,7 +103,7 @@ struct RouteFigures: Sendable {
     """
   }
 
-  /// BIRD with as many routes, which waits for its neighbours to connect.
+  /// Runs BIRD with the same number of routes. BIRD waits for its neighbors to connect.
   private static func runningBIRD<Result: Sendable>(
     _ name: String, at address: IPv4Address, port: Int, _ count: Int, neighbors: [IPv4Address],
     _ program: Program, _ body: (Int32) async throws -> Result
@@ -133,7 +133,7 @@ struct RouteFigures: Sendable {
     IPv4Address(rawValue: 0x0a00_0000 + UInt32(index))
   }
 
-  /// Our speaker with the same routes, until it gets SIGTERM: a process of its own, as the others are.
+  /// Runs our speaker with the same routes until SIGTERM. Like the others, it runs as a separate process.
   static func announce(_ count: Int) async throws {
     let logger = Logger(label: "announce") { StreamLogHandler.standardError(label: $0) }
     let speaker = BGPDaemon(metrics: NOOPMetricsHandler.instance, logger: logger)
@@ -146,7 +146,7 @@ struct RouteFigures: Sendable {
         peer.acceptsConnections = true
         return peer
       })
-    // As in a speaker, the routes come while the daemon runs.
+    // As in a real speaker, the routes are added while the daemon is running.
     async let running: Void = ServiceGroup(
       services: [speaker], gracefulShutdownSignals: [.sigterm], logger: logger
     ).run()

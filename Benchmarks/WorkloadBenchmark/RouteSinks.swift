@@ -4,14 +4,14 @@ import LinuxNetwork
 import NetworkAddresses
 import Synchronization
 
-/// Routers that note when they hear of routes, and do nothing else with them: they cost next to nothing beside the speaker
-/// that is measured.
+/// Minimal routers that only record when they receive routes, so that their cost is negligible compared with the
+/// speaker under test.
 final class RouteSinks: Sendable {
   static let asNumber = ASNumber(64513)
-  /// The longest wait for routes.
+  /// The timeout for receiving routes.
   static let timeout = Duration.seconds(60)
 
-  /// One session, by its socket.
+  /// One session and its socket.
   fileprivate struct Session {
     var socket: Int32
     var stream = MessageStream()
@@ -78,15 +78,17 @@ final class RouteSinks: Sendable {
 
   // MARK: Routes
 
-  /// Blocks until every router has `count` prefixes. Returns when the last prefix came, and nil after ``timeout``.
+  /// Blocks until every router has `count` prefixes. Returns the arrival time of the last prefix, or nil after
+  /// ``timeout``.
   ///
-  /// - Parameter isTalkative: whether a KEEPALIVE follows each millisecond of silence. An idle BIRD sends its last UPDATE only with
-  ///   its next event.
+  /// - Parameter isTalkative: Whether to send a KEEPALIVE after every idle millisecond. An idle BIRD sends its last
+  ///   UPDATE only when it handles its next event.
   func reach(_ count: Int, isTalkative: Bool = false) throws -> ContinuousClock.Instant? {
     try read(isTalkative: isTalkative) { $0.count >= count }
   }
 
-  /// Blocks until every router has the route to an address, or none has it. Returns when the last one noted it.
+  /// Blocks until every router has the route to an address, or until none has it. Returns the time at which the last
+  /// router recorded the change.
   func follow(_ address: IPv4Address, until isThere: Bool) throws -> ContinuousClock.Instant {
     guard let end = try read(isTalkative: false, until: { $0.has(address.rawValue) == isThere })
     else { throw ProgramFailure(description: "no UPDATE for \(address)") }
@@ -113,7 +115,7 @@ final class RouteSinks: Sendable {
     try send(bytes, to: socket)
   }
 
-  /// Waits for bytes of any session. Returns whether some came in time.
+  /// Waits for data on any session. Returns whether data arrived in time.
   private static func read(_ sessions: inout [Session], milliseconds: Int32) throws -> Bool {
     var polled = sessions.map { pollfd(fd: $0.socket, events: Int16(POLLIN), revents: 0) }
     guard poll(&polled, nfds_t(polled.count), milliseconds) > 0 else { return false }
@@ -184,8 +186,8 @@ final class RouteSinks: Sendable {
 }
 
 extension RouteSinks.Session {
-  /// Takes in the body of an UPDATE (RFC 4271 §4.3): withdrawn prefixes, attributes, prefixes, the first two with their
-  /// lengths in bytes before them.
+  /// Processes the body of an UPDATE (RFC 4271 §4.3): withdrawn routes, path attributes and NLRI. The first two are
+  /// preceded by their length in bytes.
   fileprivate mutating func note(_ body: [UInt8]) {
     func length(at index: Int) -> Int { Int(body[index]) << 8 | Int(body[index + 1]) }
     let attributes = 2 + length(at: 0)
@@ -197,7 +199,7 @@ extension RouteSinks.Session {
     routes[Int(address & 0xff_ffff) / 64] >> (address % 64) & 1 == 1
   }
 
-  /// Each host route is its length, 32, and four bytes.
+  /// Each host route consists of the prefix length, 32, and four address bytes.
   private mutating func note(_ prefixes: ArraySlice<UInt8>, isThere: Bool) {
     for start in stride(from: prefixes.startIndex, to: prefixes.endIndex, by: 5) {
       let address = (1...4).reduce(UInt32(0)) { $0 << 8 | UInt32(prefixes[start + $1]) }

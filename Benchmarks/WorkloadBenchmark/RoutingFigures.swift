@@ -8,19 +8,20 @@ import MetalLBAPI
 import NamespaceTesting
 import NetworkAddresses
 
-/// How soon four routers know of Services over BGP.
+/// Measures how quickly four routers learn the routes of Services over BGP.
 ///
-/// It runs in the network that this process is in, which has to be one of its own, with a link from `eth0` to `eth1`.
+/// The benchmark runs in this process's network namespace, which must be a dedicated namespace with a link from `eth0`
+/// to `eth1`.
 struct RoutingFigures: Sendable {
   enum Backend: Sendable {
     case native, frr
   }
 
-  /// The times from the request that takes the endpoint of a Service away, or gives it one.
+  /// The times measured from the request that removes or adds a Service's endpoint.
   struct Change: Sendable {
-    /// Until the API server has answered.
+    /// The time until the API server responded.
     var answered: Duration
-    /// Until the last router has heard of it.
+    /// The time until the last router received the update.
     var told: Duration
   }
 
@@ -28,12 +29,12 @@ struct RoutingFigures: Sendable {
   private static let changes = 200
   private static let singleChanges = 20
 
-  /// From the start of the speaker to the last route at the last router; nil if that takes too long.
+  /// The time from the start of the speaker until the last router has the last route, or nil on timeout.
   var told: Duration?
   var process: ProcessFigures
   /// Changes in quick succession, right after the start.
   var series: [Change]
-  /// Some changes after those, each after a pause.
+  /// Later changes, each made after a pause.
   var singles: [Change]
 
   init(
@@ -62,7 +63,7 @@ struct RoutingFigures: Sendable {
     }
   }
 
-  /// Lends `eth1` to a network with the addresses of the routers.
+  /// Temporarily moves `eth1` into a namespace that has the routers' addresses.
   private static func withRouters<Result: Sendable>(
     _ body: (TestNamespace) async throws -> Result
   ) async throws -> Result {
@@ -95,7 +96,7 @@ struct RoutingFigures: Sendable {
     try await cluster.createAnnouncedServices(count)
   }
 
-  /// Runs what the speaker needs beside it, and `body` with its variables.
+  /// Runs the processes that the speaker's backend needs, and calls `body` with the speaker's environment variables.
   private static func withBackend<Result: Sendable>(
     _ backend: Backend, _ cluster: BenchmarkCluster, _ body: ([String]) async throws -> Result
   ) async throws -> Result {

@@ -6,17 +6,17 @@ import MetalLBAPI
 /// One phase of a speaker that starts alone in its cluster.
 struct SpeakerFigures: Sendable {
   var time: Duration
-  /// The memory at the end of the phase, and the processor time within it.
+  /// The memory usage at the end of the phase, and the CPU time during it.
   var process: ProcessFigures
 
-  /// From the start of the process to the first frame about the last address.
+  /// Measures the time from the start of the process to the first frame that announces the last address.
   static func start(
     _ count: Int, _ implementation: Implementation, _ cluster: BenchmarkCluster
   ) async throws -> Self {
     try await afterStart(count, implementation, cluster) { figures, _ in figures }
   }
 
-  /// From that frame to the last status object.
+  /// Measures the time from the first frame that announces the last address to the last status object.
   static func statusObjects(
     _ count: Int, _ implementation: Implementation, _ cluster: BenchmarkCluster
   ) async throws -> Self {
@@ -62,12 +62,12 @@ private struct AddressListener: ~Copyable {
     socket = try PacketSocket(interface: index, filter: .everything(etherType: 0x0806))
   }
 
-  /// How many addresses there were so far.
+  /// Returns the number of addresses seen so far.
   mutating func heard() throws -> Int {
     repeat {
       try socket.receive(into: &frames)
       for index in 0..<frames.count where frames.frame(index).byteCount >= 42 {
-        // The sender's address, behind 14 bytes of Ethernet and 14 of ARP.
+        // The sender's IP address follows 14 bytes of Ethernet header and 14 bytes of ARP.
         addresses.insert(
           frames.frame(index).unsafeLoadUnaligned(fromByteOffset: 28, as: UInt32.self))
       }

@@ -7,7 +7,7 @@ struct StatusFigures: Sendable {
   private static let nodes = 100
   private static let rounds = 5
 
-  /// Of the median round, from the start of the process to its end.
+  /// The run time of the process in the median round.
   var time: Duration
   var slowest: Duration
 
@@ -24,7 +24,7 @@ struct StatusFigures: Sendable {
     slowest = times[times.count - 1]
   }
 
-  /// Nodes with a speaker each, and Services with an address that one of them announces.
+  /// Creates nodes with one speaker each, and Services whose address one of the nodes announces.
   private static func prepare(_ count: Int, _ cluster: BenchmarkCluster) async throws {
     let client = cluster.client
     try await cluster.forEach(0..<nodes) { index in
@@ -53,7 +53,7 @@ struct StatusFigures: Sendable {
     }
   }
 
-  /// Controller and speakers as a cluster shows them that runs both.
+  /// Creates the objects that represent a running controller and running speakers.
   private static func createParts(_ client: APIClient) async throws {
     func metadata(_ component: String) -> ObjectMeta {
       ObjectMeta(

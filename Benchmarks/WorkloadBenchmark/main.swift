@@ -1,10 +1,13 @@
 import FoundationEssentials
 import Glibc
 
-// workload-benchmark MEASUREMENT [COUNT…]: controller and speaker as processes of their own, beside a real API server. It needs a
-// network namespace of its own, with a link from eth0 to eth1. `hack/bench` makes one, and describes measurements and variables.
+// workload-benchmark MEASUREMENT [COUNT…]
 //
-// It measures the `metallb` beside it. After an error it names the folder with the logs.
+// Measures the controller and the speaker as separate processes against a real API server. It needs a dedicated network
+// namespace with a link from eth0 to eth1. `hack/bench` creates that namespace, and documents the measurements and
+// variables.
+//
+// The binary under test is the `metallb` in the same directory. After an error, the log directory is printed.
 
 let arguments = Array(CommandLine.arguments.dropFirst())
 let environment = ProcessInfo.processInfo.environment
@@ -98,13 +101,13 @@ func measureRouting(
   table.memory("after startup", \.process)
 }
 
-/// The counts of the command line, or else the usual ones.
+/// Returns the counts from the command line, or otherwise the defaults.
 func counts(or usual: Int...) -> [Int] {
   let given = arguments.compactMap { Int($0) }
   return given.isEmpty ? usual : given
 }
 
-/// Measures each count on a cluster of its own.
+/// Measures each count on a separate cluster.
 func onClusters(_ counts: [Int], _ measure: (Int, BenchmarkCluster) async throws -> Void)
   async throws
 {
