@@ -4,31 +4,32 @@ internal import LabCluster
 internal import Subprocess
 internal import Timekeeping
 
-/// Why the programs of a control plane could not be started.
+/// The reason why a control plane could not be started.
 package struct ControlPlaneError: Error, CustomStringConvertible {
   package var description: String
 }
 
-/// etcd, kube-apiserver and kube-controller-manager on loopback, with all that they write in a temporary folder. They live as long
-/// as this process.
+/// etcd, kube-apiserver and kube-controller-manager on loopback, with all of their data in a temporary directory. They
+/// run until this process exits.
 ///
-/// Of the controllers those run that every object relies on: for namespaces, garbage, service accounts and aggregated roles. There
-/// are no nodes, and nobody rolls Deployments out.
+/// Only the controllers that every object relies on are enabled: those for namespaces, garbage collection, service
+/// accounts and aggregated roles. There are no nodes, and Deployments are not rolled out.
 struct ControlPlane: Sendable {
   private static let controllers = [
     "namespace-controller", "garbage-collector-controller", "serviceaccount-controller",
     "clusterrole-aggregation-controller",
   ]
 
-  /// An administrator's.
+  /// An administrator's kubeconfig.
   let kubeconfig: String
-  /// Makes certificates of further users.
+  /// Issues certificates for additional users.
   let identities: ClusterIdentities
   /// The URL of etcd.
   let storage: String
   private let folder: String
 
-  /// The path of a program: in the folder that `KUBEBUILDER_ASSETS` names, else where `hack/kubernetes` puts it.
+  /// Returns the path of a binary in the `KUBEBUILDER_ASSETS` directory, or otherwise where `hack/kubernetes` installs
+  /// it.
   private static func path(ofProgram name: String) throws -> String {
     let own = URL(filePath: #filePath).appending(path: "../../../../.build/kubernetes/bin")
     for folder in [processEnvironment()["KUBEBUILDER_ASSETS", default: ""], own.standardized.path]
@@ -56,7 +57,7 @@ struct ControlPlane: Sendable {
     try Data(plane.script(ports: ports).utf8)
       .write(to: URL(filePath: script))
     let (ends, ended) = AsyncStream<Void>.makeStream()
-    // The script ends when its standard input does: with this process.
+    // The script exits when its standard input is closed, which happens when this process exits.
     Task {
       _ = try? await Subprocess.run(
         .name("sh"), arguments: [script], input: .inputWriter, output: .discarded,
@@ -102,7 +103,7 @@ struct ControlPlane: Sendable {
 
   private func waitUntilReady(log: String) async throws {
     let client = APIClient(configuration: try .kubeconfig(text: kubeconfig))
-    // There is nothing to await before the first connection succeeds.
+    // Poll, because there is no event to wait for until the first connection succeeds.
     let isReady = try await TimeSource.system.limit(.seconds(120)) {
       while (try? await client.timeout(.seconds(2)).text("/readyz")) == nil {
         try await Task.sleep(for: .milliseconds(200))

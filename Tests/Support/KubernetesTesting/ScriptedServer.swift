@@ -5,12 +5,12 @@ internal import NIOHTTP1
 internal import NIOPosix
 internal import Synchronization
 
-/// An HTTP server on loopback that says what a test tells it to: for everything that a real API
-/// server does only on a bad day. Plain HTTP/1.1, without authentication.
+/// An HTTP server on loopback whose responses are scripted by a test, for behavior that a real API server shows only
+/// when something goes wrong. It uses plain HTTP/1.1 without authentication.
 package final class ScriptedServer: Sendable {
-  /// A request as it arrived.
+  /// A received request.
   package struct Request: Sendable {
-    /// Counts from 0, over all connections.
+    /// The zero-based index of the request across all connections.
     package var number: Int
     package var method: String
     /// Path and query.
@@ -29,7 +29,7 @@ package final class ScriptedServer: Sendable {
     }
   }
 
-  /// The answer to one request, written piece by piece.
+  /// The response to one request, written incrementally.
   package struct Response: Sendable {
     fileprivate let outbound: NIOAsyncChannelOutboundWriter<HTTPServerResponsePart>
     fileprivate let channel: any Channel
@@ -53,10 +53,10 @@ package final class ScriptedServer: Sendable {
 
     package func end() async throws { try await outbound.write(.end(nil)) }
 
-    /// Ends the connection in the middle of the answer.
+    /// Closes the connection in the middle of the response.
     package func cut() async throws { try await channel.close() }
 
-    /// A whole answer.
+    /// Sends a complete response.
     package func send(
       _ code: Int, headers: [String: String] = [:], _ body: JSONValue = [:]
     ) async throws {
@@ -65,7 +65,7 @@ package final class ScriptedServer: Sendable {
       try await end()
     }
 
-    /// A `Status` as the API server sends it with an error.
+    /// Sends a `Status` object, as the API server does for errors.
     package func fail(
       _ code: Int, reason: String = "", message: String = "", headers: [String: String] = [:]
     ) async throws {
@@ -77,7 +77,7 @@ package final class ScriptedServer: Sendable {
         ])
     }
 
-    /// Waits until the task is cancelled, which the end of the test does.
+    /// Waits until the task is canceled at the end of the test.
     package func hang() async throws { try await Task.sleep(for: .seconds(3600)) }
   }
 
@@ -91,10 +91,10 @@ package final class ScriptedServer: Sendable {
   package var url: String { "http://127.0.0.1:\(port)" }
   package var configuration: ClientConfiguration { ClientConfiguration(server: url) }
 
-  /// What has arrived so far.
+  /// The requests received so far.
   package var requests: [Request] { received.withLock { $0 } }
 
-  /// Runs `body` beside a server that answers every request by `script`.
+  /// Runs `body` with a server that handles every request with `script`.
   package static func run<Result: Sendable>(
     _ script: @escaping Script, _ body: (ScriptedServer) async throws -> Result
   ) async throws -> Result {
@@ -130,8 +130,8 @@ package final class ScriptedServer: Sendable {
 
   private typealias Connection = NIOAsyncChannel<HTTPServerRequestPart, HTTPServerResponsePart>
 
-  /// Connections that were accepted and that nobody serves yet. One that arrives while its server
-  /// stops stays here: NIO ends the process when a connection is dropped before it was run.
+  /// Connections that were accepted but are not being served yet. A connection that arrives while its server is
+  /// stopping stays here, because NIO crashes the process if a connection is dropped before it has been run.
   private static let unserved = Mutex<[ObjectIdentifier: Connection]>([:])
 
   private func serve(_ connection: Connection, _ script: Script) async throws {

@@ -2,10 +2,10 @@ internal import FoundationEssentials
 internal import KubernetesAPI
 internal import KubernetesClient
 
-/// What an API server has stored before its first test, so that the next one finds it so again. That takes a moment, where a new
-/// server takes seconds of processor time.
+/// A snapshot of an API server's storage before its first test, used to restore that state for the next test. Restoring
+/// is fast, whereas starting a new server takes seconds of CPU time.
 ///
-/// It speaks to etcd, in the JSON form of its API. To the API server these changes are like all others.
+/// The snapshot is read and written through etcd's JSON API. The API server sees the restore as ordinary changes.
 struct StorageBaseline: Sendable {
   private struct Entry: Sendable {
     /// In Base64.
@@ -13,11 +13,11 @@ struct StorageBaseline: Sendable {
     var revision: String
   }
 
-  /// What servers write about themselves all the time.
+  /// The key prefixes that servers continuously update with their own state.
   private static let own = ["/registry/masterleases/", "/registry/leases/", "/registry/events/"]
 
   private let storage: APIClient
-  /// By key, in Base64.
+  /// The entries, keyed by Base64-encoded key.
   private var entries: [String: Entry] = [:]
 
   init(of plane: ControlPlane) async throws {
@@ -25,7 +25,7 @@ struct StorageBaseline: Sendable {
     entries = try await read(keysOnly: false)
   }
 
-  /// Brings back what was there, and removes all else.
+  /// Restores the original entries and deletes all others.
   mutating func restore() async throws {
     let present = try await read(keysOnly: true)
     for key in present.keys where entries[key] == nil {

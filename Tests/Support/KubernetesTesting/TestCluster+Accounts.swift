@@ -2,13 +2,13 @@ package import KubernetesAPI
 package import KubernetesClient
 internal import KubernetesYAML
 
-/// A service account of a test that has no token.
+/// The error thrown when a test's service account has no token.
 package struct NoToken: Error {}
 
 extension TestCluster {
-  /// A client of a new service account.
+  /// Returns a client for a new service account.
   ///
-  /// - Parameter place: the namespace that the rights are for; nil for the whole cluster.
+  /// - Parameter place: The namespace in which the RBAC rules apply, or nil for the whole cluster.
   package func account(
     _ name: String, _ rules: [PolicyRule], in place: String? = nil
   ) async throws -> APIClient {
@@ -17,9 +17,9 @@ extension TestCluster {
     return APIClient(configuration: limited, userAgent: "metallb-\(name)")
   }
 
-  /// A kubeconfig of a new service account, for programs that want a file.
+  /// Returns a kubeconfig for a new service account, for processes that need a file.
   ///
-  /// - Parameter place: the namespace that the rights are for.
+  /// - Parameter place: The namespace in which the RBAC rules apply.
   package func kubeconfig(
     of name: String, _ rules: [PolicyRule], in place: String
   ) async throws -> String {

@@ -4,11 +4,12 @@ extension TestCluster {
   /// Whether ``withTestCluster(isAlone:_:)`` puts a ``FaultProxy`` in front of the API server.
   @TaskLocal static var isBehindProxy = false
 
-  /// Lets requests of this test go wrong, which is marked with ``Testing/Trait/faultsOnRequest``.
+  /// Injects a fault into this test's requests. The test must have the ``Testing/Trait/faultsOnRequest`` trait.
   ///
   /// - Parameters:
-  ///   - resources: `pods`, `services/status`, `leases.coordination.k8s.io`. None means all.
-  ///   - schedule: Which of the meant requests are hit.
+  ///   - resources: For example `pods`, `services/status` or `leases.coordination.k8s.io`. An empty list matches all
+  ///     resources.
+  ///   - schedule: Determines which matching requests are affected.
   @discardableResult
   package func inject(
     _ effect: Fault.Effect, _ resources: [String] = [], verbs: [String] = [],
@@ -24,7 +25,7 @@ extension TestCluster {
 }
 
 extension TestCluster {
-  /// Ends all open watches, as a server does that restarts.
+  /// Closes all open watches, as a restarting server does.
   package func cutWatches() throws {
     guard let route else { throw NoProxy() }
     route.cutWatches()

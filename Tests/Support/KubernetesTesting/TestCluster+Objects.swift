@@ -9,8 +9,8 @@ package struct NotEventually: Error, CustomStringConvertible {
 }
 
 extension TestCluster {
-  /// Creates the CRDs of a YAML text, or brings those that exist in line, and returns when their
-  /// kinds are served. They stay: in an external cluster other tests may use them.
+  /// Creates or updates the CRDs in a YAML document, and waits until their kinds are served. The CRDs are not removed,
+  /// because other tests may use them in an external cluster.
   package func installCRDs(yaml: String) async throws {
     guard kind == .own, isShared else { return try await define(yaml) }
     try await ControlPlanes.shared.define(yaml) { try await define(yaml) }
@@ -44,8 +44,8 @@ extension TestCluster {
     group: "apiextensions.k8s.io", version: "v1", kind: "CustomResourceDefinition",
     plural: "customresourcedefinitions", isNamespaced: false)
 
-  /// Watches one object until `condition` holds, and returns it as it is then; `nil` when the
-  /// condition holds without it. Throws `NotEventually` after `limit`.
+  /// Watches an object until `condition` holds, and returns the object at that time, or nil if the condition holds
+  /// while the object does not exist. Throws `NotEventually` after `limit`.
   @discardableResult
   package func eventually<R: KubernetesResource>(
     _ type: R.Type = R.self, _ name: String, namespace: String? = nil, _ what: String = "",
@@ -57,7 +57,8 @@ extension TestCluster {
     return try object?.decode(R.self)
   }
 
-  /// The same for a kind without a Swift type. Namespaced kinds default to the test's namespace.
+  /// Watches an object of a kind that has no Swift type until `condition` holds. Namespaced kinds default to the test's
+  /// namespace.
   @discardableResult
   package func eventually(
     _ kind: ResourceKind, _ name: String, namespace: String? = nil, _ what: String = "",
@@ -78,7 +79,7 @@ extension TestCluster {
         """)
   }
 
-  /// Returns when the object does not exist any more.
+  /// Waits until the object no longer exists.
   package func eventuallyGone<R: KubernetesResource>(
     _ type: R.Type, _ name: String, namespace: String? = nil, within limit: Duration = .seconds(30)
   ) async throws {
@@ -117,7 +118,7 @@ extension APIClient {
           }
         }
       } catch let error as KubernetesError where error.isTransient {
-        // A fault that a test injects may end this watch, too.
+        // An injected fault may also close this watch.
       }
       try Task.checkCancellation()
     }

@@ -3,43 +3,43 @@ internal import KubernetesAPI
 package import KubernetesClient
 internal import LabCluster
 
-/// A Kubernetes API to test against, and a namespace of its own for the test.
+/// A Kubernetes API to test against, with a dedicated namespace for the test.
 package struct TestCluster: Sendable {
   /// Where the API of a test comes from.
   package enum Kind: Sendable, Hashable {
-    /// The cluster that `METALLB_TEST_KUBECONFIG` names. Other things may be in it.
+    /// The cluster that `METALLB_TEST_KUBECONFIG` specifies. It may contain unrelated objects.
     case external
     /// A ``ControlPlane`` that this process started. There are no nodes.
     case own
   }
 
   package let kind: Kind
-  /// An administrator's.
+  /// An administrator's client configuration.
   package let configuration: ClientConfiguration
-  /// An administrator's.
+  /// An administrator's client.
   package let client: APIClient
-  /// The same administrator's kubeconfig, for programs that want a file.
+  /// The same administrator's kubeconfig, for processes that need a file.
   package let kubeconfig: String
   /// A fresh namespace, which is deleted when the test ends.
   package let namespace: String
-  /// The way to the API server on which requests can go wrong.
+  /// The route to the API server through which faults can be injected.
   let route: FaultProxy.Route?
   /// Whether other tests use the API server, too.
   let isShared: Bool
   private let plane: ControlPlane?
 
-  /// Whether a test can have a cluster for itself: not where one is given.
+  /// Whether a test can have an exclusive cluster, which is not the case with an external cluster.
   package static var canBeAlone: Bool {
     processEnvironment()["METALLB_TEST_KUBECONFIG", default: ""].isEmpty
   }
 
-  /// The kubeconfig of a user with a client certificate. Only for clusters that can be alone.
+  /// Returns the kubeconfig of a user with a client certificate. Not available for external clusters.
   package func kubeconfig(ofUser user: String, group: String) throws -> String {
     guard let plane else { throw ControlPlaneError(description: "the cluster is not ours") }
     return try plane.identities.addAccount(uniqueName(user), user: user, group: group)
   }
 
-  /// `prefix` and a part that no other test has: for cluster-scoped objects.
+  /// Returns `prefix` with a unique suffix, for naming cluster-scoped objects.
   package func uniqueName(_ prefix: String) -> String { Self.uniqueName(prefix) }
 
   static func uniqueName(_ prefix: String) -> String {
@@ -47,11 +47,11 @@ package struct TestCluster: Sendable {
   }
 }
 
-/// Runs `body` with a cluster: the one that `METALLB_TEST_KUBECONFIG` names, else one that this process starts. The test's
-/// namespace is gone afterwards.
+/// Runs `body` with the cluster that `METALLB_TEST_KUBECONFIG` specifies, or otherwise with a cluster that this process
+/// starts. The test's namespace is deleted afterwards.
 ///
-/// - Parameter isAlone: whether the test changes what concerns the whole cluster, and so needs one for itself. Where
-///   ``TestCluster/canBeAlone`` is false, it should not run.
+/// - Parameter isAlone: Whether the test changes cluster-wide state and therefore needs an exclusive cluster. Such a
+///   test should be skipped if ``TestCluster/canBeAlone`` is false.
 package func withTestCluster<Result: Sendable>(
   isAlone: Bool = false, _ body: (TestCluster) async throws -> Result
 ) async throws -> Result {
@@ -85,7 +85,7 @@ extension TestCluster {
     let client = APIClient(configuration: configuration, userAgent: "metallb-tests")
     let name = uniqueName("test")
     _ = try await client.create(Namespace(metadata: ObjectMeta(name: name)))
-    // Pods are refused without it, and the controller that makes it may come later.
+    // Pods are rejected without this account, and the controller that creates it may be slower than the test.
     _ = try? await client.create(
       ServiceAccount(metadata: ObjectMeta(name: "default", namespace: name)))
     let direct = TestCluster(
@@ -96,14 +96,14 @@ extension TestCluster {
       try await direct.cleanUp()
       return result
     } catch {
-      // The test's own error is the one to see. A cancelled test cleans up, too.
+      // Report the test's own error, not a cleanup error. Clean up even if the test was canceled.
       await Task { try? await direct.cleanUp() }.value
       throw error
     }
   }
 
   private func cleanUp() async throws {
-    // No kubelet says that they have ended.
+    // There is no kubelet to confirm that the Pods have terminated.
     if kind == .own {
       try await client.deleteCollection(
         Pod.self, namespace: namespace, options: DeleteOptions(gracePeriodSeconds: 0))
@@ -111,7 +111,7 @@ extension TestCluster {
     try await client.delete(Namespace.self, namespace)
   }
 
-  /// The same cluster over a ``FaultProxy``, where an administrator signs in by token.
+  /// Returns the same cluster accessed through a ``FaultProxy``, with an administrator that authenticates by token.
   private func behindProxy() async throws -> TestCluster {
     let everything = [
       PolicyRule(apiGroups: ["*"], resources: ["*"], verbs: ["*"]),

@@ -1,8 +1,8 @@
-// Benchmarks use this target too. They are static programs, for which the toolchain has no Testing.
+// Benchmarks also use this target. They are static binaries, for which the toolchain has no Testing module.
 #if canImport(Testing)
   package import Testing
 
-  /// Puts a proxy between a test and its API server, so that requests can go wrong.
+  /// Puts a proxy between a test and its API server, so that faults can be injected into requests.
   package struct FaultsOnRequest: TestTrait, SuiteTrait, TestScoping {
     package var isRecursive: Bool { true }
 
@@ -21,7 +21,7 @@
   }
 
   extension Trait where Self == ConditionTrait {
-    /// For tests that change or count what concerns the whole cluster.
+    /// A trait for tests that change or count cluster-wide objects.
     package static var needsClusterOfItsOwn: Self {
       .enabled("the cluster is shared with others") { TestCluster.canBeAlone }
     }

@@ -1,10 +1,10 @@
 internal import Synchronization
 
-/// A clock that stands still until a test moves it. Its instants are `ContinuousClock`'s, so that it
-/// can take that clock's place.
+/// A clock that advances only when a test moves it. It uses the instants of `ContinuousClock`, so that it can replace
+/// that clock.
 ///
-/// A test first awaits that the code under test sleeps (``waitForSleepers(_:)``), then advances. Tasks
-/// whose deadline is reached wake in the order of their deadlines.
+/// A test first waits until the code under test is sleeping (``waitForSleepers(_:)``), and then advances the clock.
+/// Tasks whose deadline has been reached wake in deadline order.
 package final class ManualClock: Clock, Sendable {
   package typealias Instant = ContinuousClock.Instant
   package typealias Duration = Swift.Duration
@@ -41,7 +41,7 @@ package final class ManualClock: Clock, Sendable {
   /// How far the clock has been moved.
   package var elapsed: Duration { start.duration(to: now) }
 
-  /// The deadlines of the tasks that sleep now, earliest first.
+  /// The deadlines of the sleeping tasks, earliest first.
   package var deadlines: [Instant] {
     state.withLock { $0.sleepers.map(\.deadline).sorted() }
   }
@@ -88,7 +88,7 @@ package final class ManualClock: Clock, Sendable {
 
   package func advance(by duration: Duration) { advance(to: now.advanced(by: duration)) }
 
-  /// Never moves backwards.
+  /// Advances the clock to an instant. The clock never moves backwards.
   package func advance(to instant: Instant) {
     let woken = state.withLock { state in
       state.now = max(state.now, instant)

@@ -3,7 +3,7 @@ package import LinuxNetwork
 import Subprocess
 import Synchronization
 
-/// A network namespace made for one test, with `lo` up, and removed after it.
+/// A network namespace with `lo` up that is created for one test and removed afterwards.
 package struct TestNamespace: Sendable {
   package let name: String
 
@@ -12,12 +12,12 @@ package struct TestNamespace: Sendable {
     geteuid() == 0 ? nil : "needs root to make network namespaces"
   }()
 
-  /// Whether the kernel knows VRFs. Small ones, of virtual machines for example, may be built without them.
+  /// Returns whether the kernel supports VRFs. Minimal kernels, such as those of virtual machines, may not.
   package static func hasVRFs() async -> Bool {
     (try? await with { try await $0[0].addVRF("red") }) != nil
   }
 
-  /// Makes a VRF without interfaces.
+  /// Creates a VRF without interfaces.
   package func addVRF(_ name: String) async throws {
     try await ip("link", "add", name, "type", "vrf", "table", "10")
     try await ip("link", "set", name, "up")
@@ -47,7 +47,7 @@ package struct TestNamespace: Sendable {
     }
   }
 
-  /// Runs `body` with a name for the network that this process is in, which has to be one of its own.
+  /// Runs `body` with a name for this process's network namespace, which must be a dedicated namespace.
   package static func withOwn<Result>(
     _ body: (TestNamespace) async throws -> Result
   ) async throws -> Result {
@@ -97,7 +97,7 @@ package struct TestNamespace: Sendable {
     try await right.namespace.waitForCarrier(right.interface)
   }
 
-  /// Waits until an interface has a carrier. The kernel finds that out a moment after the other end is up, and drops
+  /// Waits until an interface has carrier. The kernel detects carrier shortly after the other end comes up, and drops
   /// frames until then.
   package func waitForCarrier(_ interface: String) async throws {
     let signal = try ThreadSignal()
@@ -118,7 +118,7 @@ package struct TestNamespace: Sendable {
   }
 }
 
-/// Commands that tests use as independent witnesses.
+/// Runs external commands that tests use for independent verification.
 package enum TestProcess {
   package struct Failure: Error, CustomStringConvertible {
     package var description: String
@@ -131,7 +131,7 @@ package enum TestProcess {
     try await run(command, arguments)
   }
 
-  /// Runs a command to its end and returns what it wrote. Throws when its status is not 0.
+  /// Runs a command to completion and returns its output. Throws if the exit status is not 0.
   @discardableResult
   package static func run(_ command: String, _ arguments: [String]) async throws -> String {
     let result = try await Subprocess.run(

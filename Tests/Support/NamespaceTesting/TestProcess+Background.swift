@@ -1,7 +1,7 @@
 import Foundation
 import Subprocess
 
-/// Foreign programs that run as long as a test wants.
+/// Third-party processes that run in the background during a test.
 extension TestProcess {
   package static func isInstalled(_ program: String) -> Bool {
     ["/usr/bin", "/usr/sbin"].contains {
@@ -9,8 +9,8 @@ extension TestProcess {
     }
   }
 
-  /// Runs a program, and kills it without a warning when `body` is over. If that fails, it tells what the program said, and
-  /// whether it had ended before.
+  /// Runs a command and kills it when `body` finishes. If `body` fails, reports the command's output and whether it had
+  /// already exited.
   package static func run<Result: Sendable>(
     _ command: [String], while body: @Sendable @escaping () async throws -> Result
   ) async throws -> Result {
@@ -24,7 +24,7 @@ extension TestProcess {
       do {
         return .success(try await body())
       } catch let failure as Failure {
-        // Field 3 of proc(5) `stat`: Z for a program that has ended.
+        // Field 3 of proc(5) `stat` is Z for a process that has exited.
         let path = "/proc/\(execution.processIdentifier.value)/stat"
         let state = (try? String(contentsOfFile: path, encoding: .utf8))?.split(separator: " ")
         let words = (try? String(contentsOfFile: log, encoding: .utf8)) ?? ""

@@ -8,10 +8,11 @@ internal import ServiceLifecycle
 internal import Timekeeping
 package import WebhookServer
 
-/// Serves webhooks on loopback and registers them with a test's cluster, for its namespace and further ones, while `body`
-/// runs. Begins once the server is ready.
+/// Serves webhooks on loopback while `body` runs, and registers them with a test's cluster for the test's namespace and
+/// any additional namespaces. `body` starts once the server is ready.
 ///
-/// - Parameter converts: whether the CRDs of `names` convert by this server. Only in clusters of our own.
+/// - Parameter converts: Whether the CRDs in `names` use this server for conversion. Not supported in external
+///   clusters.
 package func withRegisteredWebhooks<Result: Sendable>(
   _ names: WebhookServerNames, _ handlers: [String: WebhookHandler], in cluster: TestCluster,
   namespaces: [String] = [], converts: Bool = false, _ body: () async throws -> Result
@@ -82,12 +83,12 @@ package func withRegisteredWebhooks<Result: Sendable>(
   }
 }
 
-/// The server asks no webhook that was registered within 30 s.
+/// The error thrown when the API server has not started calling a registered webhook within 30 s.
 private struct UnheardRegistrations: Error {}
 
 extension TestCluster {
-  /// A real server hears of registrations a moment after they were stored, in their order: once it asks a webhook
-  /// that was registered last, it asks all earlier ones as they are now.
+  /// Waits until the API server uses the current registrations. It processes them in order, shortly after they are
+  /// stored, so once it calls a webhook that was registered last, all earlier registrations are in effect.
   fileprivate func waitForRegistrations() async throws {
     let last = InjectionTarget.validatingWebhooks(uniqueName("last"))
     _ = try await client.create(
@@ -98,7 +99,7 @@ extension TestCluster {
           [
             "name": "last.metallb.io", "sideEffects": "None", "admissionReviewVersions": ["v1"],
             "failurePolicy": "Fail", "timeoutSeconds": 1,
-            // Nobody listens there.
+            // Nothing listens at this address.
             "clientConfig": ["url": "https://localhost:1/"],
             "objectSelector": ["matchLabels": ["registration": .string(last.name)]],
             "rules": [
@@ -114,7 +115,7 @@ extension TestCluster {
       metadata: ObjectMeta(
         name: "registration", namespace: namespace, labels: ["registration": last.name]))
     let isHeard = try await TimeSource.system.limit(.seconds(30)) { [client] in
-      // There is nothing to await before the first refusal.
+      // Poll, because there is no event to wait for until the first rejection.
       while await client.accepts(probe) { try await Task.sleep(for: .milliseconds(20)) }
       return true
     }
