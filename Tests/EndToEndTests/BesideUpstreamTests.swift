@@ -6,11 +6,11 @@ import Testing
 enum Implementation: Sendable {
   case ours, upstream
 
-  /// The folder with upstream's programs `controller` and `speaker`.
+  /// The directory that contains upstream's `controller` and `speaker` binaries.
   static let upstreamFolder = ProcessInfo.processInfo.environment["METALLB_UPSTREAM"]
   static let available: [Self] = upstreamFolder == nil ? [.ours] : [.ours, .upstream]
 
-  /// The operator's manifest, in the shell's words.
+  /// The path of the operator's manifest, as a shell word.
   var manifest: String {
     let file = Shell.defaultManifest
     guard self == .upstream, let folder = Self.upstreamFolder else { return file }
@@ -22,13 +22,13 @@ enum Implementation: Sendable {
   }
 }
 
-/// Upstream's own programs on the nodes of the lab.
+/// Tests that run upstream's binaries on the lab's nodes.
 extension SharedLabTests {
   @Suite(
     .enabled(if: Implementation.upstreamFolder != nil, "needs METALLB_UPSTREAM"),
     .timeLimit(.minutes(10)))
   struct BesideUpstreamTests {
-    @Test func `A cluster moves here and back, and every Service keeps address and node`()
+    @Test func `Services keep their address and node in a migration from upstream and back`()
       async throws
     {
       try await Shell.withInstallation(manifest: Implementation.upstream.manifest) { shell in
@@ -61,7 +61,7 @@ extension SharedLabTests {
       }
     }
 
-    @Test func `shadow reports the planted differences and no others, by reading alone`()
+    @Test func `shadow reports exactly the planted differences without writing anything`()
       async throws
     {
       try await Shell.withInstallation(manifest: Implementation.upstream.manifest) { shell in
@@ -70,7 +70,7 @@ extension SharedLabTests {
       }
     }
 
-    @Test func `Under our operator, its speakers take over from a dead node`() async throws {
+    @Test func `Upstream speakers under our operator take over from a dead node`() async throws {
       try await Shell.withInstallation(manifest: Implementation.upstream.manifest) { shell in
         try await shell.reconnect(shell.cutOwnerOff(.upstream).node)
       }

@@ -2,7 +2,7 @@ import Foundation
 import KubernetesAPI
 import Testing
 
-/// Pods take all the processor time that they can get, beside speakers with default settings.
+/// Benchmarks in which Pods saturate the CPU alongside speakers with default settings.
 extension SharedLabTests {
   @Suite(.enabled(if: Benchmark.isRunning)) struct BusyNodesBenchmarks {
     /// `hack/bench busy` sets the minutes.
@@ -10,10 +10,10 @@ extension SharedLabTests {
       ProcessInfo.processInfo.environment["METALLB_TEST_BUSY_MINUTES"].flatMap { Int($0) }
       .map { Duration.seconds(60 * $0) } ?? .seconds(10)
 
-    /// The longest time of one client, as a command has four minutes.
+    /// The maximum run time of one client, because commands time out after four minutes.
     private static let round = Duration.seconds(120)
 
-    /// The lines in which a speaker gives another one up, or changes what it announces.
+    /// The log messages in which a speaker declares another speaker dead, or changes what it announces.
     private static let changes = [
       "member is dead", "considered dead", "did not return", "speaker is down", "inspect ARP",
       "service withdrawn",
@@ -21,7 +21,7 @@ extension SharedLabTests {
     ]
 
     @Test(.timeLimit(.minutes(8 + Int(duration.components.seconds) / 50)))
-    func `Four busy loops on each node move no address, and no node is taken for dead`()
+    func `With four busy loops on each node, no address moves and no node is declared dead`()
       async throws
     {
       try await Shell.withInstallation { shell in
@@ -66,7 +66,7 @@ extension SharedLabTests {
       }
     }
 
-    /// One Pod for each node, with the machine's BusyBox. Each loop requests as much processor time as a speaker does.
+    /// One Pod per node, using the machine's BusyBox. Each loop requests as much CPU as a speaker does.
     private static let loops = """
       {"spec": {"template": {"spec": {
         "terminationGracePeriodSeconds": 0,

@@ -7,13 +7,14 @@ private let python = ProcessInfo.processInfo.environment["METALLB_TEST_PYTHON"].
   $0.isEmpty ? nil : $0
 }
 
-/// The Helm chart, linted, installed, upgraded, rolled back and uninstalled by Helm's own library, which PyPI has.
+/// Lints, installs, upgrades, rolls back and uninstalls the Helm chart with Helm's own library, which is available from
+/// PyPI.
 @Suite(
   .enabled(if: python != nil, "needs METALLB_TEST_PYTHON=$(hack/python-packages)"),
   .timeLimit(.minutes(5)))
 struct ChartTests {
   @Test(.needsClusterOfItsOwn)
-  func `Helm installs, upgrades and removes it, and pools stay`() async throws {
+  func `Helm installs, upgrades and uninstalls the chart, and pools are kept`() async throws {
     let python = try #require(python)
     let program = try Program.path()
     try await withTestCluster(isAlone: true) { cluster in

@@ -1,14 +1,14 @@
 import Foundation
 import Testing
 
-/// What the program says when something is wrong: words about the user's things, never a value of Swift.
+/// Error messages must describe the user's input, and never print raw Swift values.
 @Suite(.timeLimit(.minutes(3))) struct CommandErrorTests {
   struct Mistake: Sendable, CustomTestStringConvertible {
     var name: String
-    /// `FILE` stands for a file with this text.
+    /// The arguments, in which `FILE` is replaced with the path of a file that contains `text`.
     var arguments: [String]
     var text = ""
-    /// What the answer must name.
+    /// The values that the error message must contain.
     var facts: [String]
     var testDescription: String { name }
   }
@@ -62,7 +62,7 @@ import Testing
       facts: ["/nonexistent", "no such file"]),
   ]
 
-  @Test(arguments: mistakes) func `It is said in words`(mistake: Mistake) async throws {
+  @Test(arguments: mistakes) func `The error message is readable`(mistake: Mistake) async throws {
     let file = FileManager.default.temporaryDirectory.appending(
       path: "metallb-error-\(UUID().uuidString).yaml")
     try mistake.text.write(to: file, atomically: true, encoding: .utf8)

@@ -2,7 +2,7 @@ import Foundation
 import Subprocess
 import Testing
 
-/// A mount namespace of our own, as root of it.
+/// A private mount namespace in which this process is root.
 private enum MountNamespace {
   static let enter = ["unshare", "--user", "--map-root-user", "--mount"]
 
@@ -14,12 +14,12 @@ private enum MountNamespace {
   }
 }
 
-/// Upstream's converter as its users run it: with their folder under /var/input.
+/// Runs upstream's converter as its users do, with their directory mounted at /var/input.
 @Suite(
   .timeLimit(.minutes(2)),
   .enabled("needs user namespaces, or root") { await MountNamespace.isAllowed() })
 struct ConfigMapToCRsTests {
-  /// What a run left: how it ended, what it printed, and the folder's files.
+  /// The result of a run: its exit status, its output, and the files in the directory.
   struct Outcome {
     var isSuccess: Bool
     var output: String
@@ -27,7 +27,7 @@ struct ConfigMapToCRsTests {
     var files: [String: String]
   }
 
-  /// Runs the tool with these files in its folder.
+  /// Runs the tool with these files in its directory.
   private func run(_ files: [String: String], _ arguments: [String]) async throws -> Outcome {
     let folder = FileManager.default.temporaryDirectory.appending(
       path: "configmaptocrs-\(UUID().uuidString)")
@@ -93,7 +93,7 @@ struct ConfigMapToCRsTests {
     ["-source", "old.yaml", "-only-data", "-stdout"],
     ["--source=./old.yaml", "--only-data=true", "--stdout"],
   ])
-  func `Its flags are taken with one dash and with two`(arguments: [String]) async throws {
+  func `Flags are accepted with one dash or two`(arguments: [String]) async throws {
     let outcome = try await run(["old.yaml": Self.data], arguments)
     #expect(outcome.isSuccess, "\(outcome.errors)")
     #expect(outcome.output.contains("kind: IPAddressPool"))
@@ -127,7 +127,7 @@ struct ConfigMapToCRsTests {
   ]
 
   @Test(arguments: failures)
-  func `A failure is told by text and exit status, and the output stays as it was`(
+  func `A failure prints an error, exits with an error status, and leaves the output unchanged`(
     failure: Failure
   ) async throws {
     let files = ["config.yaml": failure.text, "resources.yaml": "kept: true\n"]

@@ -1,6 +1,6 @@
 import Testing
 
-/// The controller's command line, as upstream's manifests write it (spec/controller 4.6).
+/// The controller's command line, as used in upstream's manifests.
 @Suite(.timeLimit(.minutes(2))) struct ControllerCommandTests {
   private static let missing = "--kubeconfig=/nonexistent/kubeconfig"
 
@@ -15,7 +15,7 @@ import Testing
     "--tls-min-version=VersionTLS12", "--tls-curve-preferences=29,23",
     "--metrics-cert-dir=/metrics-certs", "--config=config",
   ])
-  func `Every flag is taken`(flag: String) async throws {
+  func `Every flag is accepted`(flag: String) async throws {
     let outcome = try await Program.run(as: "controller", [flag, Self.missing])
     #expect(!outcome.isSuccess)
     #expect(outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
@@ -27,7 +27,7 @@ import Testing
     "--tls-cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", "--tls-curve-preferences=29,29",
     "--tls-curve-preferences=0",
   ])
-  func `A value that means nothing ends the process`(flag: String) async throws {
+  func `An invalid flag value makes the process exit`(flag: String) async throws {
     let outcome = try await Program.run(as: "controller", [flag, Self.missing])
     #expect(!outcome.isSuccess)
     #expect(!outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
@@ -41,13 +41,13 @@ import Testing
     ],
     ["TLS_CIPHER_SUITES": "AES", "TLS_MIN_VERSION": "1.2", "TLS_CURVE_PREFERENCES": "29,29"],
   ])
-  func `An environment that means nothing does not`(variables: [String: String]) async throws {
+  func `An invalid environment variable is tolerated`(variables: [String: String]) async throws {
     let outcome = try await Program.run(
       as: "controller", ["--webhook-mode=onlywebhook", Self.missing], variables: variables)
     #expect(outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
   }
 
-  @Test func `A flag is as strict beside an environment that is tolerated`() async throws {
+  @Test func `Flags are still validated when the environment is tolerated`() async throws {
     let outcome = try await Program.run(
       as: "controller",
       ["--tls-cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", Self.missing],

@@ -2,10 +2,10 @@ import Foundation
 import Subprocess
 import Testing
 
-/// `metallb convert`, as people run it.
+/// Runs `metallb convert` as users do.
 @Suite(.timeLimit(.minutes(2)))
 struct ConvertCommandTests {
-  /// The program stands beside the executable that runs the tests.
+  /// The binary is in the same directory as the test executable.
   private func program() throws -> URL {
     let tests = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
     return URL(filePath: tests).deletingLastPathComponent().appending(path: "metallb")
@@ -30,7 +30,7 @@ struct ConvertCommandTests {
     try await body(folder)
   }
 
-  @Test func `A file is converted, and a bad one leaves the output as it was`() async throws {
+  @Test func `A valid file is converted, and an invalid one keeps the old output`() async throws {
     try await withFolder { folder in
       let (input, output) = (folder.appending(path: "in.yaml"), folder.appending(path: "out.yaml"))
       try """
@@ -57,7 +57,7 @@ struct ConvertCommandTests {
     }
   }
 
-  @Test func `plan wants a change`() async throws {
+  @Test func `plan requires a change`() async throws {
     let result = try await run(program(), ["plan"])
     #expect(!result.isSuccess)
     #expect(result.errors.split(separator: "\n").first?.contains("--delete") == true)

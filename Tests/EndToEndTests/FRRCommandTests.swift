@@ -1,12 +1,12 @@
 import Foundation
 import Testing
 
-/// The programs that FRR mode copies into the containers with FRR.
+/// The binaries that FRR mode copies into the FRR containers.
 @Suite(.timeLimit(.minutes(2))) struct FRRCommandTests {
   private static let hasShell = FileManager.default.isExecutableFile(atPath: "/usr/bin/vtysh")
 
   @Test(.enabled(if: hasShell, "needs the Debian package frr"))
-  func `The reloader leaves its pid, and takes it away when it ends`() async throws {
+  func `The reloader writes its PID file and removes it on exit`() async throws {
     let folder = FileManager.default.temporaryDirectory.appending(
       path: "metallb-reload-\(UUID().uuidString)")
     try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
@@ -29,7 +29,7 @@ import Testing
     #expect(!FileManager.default.fileExists(atPath: pidFile))
   }
 
-  @Test func `The exporter takes the arguments that are rendered for upstream's`() async throws {
+  @Test func `The exporter accepts the same arguments as the upstream exporter`() async throws {
     let outcome = try await Program.run(
       as: "frr-metrics",
       [

@@ -2,16 +2,16 @@ import Foundation
 import KubernetesAPI
 import Testing
 
-/// What people try first at a new address: ping, and a wrong port.
+/// Tests for the first things that users try on a new address: ping and a closed port.
 extension SharedLabTests {
   @Suite struct HostRulesTests {
     @Test(.timeLimit(.minutes(10)))
-    func `With host rules, an address answers ping and refuses ports, and stays what it is`()
+    func `With host rules, an address responds to ping, refuses closed ports, and keeps serving`()
       async throws
     {
       try await Shell.withInstallation { shell in
         try await shell.quickStart()
-        // A client tries ping first, and does not stop.
+        // A client starts pinging before the rules exist, and keeps pinging.
         try await shell("! \(shell.echo())")
         try await shell(
           """
@@ -20,7 +20,7 @@ extension SharedLabTests {
           """)
         try await shell("until \(shell.echo()); do sleep 0.2; done")
 
-        // Neither a port without a Service nor what listens on the node: the kubelet.
+        // Both an unused port and a port on which the node listens (the kubelet's) are refused.
         for port in [81, 10_250] {
           try await shell.expectRefused(port: port)
         }
@@ -58,7 +58,7 @@ extension SharedLabTests {
           tar -xOf $HOME/case.tar --wildcards '*/rules/node-1.txt' | grep -x 'ports4: \(routed) protocol 6 port 80'
           """)
 
-        // Another program removes the rules.
+        // Another process removes the rules.
         let owner = try await shell.output(
           "kubectl -n metallb-system get servicel2statuses -o jsonpath='{.items[0].status.node}'")
         let node = "nsenter --net=${CLIENT%client}\(owner)"
@@ -70,7 +70,7 @@ extension SharedLabTests {
         Benchmark.record("restoring deleted host rules", restoration, atMost: .seconds(2))
         try await shell("until kubectl get events | grep -F hostRulesRemoved; do sleep 0.2; done")
 
-        // No node announces it now, and the client still knows the way.
+        // No node announces the address now, but the client still has a neighbor entry for it.
         try await shell("kubectl scale deployment web --replicas=0")
         try await shell("while \(shell.echo()); do sleep 0.2; done")
         try await shell(
@@ -80,7 +80,7 @@ extension SharedLabTests {
           """)
         try await shell.expectRefused(port: 80)
 
-        // Nothing stays when the rules are switched off.
+        // No rules remain after host rules are disabled.
         try await shell(
           """
           kubectl -n metallb-system patch metallb metallb --type=merge \
@@ -93,8 +93,9 @@ extension SharedLabTests {
 }
 
 extension Shell {
-  /// A command of the client that sends one echo request (RFC 792), and fails without an answer. All have one identifier, as those of
-  /// a `ping` that runs on: the kernel takes them for one connection, and remembers what it did with the first.
+  /// Returns a client command that sends one echo request (RFC 792) and fails if there is no reply. All requests use
+  /// the same identifier, like those of a running `ping`, so conntrack treats them as one connection and reuses its
+  /// decision for the first request.
   fileprivate func echo(_ address: String = "${ADDRESSES%%-*}") -> String {
     """
     nsenter --net=$CLIENT python3 -c "

@@ -96,7 +96,7 @@ enum InstallationScenario {
           \(serviceResponds)
           """)
     ],
-    // The release that is replaced here is of this project's chart, so it leaves few objects.
+    // The release that is replaced here comes from this project's chart, so it leaves few objects behind.
     [Step(migration, "Replace the release", check: serviceResponds)],
     [Step(migration, "Verify the migration")],
   ]

@@ -2,8 +2,8 @@ import Foundation
 import KubernetesAPI
 import Testing
 
-/// The user's journey on a real Kubernetes of this machine: the program as a container image, the manifest that ships, the RBAC that
-/// ships.
+/// The end-to-end user scenario on a real Kubernetes cluster on this machine, using a container image of the binary and
+/// the shipped manifest and RBAC rules.
 @Suite(.serialized, .needsLab)
 struct LabDemoTests {
   @Test(.timeLimit(.minutes(15)))
@@ -19,7 +19,7 @@ struct LabDemoTests {
     #expect(summary["ownerBefore"]?.stringValue != nil)
     #expect(summary["ownerBefore"] != summary["ownerAfter"])
     #expect(summary["objectsLeft"]?.integerValue == 0)
-    // One session of each node at a time is a condition of the step.
+    // The step itself verifies that each node has only one session at a time.
     let switches = try #require(summary[path: ["router", "switches"]]?.arrayValue)
     #expect(switches.map { $0["backend"] } == ["frr", "native"])
     for change in switches {

@@ -34,9 +34,9 @@ extension SharedLabTests {
 }
 
 extension Shell {
-  /// Starts a Service with three Pods, and takes the cable of the node with its address while a client opens connections.
+  /// Starts a Service with three Pods, and disconnects the node that has its address while a client opens connections.
   ///
-  /// - Returns: the node, and the time until the last connection that failed.
+  /// - Returns: The node, and the time until the last failed connection.
   func cutOwnerOff(
     _ implementation: Implementation
   ) async throws -> (node: String, lastFailure: Duration) {
@@ -46,7 +46,7 @@ extension Shell {
       kubectl scale deployment web --replicas=3
       kubectl rollout status deployment web --timeout=2m
       """)
-    // The node that has the address, and with it a controller in most runs.
+    // The node that has the address. In most runs it also hosts a controller.
     let node = try await output(
       "kubectl -n metallb-system get servicel2statuses -o jsonpath='{.items[0].status.node}'")
     let connections = try await beside("nsenter --net=$CLIENT bash -c '\(Self.connections)'") {
@@ -88,7 +88,7 @@ extension Shell {
 
   private static let cable = "nsenter --net=${CLIENT%client}switch ip link set"
 
-  /// A program that opens a connection twenty times a second, and says when and how each ended.
+  /// A script that opens 20 connections per second, and prints the time and result of each.
   private static let connections = """
     while :; do
       curl --silent --output /dev/null --noproxy "*" --max-time 0.5 --write-out "$(date +%s%N) %{http_code}\\n" \

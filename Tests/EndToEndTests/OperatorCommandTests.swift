@@ -7,12 +7,12 @@ import MetalLBAPI
 import Synchronization
 import Testing
 
-/// `metallb operator` as a process of its own.
+/// Runs `metallb operator` as a separate process.
 @Suite(.timeLimit(.minutes(3))) struct OperatorCommandTests {
   private static let lease = "metallb.io.metallboperator"
 
-  /// Runs an operator that writes its log to a stream, with certificates that never come, so that several fit on
-  /// one host.
+  /// Runs an operator that logs to a stream. It waits for certificates that never appear, so that several operators can
+  /// run on one host.
   private func withOperator(
     _ name: String, _ cluster: TestCluster, kubeconfig: String, logLevel: String = "info",
     _ body: @escaping @Sendable (RunningProgram) async throws -> Void
@@ -105,7 +105,7 @@ import Testing
     try await withCluster { cluster, kubeconfig in
       let end = try await withOperator("one", cluster, kubeconfig: kubeconfig) { program in
         try await self.awaitLeader("one", cluster)
-        // It does not get rid of its Lease.
+        // Prevent the operator from releasing its Lease.
         try cluster.inject(.latency(.seconds(60)), ["leases.coordination.k8s.io"])
         try program.terminate()
         var levels: [JSONValue?] = []

@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-/// Owners that people plan with, on a cluster of three nodes, asked for on the wire.
+/// Tests of predictable address owners on a three-node cluster, verified on the wire.
 extension SharedLabTests {
   @Suite struct OwnersTests {
     @Test(.timeLimit(.minutes(8)))
@@ -31,7 +31,7 @@ extension SharedLabTests {
         let before = try await owners(of: spread)
         #expect(Set(before).count == 3, "\(before)")
 
-        // The Pods are elsewhere: what is lost was lost on the way to them.
+        // The Pods run on another node, so any loss occurs on the path to them.
         let drained = try #require(try await owners(of: single).first)
         let other = try #require(before.first { $0 != drained })
         try await shell(
@@ -52,7 +52,7 @@ extension SharedLabTests {
           while try await owners(of: spread + single).contains(drained) {}
           let successor = try await owners(of: single)
           try await shell("kubectl uncordon \(drained)")
-          // Of addresses that belong on different nodes the returned one gets its part, and nothing else.
+          // The returning node gets only its share of the addresses that must be spread across nodes.
           while try await Set(owners(of: spread)).count < 3 {}
           #expect(try await owners(of: single) == successor)
         }.split(separator: "\n")
@@ -62,7 +62,7 @@ extension SharedLabTests {
     }
 
     @Test(.timeLimit(.minutes(8)))
-    func `An endpoint of the user's moves the route to an address, as a cloud would`() async throws
+    func `A user-provided endpoint moves the route to an address, like a cloud would`() async throws
     {
       try await Shell.withInstallation { shell in
         try await shell.quickStart()
@@ -117,7 +117,7 @@ extension SharedLabTests {
       }
     }
 
-    /// A program that opens a connection to each address in turn, again and again, and says how each was answered.
+    /// Returns a script that repeatedly connects to each address in turn, and prints each result.
     private static func stream(to addresses: [String]) -> String {
       """
       while :; do for address in \(addresses.joined(separator: " ")); do
@@ -134,7 +134,7 @@ extension Shell {
   fileprivate static let nodeAddresses =
     "kubectl get nodes --no-headers -o custom-columns=:metadata.name,:status.addresses[0].address"
 
-  /// Waits until a Service has as many addresses.
+  /// Waits until a Service has the given number of addresses.
   fileprivate func addresses(ofService name: String, count: Int) async throws -> [String] {
     while true {
       let addresses = try await output(
@@ -144,7 +144,7 @@ extension Shell {
     }
   }
 
-  /// Fetches from the client until it succeeds.
+  /// Sends requests from the client until one succeeds.
   fileprivate func fetch(_ address: String) async throws {
     try await self(
       """
@@ -153,7 +153,7 @@ extension Shell {
       """)
   }
 
-  /// The names of all nodes by their hardware addresses.
+  /// Returns the names of all nodes, keyed by MAC address.
   fileprivate func nodes() async throws -> [String: String] {
     var nodes: [String: String] = [:]
     let lines = try await output(Self.nodeAddresses)
@@ -164,7 +164,7 @@ extension Shell {
     return nodes
   }
 
-  /// What the link answers for an address.
+  /// Returns the MAC address that an address resolves to on the link.
   fileprivate func hardware(of address: String) async throws -> String {
     try await output(
       "nsenter --net=$CLIENT arping -c 1 -w 3 -I eth0 \(address) | grep -o '\\[.*\\]'")

@@ -4,7 +4,7 @@ import KubernetesYAML
 import Subprocess
 import Testing
 
-/// What krew installs of the plug-in, and the manifest by which it does.
+/// Tests of the plugin archives that krew installs, and of the krew manifest.
 @Suite struct PluginArchiveTests {
   private func run(_ words: [String]) async throws -> String {
     let result = try await Subprocess.run(
@@ -14,7 +14,7 @@ import Testing
     return result.standardOutput
   }
 
-  @Test func `The manifest names each archive with its sum, and the program in it`() async throws {
+  @Test func `The manifest lists each archive with its checksum and binary`() async throws {
     let folder = FileManager.default.temporaryDirectory
       .appending(path: "metallb-plugin-\(UUID().uuidString)")
     try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
@@ -22,7 +22,7 @@ import Testing
     let program = folder.appending(path: "program").path
     try Data("#!/bin/sh\necho 1.2.3\n".utf8).write(to: URL(filePath: program))
     try FileManager.default.setAttributes([.posixPermissions: 0o755], ofItemAtPath: program)
-    // One of another machine.
+    // An archive for another architecture.
     let foreign = folder.appending(path: "kubectl-metallb-linux-riscv64.tar.gz")
     try Data("other".utf8).write(to: foreign)
     let url = "https://example.org/metallb"

@@ -1,11 +1,11 @@
 import Foundation
 import Subprocess
 
-/// The program that ships, as people and containers start it.
+/// The shipped binary, started as users and containers start it.
 enum Program {
-  /// What a run of it left.
+  /// The result of a run.
   struct Outcome {
-    /// Nil when a signal ended it.
+    /// The exit code, or nil if the process was killed by a signal.
     var exitCode: Int32?
     var isSuccess: Bool { exitCode == 0 }
     var output: String
@@ -18,13 +18,13 @@ enum Program {
     return URL(filePath: tests).deletingLastPathComponent().appending(path: executable).path
   }
 
-  /// The top of the checkout.
+  /// The root of the checkout.
   static let checkout = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "../..").standardized
 
   /// - Parameters:
-  ///   - name: of a link to start it by; `nil` starts it as itself.
-  ///   - variables: added to the environment.
+  ///   - name: The name of a link through which to start the binary, or nil to start it directly.
+  ///   - variables: Additional environment variables.
   static func run(
     executable: String = "metallb", as name: String? = nil, _ arguments: [String],
     variables: [String: String] = [:]
@@ -50,7 +50,7 @@ enum Program {
 }
 
 extension TerminationStatus {
-  /// Nil when a signal ended the process.
+  /// The exit code, or nil if the process was killed by a signal.
   var exitCode: Int32? {
     if case .exited(let code) = self { code } else { nil }
   }

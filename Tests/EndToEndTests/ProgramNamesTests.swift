@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-/// One program under many names (design D1).
+/// Tests that the single binary behaves according to the name under which it is started.
 @Suite(.timeLimit(.minutes(2))) struct ProgramNamesTests {
   @Test(arguments: [
     ("metallb", "metallb <subcommand>"), ("kubectl-metallb", "kubectl metallb <subcommand>"),
@@ -9,7 +9,7 @@ import Testing
     ("metallb-operator", "operator"), ("configmaptocrs", "configmaptocrs"),
     ("cp-tool", "cp-tool"), ("frr-metrics", "frr-metrics"), ("frr-reloader.sh", "frr-reload"),
   ])
-  func `Its name picks the command`(name: String, command: String) async throws {
+  func `The name of the binary selects the command`(name: String, command: String) async throws {
     let outcome = try await Program.run(as: name, ["--help"])
     #expect(outcome.isSuccess)
     let usage = command.contains(" ") ? command : "metallb \(command)"
@@ -35,7 +35,7 @@ import Testing
         "METALLB_NODE_NAME": "node", "METALLB_HOST": "192.0.2.1", "METALLB_POD_NAME": "speaker-x",
         "METALLB_ML_BIND_ADDR": "192.0.2.1", "METALLB_ML_LABELS": "app=metallb,component=speaker",
       ]),
-    // Of the ConfigMap era.
+    // A speaker from the releases that were configured with a ConfigMap.
     BareStart(
       command: "speaker", arguments: ["--port=7472", "--config=config", "--log-level=info"],
       variables: ["METALLB_NODE_NAME": "node", "METALLB_HOST": "192.0.2.1"]),
@@ -69,10 +69,10 @@ import Testing
   ]
 
   @Test(arguments: bareStarts)
-  func `Started with flags alone, it is what its Pod is for`(start: BareStart) async throws {
+  func `With only flags, the component is inferred from the Pod`(start: BareStart) async throws {
     let help = try await Program.run(start.arguments + ["--help"], variables: start.variables)
     #expect(help.output.contains("USAGE: metallb \(start.command)"), "\(help)")
-    // The arguments are understood: without a cluster or an image it ends for want of that.
+    // The arguments are accepted, and the process exits only because it has no cluster or image.
     let ended = try await Program.run(
       start.arguments + ["--kubeconfig", "/nonexistent"], variables: start.variables)
     #expect(!ended.isSuccess)
@@ -82,9 +82,9 @@ import Testing
       "\(ended)")
   }
 
-  /// A newer release of upstream's has more of them in its manifests.
+  /// The manifests of newer upstream releases contain additional flags.
   @Test(arguments: ["controller", "speaker", "manager", "frr-metrics"])
-  func `An unknown flag is named and ends nothing`(name: String) async throws {
+  func `An unknown flag is logged and does not stop the process`(name: String) async throws {
     let outcome = try await Program.run(
       as: name, ["--flag-to-come=secret", "--log-level=info", "-v=4", "--kubeconfig=/nonexistent"],
       variables: ["METALLB_NODE_NAME": "node"])
@@ -96,14 +96,14 @@ import Testing
   }
 
   @Test(arguments: ["--help", "-h", "--version", "help", "render"])
-  func `Who asks the program itself is answered by it, in a Pod too`(word: String) async throws {
+  func `Top-level flags do not imply a component, even in a Pod`(word: String) async throws {
     let variables = ["METALLB_NODE_NAME": "node", "METALLB_POD_NAME": "speaker-x"]
     let outcome = try await Program.run([word], variables: variables)
     #expect(outcome.isSuccess)
     #expect(!outcome.output.contains("USAGE: metallb speaker"), "\(outcome)")
   }
 
-  @Test func `Flags that say nothing about the command are refused`() async throws {
+  @Test func `Flags that do not identify a command are rejected`() async throws {
     let outcome = try await Program.run(["--port=9120", "--log-level=info"])
     #expect(!outcome.isSuccess)
     #expect(outcome.error.contains("Unknown option"), "\(outcome)")
@@ -121,14 +121,14 @@ import Testing
       ])
   }
 
-  @Test func `Booleans are taken as Go writes them`() async throws {
+  @Test func `Boolean flags are accepted in Go syntax`() async throws {
     let outcome = try await Program.run(
       as: "manager", ["--enable-leader-election=true", "--webhook-http2=false"])
     #expect(!outcome.isSuccess)
     #expect(outcome.error.contains("OPERATOR_NAMESPACE is not set"), "\(outcome)")
   }
 
-  @Test func `Files are copied out of the image, over earlier copies`() async throws {
+  @Test func `Files are copied out of the image and overwrite earlier copies`() async throws {
     let folder = FileManager.default.temporaryDirectory.appending(
       path: "metallb-copy-\(UUID().uuidString)")
     try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)

@@ -1,15 +1,15 @@
 import Testing
 
-/// The quick start of the README with the real `kubectl`: the files that are shipped, of which only the addresses and the web
-/// server's image are others, as they would be on any cluster.
+/// Runs the README's quick start with the real `kubectl` and the shipped files. Only the addresses and the web server's
+/// image differ, as they would on any cluster.
 extension SharedLabTests {
   @Suite struct QuickStartTests {
     @Test(.timeLimit(.minutes(8)))
-    func `The shipped files alone give a Service an address that answers`() async throws {
+    func `The shipped files are enough to give a Service a reachable address`() async throws {
       try await Shell.withInstallation { shell in
         try await shell.quickStart()
 
-        // What a kubelet is asked for.
+        // Commands that go through the kubelet.
         try await shell(
           "kubectl -n metallb-system logs deployment/controller | grep -F '\"level\"'")
         try await shell("kubectl exec deployment/web -- /metallb --version | grep -E '^[0-9]'")

@@ -3,7 +3,7 @@ import OperatorRendering
 import Subprocess
 import Testing
 
-/// The folder of cosign, oras and helm.
+/// The directory that contains cosign, oras and helm.
 private let programs = ProcessInfo.processInfo.environment["METALLB_TEST_RELEASE_PROGRAMS"]
   .flatMap { $0.isEmpty ? nil : $0 }
 
@@ -13,7 +13,7 @@ extension Trait where Self == ConditionTrait {
   }
 }
 
-/// What needs no cluster.
+/// Release tests that need no cluster.
 @Suite(.needsReleasePrograms, .timeLimit(.minutes(5))) struct ReleaseScriptTests {
   private func run(_ script: String) async throws {
     let folder = FileManager.default.temporaryDirectory.appending(
@@ -30,7 +30,7 @@ extension Trait where Self == ConditionTrait {
       result.terminationStatus.isSuccess, "\(result.standardOutput)\(result.standardError)")
   }
 
-  @Test func `A release is whole or absent`() async throws {
+  @Test func `A release is either complete or absent`() async throws {
     try await run("Tests/EndToEndTests/release-faults.sh $1 \(ProductVersion.current)")
   }
 
@@ -42,7 +42,7 @@ extension Trait where Self == ConditionTrait {
       """)
   }
 
-  @Test func `chart-testing finds no fault in the chart`() async throws {
+  @Test func `chart-testing finds no errors in the chart`() async throws {
     try await run(
       """
       settings=$(dirname "$(readlink -f "$(type -P ct)")")/../etc
@@ -129,7 +129,7 @@ extension Shell {
       ' "$nodes" >$HOME/registry.log 2>&1 </dev/null
       until curl --silent --fail --noproxy '*' http://127.0.0.1:5077/v2/; do sleep 0.1; done
       """)
-    // The second one would be refused if any digest were another.
+    // The second release would be rejected if any digest differed.
     for (attempt, key) in [(1, ""), (2, "--key $HOME/cosign.key")] {
       try await self(
         """

@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-/// `metallb render` as people call it.
+/// Runs `metallb render` as users do.
 @Suite(.timeLimit(.minutes(2))) struct RenderCommandTests {
   private func sample(_ name: String) -> String {
     Program.checkout.appending(path: "samples/\(name)").path
@@ -22,7 +22,7 @@ import Testing
   }
 
   @Test(arguments: ["kubernetes", "openshift"])
-  func `Manifests run the image of their version, so that kubelets take the one that was loaded`(
+  func `Manifests use the image tag of their version, so that kubelets use the preloaded image`(
     platform: String
   ) async throws {
     let version = try await Program.run(["--version"]).output.split(separator: "\n").joined()
@@ -32,14 +32,14 @@ import Testing
     #expect(images.count == 2)
     #expect(Set(images) == ["localhost/metallb:v\(version)"])
     #expect(!manifest.output.contains("imagePullPolicy"))
-    // The archive has the name that the manifests have.
+    // The archive uses the same image name as the manifests.
     let script = try String(
       contentsOf: Program.checkout.appending(path: "hack/image"), encoding: .utf8)
     #expect(script.contains("name=$(\"$binary\" render install | sed"))
     #expect(!script.contains("localhost/metallb"))
   }
 
-  @Test func `Values without effect are said, contradictions are refused`() async throws {
+  @Test func `Ignored values are reported, and contradictory values are rejected`() async throws {
     let file = FileManager.default.temporaryDirectory.appending(
       path: "metallb-values-\(UUID().uuidString).yaml")
     defer { try? FileManager.default.removeItem(at: file) }
@@ -56,7 +56,7 @@ import Testing
     #expect(refused.error.contains("frrk8s"))
   }
 
-  /// A file, and the commands that must not take it for empty.
+  /// A file, and the commands that must not treat it as empty.
   @Test(arguments: [
     (
       ["install", "--values"], "{apiVersion: v1, kind: Pod, metadata: {name: a}}", "Helm values"
@@ -71,7 +71,7 @@ import Testing
       "helm get manifest"
     ),
   ])
-  func `A document of another kind is refused`(
+  func `A document of another kind is rejected`(
     command: [String], text: String, reason: String
   ) async throws {
     let file = FileManager.default.temporaryDirectory.appending(
@@ -83,7 +83,7 @@ import Testing
     #expect(refused.error.contains(reason), "\(refused.error)")
   }
 
-  @Test func `Workloads are those of the object that is given`() async throws {
+  @Test func `Workloads are rendered from the given object`() async throws {
     let outcome = try await Program.run([
       "render", "workloads", "-f", sample("metallb-advanced.yaml"), "--platform", "openshift",
       "--speaker-image", "example.org/speaker:2",
@@ -95,7 +95,7 @@ import Testing
     #expect(!outcome.output.contains("ownerReferences"))
   }
 
-  @Test func `The bundle is printed, or written into a folder`() async throws {
+  @Test func `The bundle is printed or written to a directory`() async throws {
     let printed = try await Program.run(["render", "bundle"])
     #expect(printed.isSuccess)
     #expect(printed.output.contains("kind: ClusterServiceVersion"))
@@ -114,7 +114,7 @@ import Testing
     (["render", "install", "--image", "a:b:c d"], "--image"),
     (["render", "install", "--api-port", "0"], "65535"),
   ])
-  func `Bad input gets one clear line`(arguments: [String], text: String) async throws {
+  func `Invalid input produces a one-line error`(arguments: [String], text: String) async throws {
     let outcome = try await Program.run(arguments)
     #expect(!outcome.isSuccess)
     #expect(outcome.output.isEmpty)

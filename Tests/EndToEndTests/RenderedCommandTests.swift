@@ -4,9 +4,9 @@ import OperatorRendering
 import Subprocess
 import Testing
 
-/// The program understands every command line that the operator and the installation render for it.
+/// Tests that the binary accepts every command line that the operator and the installation render for it.
 @Suite(.timeLimit(.minutes(3))) struct RenderedCommandTests {
-  /// How a container of ours is started: the program's name, its arguments, and the plain part of its environment.
+  /// How one of our containers is started: the binary's name, its arguments, and its literal environment variables.
   struct CommandLine: Hashable, Sendable, CustomTestStringConvertible {
     var name: String
     var arguments: [String]
@@ -16,7 +16,7 @@ import Testing
 
   private static let ours = try? ImageReference("example.org/metallb:v1")
 
-  /// The settings that OpenShift's profiles and the environment can amount to.
+  /// The TLS settings that OpenShift's profiles and the environment can produce.
   private static let tlsOptions: [OperatorEnvironment.TLSOptions] = {
     var options = ["Old", "Intermediate", "Modern"].map { type in
       TLSProfile.options(["spec": ["tlsSecurityProfile": ["type": .string(type)]]])
@@ -27,7 +27,7 @@ import Testing
     return options
   }()
 
-  /// Every different one.
+  /// All distinct command lines.
   static let all: [CommandLine] = {
     guard let ours, let lines = try? workloads(ours) + installations(ours) else { return [] }
     return Set(lines).sorted { $0.testDescription < $1.testDescription }
@@ -68,7 +68,7 @@ import Testing
     }
   }
 
-  /// Of the containers with our image.
+  /// Returns the command lines of the containers that use our image.
   private static func commandLines(
     _ objects: [RenderedObject], _ image: ImageReference
   ) throws -> [CommandLine] {
@@ -91,7 +91,7 @@ import Testing
     }
   }
 
-  @Test func `There is one for every command of the image that Pods run`() {
+  @Test func `A command line is rendered for every command that Pods run`() {
     #expect(Set(Self.all.map(\.name)) == ["controller", "speaker", "manager", "cp-tool"])
   }
 
@@ -103,7 +103,7 @@ import Testing
 
   @Test(arguments: all.filter { $0.name != "cp-tool" })
   func `It is understood`(line: CommandLine) async throws {
-    // Without a cluster it ends once it has read its arguments.
+    // Without a cluster, the process exits after parsing its arguments.
     let outcome = try await Program.run(
       as: line.name, line.arguments + ["--kubeconfig", "/nonexistent"],
       variables: line.variables.merging([

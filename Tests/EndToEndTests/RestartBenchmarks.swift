@@ -5,12 +5,12 @@ import Testing
 /// Speakers that restart on a cluster of three nodes, with default settings.
 extension SharedLabTests {
   @Suite(.enabled(if: Benchmark.isRunning)) struct RestartBenchmarks {
-    /// `hack/bench restarts` sets them.
+    /// The number of rounds, which `hack/bench restarts` sets.
     private static let rounds =
       ProcessInfo.processInfo.environment["METALLB_TEST_ROUNDS"].flatMap { Int($0) } ?? 1
 
     @Test(.timeLimit(.minutes(5 + 3 * rounds)), arguments: Implementation.available)
-    func `A restart of all speakers, and the crash of each, break no connection`(
+    func `Restarting all speakers and crashing each speaker breaks no connection`(
       implementation: Implementation
     ) async throws {
       try await Shell.withInstallation(manifest: implementation.manifest) { shell in

@@ -1,8 +1,8 @@
 import Subprocess
 
-/// The shipped program while it runs beside a test.
+/// The shipped binary while it runs during a test.
 struct RunningProgram: Sendable {
-  /// What it says on standard output.
+  /// The lines of its standard output.
   let lines: AsyncStream<String>
   let processID: Int32
   private let signal: @Sendable (Signal) throws -> Void
@@ -10,9 +10,9 @@ struct RunningProgram: Sendable {
   /// Sends SIGTERM, as the kubelet does.
   func terminate() throws { try signal(.terminate) }
 
-  /// Returns once a line contains the text; for one caller at a time.
+  /// Waits until a line contains the text. Only one caller may wait at a time.
   ///
-  /// - Throws: ``Ended`` when the program ends without it.
+  /// - Throws: ``Ended`` if the process exits without printing the text.
   func waitForLine(_ text: String) async throws {
     for await line in lines where line.contains(text) { return }
     throw Ended(awaited: text)
@@ -22,18 +22,18 @@ struct RunningProgram: Sendable {
     var awaited: String
   }
 
-  /// How the program ended.
+  /// How the process exited.
   struct End: Sendable {
-    /// Nil when a signal ended it.
+    /// The exit code, or nil if the process was killed by a signal.
     var exitCode: Int32?
     var isSuccess: Bool { exitCode == 0 }
-    /// From `terminate` on.
+    /// The time from `terminate` until the process exited.
     var took: Duration
   }
 
-  /// Runs the program, hands it to `body`, then terminates it and waits for its end.
+  /// Starts the binary, passes it to `body`, and then terminates it and waits for it to exit.
   ///
-  /// - Parameter variables: added to the environment.
+  /// - Parameter variables: Additional environment variables.
   static func run(
     executable: String = "metallb", _ arguments: [String], variables: [String: String] = [:],
     _ body: @escaping @Sendable (RunningProgram) async throws -> Void
@@ -69,12 +69,12 @@ struct RunningProgram: Sendable {
             throw error
           }
           let begin = ContinuousClock.now
-          // Where the test did not do it already.
+          // Terminate the process unless the test has already done so.
           try? program.terminate()
           return begin
         }
         var begin: ContinuousClock.Instant?
-        // The output ends with the program.
+        // The output ends when the process exits.
         for try await result in group { begin = begin ?? result }
         return begin.map { ContinuousClock.now - $0 } ?? .zero
       }

@@ -11,7 +11,7 @@ enum SharedLabTests {
 }
 
 extension Trait where Self == ConditionTrait {
-  /// Leaves a suite out, with the reason, where no cluster can run.
+  /// Skips a suite, with the reason, if no cluster can run on this machine.
   static var needsLab: Self {
     .enabled(if: Program.labObstacle == nil, "\(Program.labObstacle ?? "")")
   }
@@ -28,7 +28,7 @@ extension Program {
   }()
 }
 
-/// Runs a cluster around a suite.
+/// Runs a cluster for the duration of a suite.
 private struct LabTrait: SuiteTrait, TestScoping {
   func provideScope(
     for test: Test, testCase: Test.Case?,

@@ -3,18 +3,18 @@ import KubernetesAPI
 import Subprocess
 import Synchronization
 
-/// Runs command lines as a person types them, at the top of the checkout.
+/// Runs command lines as a user would type them, in the root of the checkout.
 struct Shell: Sendable {
   var variables: [String: String]
 
-  /// Of the cluster that all tests of ``SharedLabTests`` use.
+  /// The shell for the cluster that all tests in ``SharedLabTests`` use.
   @TaskLocal static var shared: Shell?
 
   struct Failure: Error, CustomStringConvertible {
     var description: String
   }
 
-  /// Runs `body` with a cluster on this machine: three nodes, and BIRD as a router beside them.
+  /// Runs `body` with a cluster on this machine that has three nodes and a router (BIRD, or FRR for benchmarks).
   static func withLab(_ body: @escaping @Sendable (Shell) async throws -> Void) async throws {
     let folder = FileManager.default.temporaryDirectory.appending(
       path: "metallb-lab-\(UUID().uuidString)")
@@ -25,13 +25,13 @@ struct Shell: Sendable {
       "up", "--dual-stack", "--kubeconfig", kubeconfig,
       "--image", "localhost/metallb:v\(SharedLabTests.lastRelease)",
     ]
-    // Measurements use Kubernetes' own timing.
+    // Benchmarks use the default Kubernetes timing.
     arguments +=
       Benchmark.isRunning
       ? ["--router", "frr"] : ["--router", "bird", "--node-grace-period", "16"]
     if let folder = Implementation.upstreamFolder { arguments += ["--upstream", folder] }
     _ = try await RunningProgram.run(executable: "metallb-lab", arguments) { lab in
-      // A cluster must not stay when the tests are killed.
+      // Stop the cluster if the tests are killed.
       async let _ = Subprocess.run(
         .name("sh"),
         arguments: [
@@ -42,8 +42,11 @@ struct Shell: Sendable {
     }
   }
 
-  /// Waits until `lab up` says that it is ready. The commands know `CLIENT`, the client's network namespace; `ADDRESSES` and `ADDRESSES6`,
-  /// ranges for Services; `ROUTER_OBJECTS`, the file of the objects that announce to the router; and `LAB_NAME`, for `hack/lab env`.
+  /// Waits until `lab up` reports that it is ready. Commands can use these variables:
+  /// - `CLIENT`: the client's network namespace.
+  /// - `ADDRESSES` and `ADDRESSES6`: address ranges for Services.
+  /// - `ROUTER_OBJECTS`: the file with the objects that announce to the router.
+  /// - `LAB_NAME`: the lab's name, for `hack/lab env`.
   private init(
     invitedBy lab: RunningProgram, kubeconfig: String, folder: String
   ) async throws {
@@ -87,17 +90,17 @@ struct Shell: Sendable {
 }
 
 extension Shell {
-  /// What a command says on standard output.
+  /// Runs a command and returns its standard output.
   func output(_ line: String) async throws -> String {
     let file = "\(variables["HOME"] ?? "")/output"
     try await self("{ \(line); } >\(file)")
     return try String(contentsOfFile: file, encoding: .utf8)
   }
 
-  /// Runs a program beside `body`, and ends it afterwards.
+  /// Runs a command in the background while `body` runs, and stops it afterwards.
   ///
-  /// - Parameter line: one program with its arguments.
-  /// - Returns: what it said, on standard output and standard error.
+  /// - Parameter line: A single command with its arguments.
+  /// - Returns: The command's standard output and standard error.
   func beside(_ line: String, _ body: () async throws -> Void) async throws -> String {
     let file = "\(variables["HOME"] ?? "")/beside-\(UUID().uuidString)"
     async let program: Void = self(
@@ -198,12 +201,12 @@ extension Shell {
       """)
   }
 
-  /// The rest of the quick start of the README, until the Service answers.
+  /// Runs the rest of the README's quick start, until the Service responds.
   func quickStart() async throws {
     try await self(
       "sed \"s/192.0.2.240-192.0.2.250/$ADDRESSES/\" samples/ipaddresspool.yaml | kubectl apply -f -"
     )
-    // Without a request for processor time, the server would be the first to starve.
+    // Without a CPU request, the server would be the first to starve.
     try await self(
       "sed '/image: /a\\        resources: {requests: {cpu: 200m}}' samples/service.yaml | kubectl apply -f -"
     )
@@ -217,8 +220,8 @@ extension Shell {
       """)
   }
 
-  /// Announces the Pods of ``quickStart()`` to the router too, by a Service `routed` and without BFD. Returns its address once the
-  /// router has all three nodes for it.
+  /// Also announces the Pods of ``quickStart()`` to the router, through a Service named `routed` and without BFD.
+  /// Returns its address once the router has all three nodes as next hops.
   func announceToRouter() async throws -> String {
     try await output(
       """
@@ -234,9 +237,11 @@ extension Shell {
       """)
   }
 
-  /// Keeps streams to an address open beside `body`, and opens 20 connections a second. Returns the last counts of `load.py`.
+  /// Keeps streams to an address open while `body` runs, and opens 20 connections per second. Returns the final counts
+  /// from `load.py`.
   ///
-  /// - Parameter isSlow: a line every 2 s instead of four a second. More than 200 fast streams overload the test server.
+  /// - Parameter isSlow: Whether streams send a line every 2 s instead of four per second. More than 200 fast streams
+  ///   overload the test server.
   func underLoad(
     _ address: String, streams: Int = 200, isSlow: Bool = false, _ body: () async throws -> Void
   ) async throws -> JSONValue {

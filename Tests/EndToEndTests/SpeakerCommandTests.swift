@@ -6,7 +6,7 @@ import MetalLBAPI
 import Synchronization
 import Testing
 
-/// The speaker's command line and environment, as upstream's manifests write them (spec/speaker 1.1), and its process.
+/// Tests of the speaker's process, and of its command line and environment as used in upstream's manifests.
 @Suite(.timeLimit(.minutes(3))) struct SpeakerCommandTests {
   private static let missing = "--kubeconfig=/nonexistent/kubeconfig"
   private static let node = ["METALLB_NODE_NAME": "node-1"]
@@ -54,7 +54,7 @@ import Testing
   ]
 
   @Test(arguments: understood)
-  func `Every flag and variable is taken`(start: Start) async throws {
+  func `Every flag and variable is accepted`(start: Start) async throws {
     let outcome = try await Program.run(
       as: "speaker", start.arguments + [Self.missing],
       variables: start.variables.merging(Self.node) { $1 })
@@ -62,7 +62,7 @@ import Testing
     #expect(outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
   }
 
-  @Test func `The node may also be named by a flag`() async throws {
+  @Test func `The node name can also be set with a flag`() async throws {
     let outcome = try await Program.run(as: "speaker", ["--node-name=node-1", Self.missing])
     #expect(outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
   }
@@ -93,7 +93,7 @@ import Testing
   ]
 
   @Test(arguments: refused)
-  func `A value that means nothing ends the process with 1`(
+  func `An invalid value makes the process exit with status 1`(
     start: Start, word: String
   ) async throws {
     let outcome = try await Program.run(
@@ -104,14 +104,14 @@ import Testing
     #expect(!outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
   }
 
-  @Test func `Without a node name it ends with 1`() async throws {
+  @Test func `Without a node name the process exits with status 1`() async throws {
     let outcome = try await Program.run(as: "speaker", [Self.missing])
     #expect(outcome.exitCode == 1)
     #expect(outcome.error.contains("METALLB_NODE_NAME"), "\(outcome)")
   }
 
   @Test(arguments: ["controller", "manager"])
-  func `So do the other processes when their command line is at fault`(name: String) async throws {
+  func `The other components also exit with status 1 on a usage error`(name: String) async throws {
     let outcome = try await Program.run(as: name, ["--log-level=loud"])
     #expect(outcome.exitCode == 1)
     #expect(outcome.error.contains("--log-level"))
@@ -120,7 +120,7 @@ import Testing
 
   // MARK: The process
 
-  /// Runs a speaker that handles no Service of anybody.
+  /// Runs a speaker that handles no Services.
   private func withSpeaker(
     _ arguments: [String], _ body: @escaping @Sendable (RunningProgram) async throws -> Void
   ) async throws -> RunningProgram.End {
@@ -141,7 +141,7 @@ import Testing
   private static let isRoot = geteuid() == 0
 
   @Test(.enabled(if: isRoot, "needs root to open packet sockets"))
-  func `Its log is JSON, and names what has no effect once`() async throws {
+  func `The log is JSON and reports each ignored setting once`() async throws {
     let lines = Mutex<[JSONValue]>([])
     let port = try ReservedPort.next()
     let end = try await withSpeaker(
@@ -167,11 +167,11 @@ import Testing
   }
 
   @Test(.enabled(if: isRoot, "needs root to open packet sockets"))
-  func `Its probes answer on the loopback address alone`() async throws {
+  func `The probes listen only on the loopback address`() async throws {
     let port = try ReservedPort.next()
     let end = try await withSpeaker(["--health-probe-port=\(port)"]) { program in
       try await program.waitForLine("configuration applied")
-      // The probes come beside the configuration.
+      // The probe endpoint starts concurrently with loading the configuration.
       while try Self.listeners(on: port).isEmpty {
         try await Task.sleep(for: .milliseconds(20))
       }

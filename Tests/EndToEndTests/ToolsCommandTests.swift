@@ -7,13 +7,13 @@ import MetalLBAPI
 import Subprocess
 import Testing
 
-/// `status`, `explain` and `peers` as people and scripts start them, against an API server without any speaker.
+/// Runs `status`, `explain` and `peers` as users and scripts do, against an API server without speakers.
 @Suite(
   .timeLimit(.minutes(3)), .needsClusterOfItsOwn)
 struct ToolsCommandTests {
   /// Runs `body` with a kubeconfig of a cluster that has a pool and a Service without an advertisement.
   private func withCluster(_ body: (TestCluster, String) async throws -> Void) async throws {
-    // Its answers are about the whole cluster.
+    // The commands report on the whole cluster.
     try await withTestCluster(isAlone: true) { cluster in
       for (_, text) in CustomResourceDefinitions.yaml { try await cluster.installCRDs(yaml: text) }
       _ = try await cluster.client.create(
@@ -41,7 +41,7 @@ struct ToolsCommandTests {
     words + ["--metallb-namespace", cluster.namespace, "--kubeconfig", kubeconfig]
   }
 
-  @Test func `JSON and YAML say the same, and the exit status is the result`() async throws {
+  @Test func `JSON and YAML output match, and the exit status reflects the result`() async throws {
     try await withCluster { cluster, kubeconfig in
       for words in [["status"], ["explain", "\(cluster.namespace)/web"], ["peers"]] {
         let all = arguments(words + ["--no-probe"], cluster, kubeconfig)
@@ -56,10 +56,10 @@ struct ToolsCommandTests {
     }
   }
 
-  /// The Service has the address and the port of the API server, which surely listens.
+  /// The Service uses the address and port of the API server, which is certain to be listening.
   @Test(
     arguments: [false, true])
-  func `Where speakers write nothing down, a connection from here is proof`(
+  func `If speakers write no status, a connection from this machine proves that the Service works`(
     isBGP: Bool
   ) async throws {
     try await withTestCluster(isAlone: true) { cluster in
@@ -116,7 +116,7 @@ struct ToolsCommandTests {
     }
   }
 
-  /// A ready node with a ready speaker of upstream's.
+  /// Adds a ready node with a ready upstream speaker.
   private func addUpstreamsSpeaker(_ cluster: TestCluster) async throws {
     let labels = ["app": "metallb", "component": "speaker"]
     var node = try await cluster.client.create(Node(metadata: ObjectMeta(name: "node")))
@@ -141,7 +141,7 @@ struct ToolsCommandTests {
     _ = try await cluster.client.updateStatus(pod)
   }
 
-  @Test func `The fix that is named can be pasted`() async throws {
+  @Test func `The suggested fix can be pasted into a shell`() async throws {
     try await withCluster { cluster, kubeconfig in
       let words = arguments(["explain", "\(cluster.namespace)/web"], cluster, kubeconfig)
       let broken = try await Program.run(words)
@@ -159,7 +159,7 @@ struct ToolsCommandTests {
     }
   }
 
-  @Test func `A full pool says who has its address`() async throws {
+  @Test func `A full pool lists the Service that has its address`() async throws {
     try await withCluster { cluster, kubeconfig in
       let client = cluster.client
       var pool = try await client.get(IPAddressPool.self, "gold", namespace: cluster.namespace)
@@ -190,7 +190,7 @@ struct ToolsCommandTests {
     }
   }
 
-  @Test func `A user of one namespace learns about their Service, and whom to ask for more`()
+  @Test func `A user with access to one namespace sees their Service and how to get more access`()
     async throws
   {
     try await withCluster { cluster, _ in
@@ -243,7 +243,7 @@ struct ToolsCommandTests {
     }
   }
 
-  @Test func `Names that do not exist, and servers, are named`() async throws {
+  @Test func `Errors name nonexistent objects and unreachable servers`() async throws {
     try await withCluster { cluster, kubeconfig in
       for words in [
         ["peers", "nope"], ["status", "pools", "nope"], ["status", "services", "nope"],
@@ -252,7 +252,7 @@ struct ToolsCommandTests {
         #expect(outcome.exitCode == 1, "\(outcome)")
         #expect(outcome.error.contains("nope"), "\(outcome)")
       }
-      // As with kubectl, and the same words for all three.
+      // `-A` works as in kubectl, and is accepted by all three commands.
       #expect(try await Program.run(arguments(["peers", "-A"], cluster, kubeconfig)).exitCode == 0)
       let own = try await Program.run(arguments(["status", "services"], cluster, kubeconfig))
       #expect(
@@ -278,7 +278,7 @@ struct ToolsCommandTests {
     }
   }
 
-  @Test func `Nobody who redirects or wants no colour gets control characters`() async throws {
+  @Test func `Redirected or colorless output contains no control characters`() async throws {
     try await withCluster { cluster, kubeconfig in
       let words = arguments(["status"], cluster, kubeconfig)
       let piped = try await Program.run(words)
@@ -292,7 +292,7 @@ struct ToolsCommandTests {
     }
   }
 
-  @Test func `kubectl gets names for the word that is being written`() async throws {
+  @Test func `kubectl gets completions for the word that is being typed`() async throws {
     try await withCluster { cluster, kubeconfig in
       func complete(_ words: [String]) async throws -> [String] {
         let outcome = try await Program.run(as: "kubectl_complete-metallb", words)
@@ -326,7 +326,7 @@ struct ToolsCommandTests {
   }
 
   @Test(arguments: ["bash", "zsh", "fish"])
-  func `Shells without kubectl get a script`(shell: String) async throws {
+  func `A completion script is available for use without kubectl`(shell: String) async throws {
     let outcome = try await Program.run(["--generate-completion-script", shell])
     #expect(outcome.isSuccess)
     #expect(outcome.output.contains("explain"))

@@ -2,12 +2,12 @@ import Foundation
 import KubernetesAPI
 import Testing
 
-/// The tools for people on a cluster that works, and then on one that does not, one fault after the other. Each line is what
-/// somebody would type.
+/// Runs the user-facing tools on a healthy cluster, and then with one fault after another. Each command is one that a
+/// user would type.
 extension SharedLabTests {
   @Suite struct ToolsTests {
     @Test(.timeLimit(.minutes(10)))
-    func `Every fault has its line, and the line mends it`() async throws {
+    func `Every fault is reported with a fix that resolves it`() async throws {
       try await Shell.withInstallation { shell in
         var shell = shell
         try await shell.quickStart()
@@ -22,20 +22,20 @@ extension SharedLabTests {
             $0.hasPrefix("ARP/NDP     ok") && $0.contains(" to \(owner) ")
           }, "\(owner)\n\(works)")
 
-        // As kubectl's plug-in, with its completion.
+        // Run as a kubectl plugin, including completion.
         try await shell.expect("kubectl metallb status -A -o json", 0, ["\"works\""])
         let names = try await shell.output("kubectl __complete metallb explain '' 2>/dev/null")
         #expect(names.split(separator: "\n").contains("web"), "\(names)")
         #expect(names.split(separator: "\n").last == ":4", "\(names)")
 
-        // Nothing advertises the pool; what is named as the fix brings it back.
+        // Nothing advertises the pool, and the suggested fix restores the advertisement.
         try await shell("kubectl -n metallb-system delete l2advertisement --all")
         let broken = try await shell.expect("metallb explain web", 2, ["advertised  failed"])
         let fix = try #require(broken.split(separator: "fix: ").last?.split(separator: "\n").first)
         try await shell(String(fix))
         try await shell.expect("metallb explain web --wait 30s -o json", 0, ["\"works\""])
 
-        // The speaker of the owner ends: another node takes over, as the advertisement says, and both remember.
+        // The owner's speaker stops. Another node takes over as the advertisement specifies, and both record the move.
         try await shell(
           """
           set -e
@@ -64,7 +64,7 @@ extension SharedLabTests {
       }
     }
 
-    /// A host on the link takes the address, and gives it back.
+    /// Another host on the link takes the address and then releases it.
     private func expectForeignHost(_ shell: Shell) async throws {
       let route = try await shell.output(
         "nsenter --net=$CLIENT ip -o route get ${ADDRESSES%%-*}")
@@ -95,7 +95,7 @@ extension SharedLabTests {
       try await shell.expect("metallb explain web --wait 30s -o json", 0, ["\"works\""])
     }
 
-    /// The Pods go. They may serve for a moment; the first fault that is named is the right one.
+    /// The Pods are removed. They may keep serving briefly, but the first reported failure must be the right one.
     private func expectNoPods(_ shell: Shell) async throws {
       try await shell("kubectl scale deployment web --replicas=0")
       try await shell.expect(
@@ -108,7 +108,7 @@ extension SharedLabTests {
       try await shell.expect("metallb explain web --wait 30s -o json", 0, ["\"works\""])
     }
 
-    /// The owner's node is cut off. Who watches sees one owner after the other.
+    /// The owner's node is disconnected. A user who is watching sees one owner and then the next.
     private func expectFailover(_ shell: Shell) async throws {
       let owner = try await shell.owner()
       let cable = "nsenter --net=${CLIENT%client}switch ip link set \(owner)"
@@ -132,7 +132,7 @@ extension SharedLabTests {
     }
 
     @Test(.timeLimit(.minutes(5)))
-    func `A router that expects another AS is named, and the session is found mended`() async throws
+    func `A router that expects a different ASN is reported, and so is the recovery`() async throws
     {
       try await Shell.withInstallation { shell in
         var shell = shell
@@ -150,7 +150,7 @@ extension SharedLabTests {
           )
         }
         try await setAS("64999")
-        // A session may be away for five seconds.
+        // A session may be down for five seconds before it is reported.
         try await shell("until metallb peers >/dev/null; [ $? = 2 ]; do sleep 1; done")
         try await shell.expect(
           "metallb peers", 2,
@@ -163,7 +163,7 @@ extension SharedLabTests {
 }
 
 extension Shell {
-  /// Makes `metallb` and the plug-in of kubectl known to this shell.
+  /// Makes `metallb` and the kubectl plugin available in this shell.
   fileprivate mutating func addPlugin() async throws {
     let folder = "\(variables["HOME"] ?? "")/bin"
     let program = try Program.path()
@@ -179,7 +179,7 @@ extension Shell {
       "kubectl -n metallb-system get servicel2statuses -o jsonpath='{.items[0].status.node}'")
   }
 
-  /// Runs a command that ends with a status, and looks for what it should say.
+  /// Runs a command, and checks its exit status and output.
   @discardableResult
   fileprivate func expect(
     _ line: String, _ status: Int, _ parts: [String],

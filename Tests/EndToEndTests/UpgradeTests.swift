@@ -2,11 +2,12 @@ import Foundation
 import OperatorRendering
 import Testing
 
-/// From the last release to this version, and back: with the manifest that the release shipped, and `kubectl`.
+/// Upgrades from the last release to this version and rolls back, using `kubectl` and the manifest that the release
+/// shipped.
 extension SharedLabTests {
   @Suite struct UpgradeTests {
     @Test(.timeLimit(.minutes(8)))
-    func `A Service keeps its address and goes on answering over an upgrade and back`() async throws
+    func `A Service keeps its address and stays reachable over upgrade and rollback`() async throws
     {
       let release = "<(gzip -dc Tests/EndToEndTests/Releases/\(lastRelease).yaml.gz)"
       try await Shell.withInstallation(manifest: release) { shell in

@@ -10,7 +10,7 @@ import Timekeeping
   private struct Enough: Error {}
 
   @Test(.timeLimit(.minutes(1)))
-  func `An API server that is away for a moment does not end a watch`() async throws {
+  func `A brief API server outage does not stop a watch`() async throws {
     let clock = ManualClock()
     let client = APIClient(configuration: ClientConfiguration(server: "http://127.0.0.1:1"))
     let changes = ClusterChanges(client: client, kinds: [], time: TimeSource(clock: clock))
@@ -28,7 +28,7 @@ import Timekeeping
       default: throw Enough()
       }
     }
-    // Changes gather for a moment, and ages go on after ten seconds.
+    // Changes are debounced briefly, and ages are refreshed after ten seconds.
     for delay in [1, 10, 1, 1] {
       await clock.waitForSleepers(delay == 10 ? 1 : 2)
       clock.advance(by: .seconds(delay))
@@ -40,7 +40,7 @@ import Timekeeping
     #expect(interruptions.withLock { $0 } == 1)
   }
 
-  @Test func `A server that was never there does`() async throws {
+  @Test func `An API server that is unreachable from the start stops a watch`() async throws {
     let client = APIClient(configuration: ClientConfiguration(server: "http://127.0.0.1:1"))
     await #expect(throws: KubernetesError.self) {
       try await ClusterChanges(client: client, kinds: []).forEach {

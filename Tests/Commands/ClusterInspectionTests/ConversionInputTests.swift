@@ -56,7 +56,7 @@ struct ConversionInputTests {
         "shop/web", "Gold_Pool", "metallb.universe.tf/address-pool", "gold-pool") == true)
   }
 
-  @Test func `An AddressPool beside its entry is converted once, one that differs is an error`()
+  @Test func `An AddressPool that equals its entry is converted once, and a mismatch is an error`()
     throws
   {
     func input(_ addresses: String) throws -> ConversionInput {
@@ -89,7 +89,7 @@ struct ConversionInputTests {
       .severalConfigMaps(["a", "b"])
     ),
   ])
-  func `Without one ConfigMap nothing is converted`(text: String, error: ConversionError) {
+  func `Conversion requires exactly one ConfigMap`(text: String, error: ConversionError) {
     #expect(throws: error) { try ConversionInput(manifests: text) }
   }
 
@@ -124,7 +124,7 @@ struct ConversionInputTests {
     #expect(result.messages == [])
   }
 
-  @Test func `The ConfigMap that the operator rendered is not converted beside its AddressPools`()
+  @Test func `A ConfigMap that the operator rendered is skipped in favor of its AddressPools`()
     throws
   {
     let rendered = """
@@ -199,7 +199,7 @@ struct ConversionInputTests {
     """,
     "address-pools: [{name: My_Pool, protocol: arp, cidr: [10.0.0.0/30, 10.0.0.64/26]}]",
   ])
-  func `What is converted is valid and means the same`(data: String) throws {
+  func `The converted objects are valid and equivalent to the input`(data: String) throws {
     let conversion = try ConversionInput(data: data).convert(LegacyConversion.Options()).conversion
     let objects = ConfigurationSources(
       ipAddressPools: conversion.pools, l2Advertisements: conversion.l2Advertisements,
@@ -207,7 +207,7 @@ struct ConversionInputTests {
       bfdProfiles: conversion.bfdProfiles, communities: conversion.communities)
     var assembler = ConfigurationAssembler()
     #expect(assembler.assemble(objects).problems == [])
-    // Beside the ConfigMap each of them is one with its entry.
+    // While the ConfigMap still exists, each object is merged with its entry.
     var both = objects
     both.legacy = ConfigMap(metadata: ObjectMeta(name: "config"), data: ["config": data])
     let assessment = assembler.assemble(both)
@@ -230,12 +230,12 @@ struct ConversionInputTests {
        bgp-advertisements: [{aggregation-length: 24}]}
     """,
   ])
-  func `A configuration that is not valid is not converted`(data: String) throws {
+  func `An invalid configuration is not converted`(data: String) throws {
     let input = ConversionInput(data: data)
     #expect(throws: ConversionError.self) { try input.convert(LegacyConversion.Options()) }
   }
 
-  /// Converts a live cluster, applies the result, removes the ConfigMap.
+  /// Converts a live cluster, applies the result, and removes the ConfigMap.
   @Test func `After a conversion no Service changes its address`() async throws {
     try await withTestCluster { cluster in
       try await cluster.installCRDs(
@@ -269,7 +269,7 @@ struct ConversionInputTests {
       for object in conversion.l2Advertisements { _ = try await client.create(object) }
       for object in conversion.communities { _ = try await client.create(object) }
       let both = try await ClusterState(reading: client, namespace: cluster.namespace)
-      // Objects have no entry's name to go by: a second one would be a second session.
+      // Peer entries have no name to match objects by, and a second BGPPeer would open a second session.
       let again = try await ConversionInput(reading: client, namespace: cluster.namespace)
         .convert(options)
       #expect(again.conversion.peers == [])

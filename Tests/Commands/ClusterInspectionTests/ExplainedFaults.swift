@@ -41,7 +41,7 @@ extension ExplainedFault {
     return pod
   }
 
-  /// What the controller writes down of an address that another host uses.
+  /// Returns the state that the controller records for an address that another host uses.
   static func quarantine(_ address: String, seconds: Int) -> ConfigurationState {
     var state = ConfigurationState(
       metadata: ObjectMeta(name: "controller"), status: .init(result: "Valid"))
@@ -53,7 +53,7 @@ extension ExplainedFault {
     return state
   }
 
-  /// One speaker hears the owner, and tries port 80.
+  /// Returns a probe result in which one speaker gets a reply from the owner and connects to port 80.
   private static func witness(_ outcome: SpeakerAnswer.Connection.Outcome) -> WireProof {
     var answer = SpeakerAnswer(id: "1")
     answer.answer = [

@@ -4,15 +4,15 @@ import Testing
 
 @testable import ClusterInspection
 
-/// The archive for a support case, without a cluster.
+/// Tests of the support bundle archive that need no cluster.
 @Suite struct GatheringTests {
-  @Test func `An archive has the format of tar`() throws {
+  @Test func `The archive is in tar format`() throws {
     var archive = TarArchive(modified: 1_700_000_000)
     archive.add("hello\n", path: "case/a.txt")
     let long = String(repeating: "n", count: 90)
     archive.add(String(repeating: "x", count: 1000), path: "\(long)/\(long)")
     let bytes = archive.bytes
-    // Headers with 6 and 1000 bytes in whole blocks, and two blocks of zeros.
+    // Two headers, files of 6 and 1000 bytes padded to whole blocks, and two blocks of zeros.
     #expect(bytes.count == 512 * (1 + 1 + 1 + 2 + 2))
     #expect(bytes.prefix(10).elementsEqual("case/a.txt".utf8))
     #expect(bytes[257..<265].elementsEqual(Array("ustar".utf8) + [0] + Array("00".utf8)))
@@ -32,11 +32,11 @@ import Testing
     (" neighbor 192.0.2.1 password x\n", " neighbor 192.0.2.1 password (removed)\n"),
     ("the router refused the password of peer a", "the router refused the password of peer a"),
   ])
-  func `Texts lose their passwords and nothing else`(text: String, expected: String) {
+  func `Only passwords are redacted from text`(text: String, expected: String) {
     #expect(SecretRemoval.clean(text: text) == expected)
   }
 
-  @Test func `Objects lose their passwords, and the copy of themselves`() {
+  @Test func `Passwords and the last applied configuration are removed from objects`() {
     let annotation = "kubectl.kubernetes.io/last-applied-configuration"
     let peer: JSONValue = [
       "metadata": ["annotations": [annotation: "{}", "a": "b"]],
@@ -49,7 +49,7 @@ import Testing
       ])
   }
 
-  @Test func `A full archive keeps the end of what is too long, and says what is missing`() {
+  @Test func `A full archive keeps the end of oversized files and lists what is missing`() {
     var files = CaseFiles(limit: 20)
     files.add("0123456789", path: "first")
     files.add("one\ntwo\nthree\n", path: "second")

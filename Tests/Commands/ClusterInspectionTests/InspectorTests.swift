@@ -7,9 +7,11 @@ import MetalLBAPI
 import NetworkAddresses
 import Testing
 
-/// Commands against an API server, and users who may read little. Nothing announces here: a stand-in answers for speakers.
+/// Tests of the commands against an API server, including users with few permissions. Nothing is announced, and a stub
+/// responds in place of the speakers.
 @Suite(.timeLimit(.minutes(2))) struct InspectorTests {
-  /// A cluster with two Nodes, one pool, and a Service `web` that has an address of it, announced by the first Node.
+  /// A cluster with two Nodes, one pool, and a Service `web` whose address from that pool is announced by the first
+  /// Node.
   struct Scene {
     let cluster: TestCluster
     let web: NamespacedName
@@ -23,17 +25,17 @@ import Testing
         metalLBNamespace: cluster.namespace)
     }
 
-    /// A client of an account with the rules of a role that ships, in the whole cluster.
+    /// Returns a client for an account that has the rules of a shipped role in the whole cluster.
     func account(_ name: String, _ rules: [PolicyRule]) async throws -> APIClient {
       try await cluster.account(name, rules)
     }
   }
 
-  /// - Parameter isOld: whether the installation is of a time before speakers wrote status objects.
+  /// - Parameter isOld: Whether the installation predates the speakers' status objects.
   private func withScene(
     isOld: Bool = false, _ body: (Scene) async throws -> Void
   ) async throws {
-    // Its sums are about the whole cluster.
+    // The totals in the report cover the whole cluster.
     try await withTestCluster(isAlone: true) { cluster in
       let nodes = (0..<2).map { _ in cluster.uniqueName("node") }
       do {
@@ -111,7 +113,7 @@ import Testing
     _ = try await client.create(
       L2Advertisement(metadata: ObjectMeta(name: "gold", namespace: namespace)))
     var spec = Service.Spec(type: "LoadBalancer")
-    // A port that this machine has no business with.
+    // A UDP port, so that this machine does not try to connect to it.
     spec.ports = [Service.Port(protocol: "UDP", port: 53)]
     spec.selector = ["app": "web"]
     var service = try await client.create(
@@ -131,7 +133,7 @@ import Testing
     try await body(Scene(cluster: cluster, web: service.namespacedName, nodes: nodes))
   }
 
-  /// What speakers say: the first node announces, and both can be asked.
+  /// Writes the speakers' status: the first node announces the Service, and both speakers support queries.
   private func writeStatus(_ cluster: TestCluster, _ nodes: [String]) async throws {
     let (client, namespace) = (cluster.client, cluster.namespace)
     var status = ServiceL2Status(
@@ -155,10 +157,10 @@ import Testing
     }
   }
 
-  /// The work of a speaker before it gives an answer.
+  /// A hook that runs before a speaker responds.
   private typealias Change = @Sendable (inout SpeakerAnswer) async throws -> Void
 
-  /// Answers the questions to one speaker until it is cancelled.
+  /// Responds to the queries for one speaker until the task is canceled.
   private func standIn(
     for node: String, _ scene: Scene, _ change: @escaping Change
   ) async throws {
@@ -201,7 +203,7 @@ import Testing
     }
   }
 
-  /// Runs `body` while both speakers can be asked.
+  /// Runs `body` while both speakers respond to queries.
   private func withSpeakers<Result: Sendable>(
     _ scene: Scene, change: @escaping Change = { _ in }, _ body: () async throws -> Result
   ) async throws -> Result {
@@ -212,7 +214,7 @@ import Testing
     }
   }
 
-  @Test func `A speaker's answer proves that a Service works, and nothing is left behind`()
+  @Test func `A speaker's response proves that a Service works, and the query is cleaned up`()
     async throws
   {
     try await withScene { scene in
@@ -233,11 +235,11 @@ import Testing
     }
   }
 
-  @Test func `Pods that go while speakers ask are the fault, and not the network`() async throws {
+  @Test func `Losing Pods during a probe is not reported as a network failure`() async throws {
     try await withScene { scene in
       let change = { @Sendable (answer: inout SpeakerAnswer) async throws in
         guard answer.answer != nil else { return }
-        // The owner falls silent, as nothing is behind the address any more.
+        // The owner stops replying, because the address no longer has endpoints.
         answer.answer = [.init(address: "192.0.2.3", interface: "eth0")]
         try await scene.cluster.client.delete(
           EndpointSlice.self, "web-1", namespace: scene.cluster.namespace)
@@ -250,7 +252,7 @@ import Testing
     }
   }
 
-  @Test func `The node that should announce and does not is asked why`() async throws {
+  @Test func `A node that should announce but does not is queried for the reason`() async throws {
     try await withScene { scene in
       for status in try await scene.cluster.client.list(
         ServiceL2Status.self, namespace: scene.cluster.namespace
@@ -268,7 +270,7 @@ import Testing
     }
   }
 
-  @Test func `Speakers tell how the addresses moved`() async throws {
+  @Test func `Speakers report the move history of addresses`() async throws {
     try await withScene { scene in
       let (history, _) = try await withSpeakers(scene) {
         try await scene.inspector().history(of: scene.web)
@@ -280,7 +282,7 @@ import Testing
     }
   }
 
-  @Test func `Speakers that refuse a question are busy, and not absent`() async throws {
+  @Test func `Speakers that reject a query are reported as busy, not as absent`() async throws {
     try await withScene { scene in
       try await withSpeakers(scene, change: { $0 = SpeakerAnswer(id: $0.id, error: .busy) }) {
         let inspector = scene.inspector()
@@ -315,7 +317,7 @@ import Testing
     }
   }
 
-  @Test func `Who may read and not ask is told so, and writes nothing`() async throws {
+  @Test func `A read-only user is shown that probes are forbidden`() async throws {
     try await withScene { scene in
       let read = ["get", "list", "watch"]
       let user = try await scene.account(
@@ -332,7 +334,7 @@ import Testing
     }
   }
 
-  @Test func `Who sees one namespace only learns what that says, and whom to ask for more`()
+  @Test func `A user limited to one namespace gets a partial explanation and the role to request`()
     async throws
   {
     try await withScene { scene in
@@ -356,7 +358,7 @@ import Testing
     }
   }
 
-  @Test func `Who sees one namespace only is never told that something does not exist`()
+  @Test func `Objects are never reported as nonexistent to a user with access to one namespace`()
     async throws
   {
     try await withScene { scene in
@@ -395,10 +397,10 @@ import Testing
     }
   }
 
-  /// 429 and 5xx are no lack of rights, and neither is a webhook that refuses the question.
+  /// Neither 429, 5xx nor a webhook that rejects the query indicates missing permissions.
   @Test(
     .faultsOnRequest, arguments: [(429, "list"), (500, "list"), (503, "patch"), (500, "watch")])
-  func `A server that gives no answer takes no right from anybody`(
+  func `Server errors are not reported as missing permissions`(
     code: Int, verb: String
   ) async throws {
     try await withScene { scene in
@@ -418,7 +420,7 @@ import Testing
   }
 
   @Test(.faultsOnRequest)
-  func `Plans take nothing for absent that cannot be read`() async throws {
+  func `Plans do not treat unreadable objects as absent`() async throws {
     try await withScene { scene in
       try scene.cluster.inject(.status(500), ["l2advertisements"])
       let silence = InspectionError(ReadFailure.failed.message("l2advertisements"))
@@ -435,7 +437,7 @@ import Testing
     }
   }
 
-  @Test func `A webhook without a server is a fault, as every change of its kinds is refused`()
+  @Test func `A webhook without a server is a failure, because it blocks all changes to its kinds`()
     async throws
   {
     try await withScene { scene in
@@ -493,7 +495,7 @@ import Testing
   }
 
   @Test(.faultsOnRequest)
-  func `A kind that fails is named, and the others tell what they know`() async throws {
+  func `An unreadable kind is reported, and the other kinds are still evaluated`() async throws {
     try await withScene { scene in
       try scene.cluster.inject(.status(500), ["bgppeers", "l2advertisements", "configmaps"])
       let status = try await scene.inspector(probes: false).status()
@@ -507,7 +509,7 @@ import Testing
   }
 
   @Test(.needsClusterOfItsOwn)
-  func `Without status kinds the owner follows from the election`() async throws {
+  func `Without status kinds the owner is computed from the election`() async throws {
     try await withScene(isOld: true) { scene in
       let explanation = try await scene.inspector().explain(scene.web)
       let owner = explanation.service.checks.first { $0.name == "owner" }
@@ -515,12 +517,12 @@ import Testing
       #expect(
         scene.nodes.contains { owner?.message.hasPrefix($0) == true },
         "\(explanation.service.text())")
-      // Kinds that the server lacks are nothing to be told about.
+      // Kinds that the server does not serve are not reported as unreadable.
       #expect(explanation.unreadable.isEmpty, "\(explanation.unreadable)")
     }
   }
 
-  @Test func `A Service that is elsewhere is named`() async throws {
+  @Test func `A Service in another namespace is suggested`() async throws {
     try await withScene { scene in
       await #expect {
         try await scene.inspector().explain(NamespacedName(namespace: "default", name: "web"))
@@ -530,7 +532,7 @@ import Testing
     }
   }
 
-  @Test func `Speakers in another namespace are named`() async throws {
+  @Test func `Speakers in another namespace are reported`() async throws {
     try await withScene { scene in
       let elsewhere = try await Inspector(
         client: scene.cluster.client, probes: false, metalLBNamespace: "default"
@@ -541,7 +543,7 @@ import Testing
     }
   }
 
-  @Test func `Status counts Services and finds who is without a node`() async throws {
+  @Test func `Status counts Services and finds those that no node announces`() async throws {
     try await withScene { scene in
       let report = try await scene.inspector().status()
       #expect(report.pools.map(\.used) == [1])

@@ -24,7 +24,7 @@ import Testing
     return answer
   }
 
-  @Test func `Moves of all nodes are in order, and it is said how far the memory goes`() throws {
+  @Test func `The moves of all nodes are sorted, and the start of the history is shown`() throws {
     let history = MoveHistory([
       "worker-1": answer(since: 9, [(20, "worker-2", .start, 0)]),
       "worker-2": answer(since: 3, [(10, "worker-1", .death, 740)]),
@@ -56,12 +56,12 @@ import Testing
     #expect(history.json[1]?["cause"] == "nodeFailure")
   }
 
-  @Test func `Who was not asked remembers nothing, and the text says why`() {
+  @Test func `If no speaker was queried, the history is empty and shows the reason`() {
     let text = MoveHistory([:], silence: .upstream).text(now: Self.start)
     #expect(text.contains(WireProof.Silence.upstream.historyText))
   }
 
-  @Test func `The frames of the last owner become a file for Wireshark`() throws {
+  @Test func `The last owner's frames are saved as a file for Wireshark`() throws {
     let frame = SpeakerAnswer.Frame(
       at: Timestamp(microseconds: 0x1_0000_0002), interface: "eth0", bytes: [1, 2, 3, 4, 5])
     #expect(frame.bytes == "0102030405")

@@ -8,7 +8,7 @@ import Testing
 
 @testable import ClusterInspection
 
-/// `metallb plan --drain` and `metallb rebalance`. In the shop's cluster, worker-2 announces `shop/web`.
+/// Tests of `metallb plan --drain` and `metallb rebalance`. In `ShopCluster`, worker-2 announces `shop/web`.
 @Suite struct MovePlanTests {
   private func drain(_ node: String, _ shop: ShopCluster) -> DrainPlan {
     DrainPlan(node, services: [shop.service], endpoints: [:], in: shop.cluster)
@@ -22,7 +22,7 @@ import Testing
     }
   }
 
-  @Test func `Says where each address of a node goes, and when`() throws {
+  @Test func `A drain plan shows where and when each address moves`() throws {
     let plan = drain("worker-2", ShopCluster())
     #expect(plan.rows.map(\.service.name) == ["web"])
     #expect(plan.rows.first?.next.count == 1 && plan.rows.first?.next != ["worker-2"])
@@ -40,7 +40,7 @@ import Testing
     #expect(plan.isDisruptive)
   }
 
-  @Test func `Owners that are remembered go to the node with the fewest`() {
+  @Test func `Addresses with remembered owners move to the node with the fewest addresses`() {
     let plan = drain(
       "worker-2", ShopCluster { $0.l2Advertisements = [Self.balanced(["Cordoned"])] })
     #expect(plan.rows.first?.movesOnCordon == true)
@@ -48,7 +48,7 @@ import Testing
     #expect(!plan.text.contains("drainOn"))
   }
 
-  @Test func `One speaker of upstream brings its order back, and is named`() {
+  @Test func `A single upstream speaker restores the upstream election order and is reported`() {
     let shop = ShopCluster {
       $0.l2Advertisements = [Self.balanced()]
       $0.speakers[2].spec?.containers = [
@@ -64,14 +64,14 @@ import Testing
     #expect(!ours.contains("upstream"), "\(ours)")
   }
 
-  @Test func `Without owners that are remembered there is nothing to even out`() {
+  @Test func `Without remembered owners there is nothing to rebalance`() {
     let shop = ShopCluster()
     let plan = RebalancePlan(services: [shop.service], endpoints: [:], in: shop.cluster)
     #expect(plan.moves.isEmpty && plan.text.mentions("spec.extensions.ownership", "Balanced"))
   }
 
-  @Test func `An even share is said before anything moves`() throws {
-    // Two Services on worker-2: the shop writes an object for one of them, the other one is where its own object says.
+  @Test func `The even share is reported before any address moves`() throws {
+    // Two Services are on worker-2. `ShopCluster` provides the status object for one, and this test adds the other.
     let shop = ShopCluster { $0.l2Advertisements = [Self.balanced()] }
     var cluster = shop.cluster
     let second = ShopCluster.service("api", ["192.0.2.9"])

@@ -10,7 +10,7 @@ import ServiceAssignment
 import Testing
 
 struct PlanReportTests {
-  /// A cluster with one pool, which is announced, and one Service with an address of it.
+  /// Runs `body` with a cluster that has one advertised pool, and one Service with an address from it.
   private func withCluster(_ body: (TestCluster) async throws -> Void) async throws {
     try await withTestCluster { cluster in
       try await cluster.installCRDs(
@@ -21,7 +21,7 @@ struct PlanReportTests {
       _ = try await cluster.client.create(pool)
       _ = try await cluster.client.create(
         L2Advertisement(metadata: ObjectMeta(name: "all", namespace: cluster.namespace)))
-      // A class of its own leaves out the Services of other tests.
+      // A unique class excludes the Services of other tests.
       var settings = MetalLB.Spec()
       settings.loadBalancerClass = "test.metallb.io/\(cluster.namespace)"
       _ = try await cluster.client.create(
@@ -69,7 +69,7 @@ struct PlanReportTests {
           """))
   }
 
-  @Test func `A ConfigMap can go when objects say all of it`() async throws {
+  @Test func `A ConfigMap can be deleted once objects cover all of its entries`() async throws {
     try await withCluster { cluster in
       var configMap = ConfigMap(
         metadata: ObjectMeta(name: "config", namespace: cluster.namespace),
@@ -101,7 +101,7 @@ struct PlanReportTests {
     }
   }
 
-  @Test func `Manifests and deletions are thought through against a live cluster`() async throws {
+  @Test func `Manifests and deletions are planned against a live cluster`() async throws {
     try await withCluster { cluster in
       let moved = try await report([try manifest("10.1.0.0/24")], cluster)
       #expect(moved.isDisruptive)
@@ -128,7 +128,7 @@ struct PlanReportTests {
       #expect(silent.json["changes"]?[0]?["change"] == "NotAnnounced")
       #expect(silent.warnings.count == 1)
 
-      // Of the MetalLB object the class decides who is served; the same one changes nothing.
+      // The class in the MetalLB object determines which Services are served. The same class changes nothing.
       let other = try await report([try metalLB("loadBalancerClass: example.org/other")], cluster)
       #expect(other.json["changes"]?[0]?["change"] == "NotAnnounced")
       #expect(other.text(.plain, isWide: true).contains("NEW POOL"))
@@ -157,7 +157,7 @@ struct PlanReportTests {
   }
 
   /// `kustomize build` prints a whole installation, with the empty status that controller-gen writes.
-  @Test func `A manifest may hold objects that configure nothing`() throws {
+  @Test func `A manifest may contain unrelated objects`() throws {
     let changes = try ConfigurationChange.changes(
       manifest: """
         apiVersion: apps/v1
@@ -200,7 +200,7 @@ struct PlanReportTests {
     ),
     ("{metadata: {name: a}}", ConfigurationChangeError.missingKind.description),
   ])
-  func `A mistake in a manifest is told by its field`(manifest: String, message: String) throws {
+  func `An error in a manifest names the field`(manifest: String, message: String) throws {
     var sources = ConfigurationSources()
     let error = #expect(throws: ConfigurationChangeError.self) {
       for change in try ConfigurationChange.changes(manifest: manifest) {
@@ -210,7 +210,7 @@ struct PlanReportTests {
     #expect(error?.description.hasPrefix(message) == true)
   }
 
-  @Test func `What cannot be thought through is refused`() throws {
+  @Test func `Changes that cannot be planned are rejected`() throws {
     var sources = ConfigurationSources()
     func error(_ change: ConfigurationChange) -> ConfigurationChangeError? {
       do {
@@ -235,7 +235,7 @@ struct PlanReportTests {
     #expect(sources.communities.map(\.metadata.namespace) == ["m"])
   }
 
-  @Test func `Columns are aligned and rows have no spaces at their end`() {
+  @Test func `Columns are aligned and rows have no trailing spaces`() {
     var table = TextTable(header: ["A", "LONG", "C"])
     table.add(["value", "x", ""])
     #expect(table.text == "A      LONG  C\nvalue  x\n")

@@ -6,7 +6,7 @@ import NetworkAddresses
 import Testing
 
 @Suite struct ServiceExplanationTests {
-  @Test func `What works is one screen`() throws {
+  @Test func `The explanation of a working Service fits on one screen`() throws {
     let address = try #require(IPAddress("192.0.2.8"))
     let wire = WireProof(
       silence: nil,
@@ -46,7 +46,7 @@ import Testing
     try expectGolden(explanation.text(), "explain-bgp.txt")
   }
 
-  @Test func `Where no port answers, filters of other programs on the owner are named`() throws {
+  @Test func `If no port responds, third-party packet filters on the owner are reported`() throws {
     let owner = answer {
       $0.filters = [
         .init(chain: "ip filter FORWARD"), .init(chain: "inet guard entry", address: "192.0.2.8"),
@@ -67,7 +67,7 @@ import Testing
     #expect(fix[1].hasSuffix("nft list chain inet guard entry") && fix[1].contains("192.0.2.8"))
   }
 
-  @Test func `A UDP sender that came before the rules of kube-proxy is named`() {
+  @Test func `A UDP flow that predates the kube-proxy rules is reported`() {
     let owner = answer {
       $0.untranslated = [
         .init(from: "192.0.2.77", fromPort: 5000, to: "192.0.2.8", port: 514),
@@ -81,7 +81,7 @@ import Testing
     #expect(check?.state == .warning)
   }
 
-  @Test func `Says what ping and closed ports answer`() throws {
+  @Test func `Reports the responses to ping and to closed ports`() throws {
     func check(_ hostRules: String?, _ change: (inout ShopCluster) -> Void = { _ in }) -> Check? {
       var cluster = ShopCluster {
         $0.metalLB = MetalLB(metadata: ObjectMeta(name: "metallb"), spec: MetalLB.Spec())
@@ -119,7 +119,7 @@ import Testing
   @Test(
     arguments: [("192.0.2.128/25", .notLookedAt), ("192.0.2.0/25", .failed)]
       as [(String, CheckState)])
-  func `A node that the Service does not let in proves nothing`(range: String, state: CheckState) {
+  func `A probe from outside the source ranges is inconclusive`(range: String, state: CheckState) {
     let cluster = ShopCluster {
       $0.service.spec?.loadBalancerSourceRanges = [range]
       $0.nodes[2].status?.addresses = [NodeAddress(type: "InternalIP", address: "192.0.2.3")]
@@ -160,7 +160,7 @@ import Testing
   }
 
   @Test(arguments: [nil, "02:00:5e:10:00:01"] as [String?])
-  func `What the link says now counts more than what speakers remember of another host`(
+  func `A current probe takes precedence over a conflict that the speakers recorded earlier`(
     foreign: String?
   ) {
     let cluster = ShopCluster {
@@ -188,7 +188,7 @@ import Testing
     #expect(check?.message.contains("02:00:5e:10:00:01") == true)
   }
 
-  @Test func `A host that answers beside a known node is named, though the owner says nothing`() {
+  @Test func `A conflicting host is reported even if the owner's speaker sends no response`() {
     let witness = answer {
       $0.answer = [
         .init(
@@ -203,7 +203,7 @@ import Testing
   }
 
   @Test
-  func `Without status objects the owner follows from the last event, else from the election`() {
+  func `Without status objects the owner comes from the last event, or else from the election`() {
     var event = Event(metadata: ObjectMeta(name: "e"), involvedObject: ObjectReference())
     event.reason = "nodeAssigned"
     event.message = #"announcing from node "worker-3" with protocol "layer2""#
@@ -222,7 +222,7 @@ import Testing
     #expect(owners([]).nodes.map(\.name) == ["worker-2"])
   }
 
-  @Test func `Two owners are no fault while one takes over from the other`() {
+  @Test func `Two owners are not a failure during a takeover`() {
     let explanation = ShopCluster { $0.owners = [("worker-1", 1), ("worker-3", 0)] }.explain()
     let owner = explanation.checks.first { $0.name == "owner" }
     #expect(owner?.state == .ok)
@@ -231,7 +231,7 @@ import Testing
     #expect(explanation.isConverging)
   }
 
-  @Test func `Says where the addresses were before, and how long nobody may have had them`() {
+  @Test func `Reports the previous owner and the maximum downtime`() {
     let moved = ShopCluster {
       $0.previous = .init(
         node: "worker-1", at: ShopCluster.now.advanced(by: .seconds(-3 * 86_400)), cause: .death,
@@ -241,7 +241,7 @@ import Testing
     #expect(moved?.message.mentions("3d", "worker-1", "0.74 s") == true)
   }
 
-  @Test func `What nobody tried looks right, and what could not be tried is unclear`() throws {
+  @Test func `Without probes the result is looksRight, and unclear if they could not run`() throws {
     #expect(ShopCluster().explain().result == .looksRight)
     #expect(ShopCluster().explain(WireProof(silence: .upstream)).result == .unclear)
     let udp = ShopCluster { $0.service.spec?.ports = [.init(protocol: "UDP", port: 53)] }
@@ -252,7 +252,7 @@ import Testing
       ShopCluster().explain(WireProof(silence: .upstream, attempts: [open])).result == .works)
   }
 
-  @Test func `What could not be read is unclear, whether anything was tried or not`() {
+  @Test func `The result is unclear if objects are unreadable, with or without probes`() {
     let shop = ShopCluster()
     for missing in [Node.resource, Pod.resource, IPAddressPool.resource] {
       var cluster = shop.cluster
@@ -269,8 +269,8 @@ import Testing
     }
   }
 
-  /// A session says that a router was told. Nothing else has reached the address.
-  @Test func `A session with a router proves no connection`() throws {
+  /// A session shows only that the route was advertised to a router. Nothing has reached the address.
+  @Test func `A BGP session does not prove connectivity`() throws {
     let address = try #require(IPAddress("192.0.2.8"))
     let cluster = ShopCluster {
       $0.useRouter()
@@ -287,12 +287,12 @@ import Testing
     #expect(silent.result == .unclear, "\(silent.text())")
     let local = silent.checks.first { $0.link == .fromHere }
     #expect(local?.state == .unknown && local?.reason == .notFromHere, "\(silent.text())")
-    // This machine may have nothing to do with the network of the address.
+    // This machine may not be connected to the address's network.
     #expect(explain(.unreachable("no route")).result == .works)
     #expect(cluster.explain(WireProof(silence: .nobody)).result == .works)
   }
 
-  @Test func `Pods that clients from outside do not reach are told`() {
+  @Test func `Pods that external clients cannot reach are reported`() {
     func explain(_ hints: [EndpointSlice.Hints?]) -> ServiceExplanation {
       ShopCluster {
         $0.service.spec?.trafficDistribution = "PreferClose"
@@ -313,22 +313,22 @@ import Testing
       ])
     let nodes = ["worker-1", "worker-2"].map { EndpointSlice.Hints(forNodes: [.init(name: $0)]) }
     #expect(explain(nodes).checks.contains { $0.name == "traffic" })
-    // kube-proxy needs hints of all endpoints, and one for its own zone.
+    // kube-proxy requires hints on all endpoints, and at least one hint for its own zone.
     let elsewhere = EndpointSlice.Hints(forZones: [.init(name: "c")])
     for hints in [[nil, nil], [zones[1], nil], [elsewhere, elsewhere]] {
       #expect(!explain(hints).checks.contains { $0.name == "traffic" })
     }
   }
 
-  /// Each line is typed as it stands, or read.
-  @Test func `What mends a fault is a command or a sentence, and fits a terminal`() {
+  /// Each line is either a command that can be typed as it is, or a sentence.
+  @Test func `Every fix step is a command or a sentence and fits a terminal`() {
     let terminal = TerminalStyle(isTerminal: true, hasColor: false, width: 80)
     for fault in ExplainedFault.all {
       let explanation = fault.cluster.explain(fault.wire)
       for line in explanation.checks.flatMap(\.fix) {
         #expect(line.isCommand || !line.contains("kubectl"), "\(line)")
         guard line.isCommand else { continue }
-        // Outside of quotes a shell takes these for its own.
+        // A shell interprets these characters outside quotes.
         let bare = line.split(separator: "'", omittingEmptySubsequences: false).enumerated()
           .filter { $0.offset.isMultiple(of: 2) }.map(\.element).joined()
         #expect(!bare.contains { "()<>;&\"#*?".contains($0) }, "\(line)")
@@ -343,7 +343,7 @@ import Testing
   }
 
   @Test(arguments: ["localhost/metallb:v1.4.0", "quay.io/metallb/speaker:v0.14.9"])
-  func `A session that nobody tells of is unknown, and a connection proves the route`(
+  func `A session without a reported state is unknown, and a connection proves the route`(
     image: String
   ) throws {
     let cluster = ShopCluster {
@@ -360,7 +360,7 @@ import Testing
   }
 
   @Test(arguments: [(2, true), (20, false)])
-  func `A session that has only begun is worth another look`(seconds: Int, isConverging: Bool) {
+  func `A session that has just started is checked again`(seconds: Int, isConverging: Bool) {
     let explanation = ShopCluster {
       $0.useRouter()
       $0.sessions = ["worker-1", "worker-2", "worker-3"].map {
@@ -371,7 +371,7 @@ import Testing
     #expect(explanation.result == .broken)
   }
 
-  @Test func `Machines get the sessions over which routers hear of a Service`() {
+  @Test func `JSON output lists the sessions over which a Service is advertised`() {
     let json = ShopCluster {
       $0.useRouter()
       $0.sessions = [ShopCluster.session("Established", on: "worker-2")]
@@ -382,7 +382,7 @@ import Testing
     #expect(ShopCluster().explain().json["peers"] == [])
   }
 
-  @Test func `The speaker itself says best why it has no session`() {
+  @Test func `The speaker's own error is preferred as the reason why a session is down`() {
     var session = SpeakerAnswer.Session(peer: "router-a", state: "Active")
     session.error = .init(code: 2, subcode: 2, message: "Bad Peer AS")
     let told = answer { $0.peers = [session] }
@@ -399,7 +399,7 @@ import Testing
     #expect(check?.fix.first?.mentions("spec.myASN", "BGPPeer router-a") == true)
   }
 
-  @Test func `A router that may have the route makes the loss of another one a warning`() {
+  @Test func `A lost session is only a warning if another router may have the route`() {
     let explanation = ShopCluster {
       $0.useRouter()
       $0.peers.append(
@@ -414,7 +414,7 @@ import Testing
     #expect(explanation.result != .broken)
   }
 
-  @Test func `Every reason in JSON is of the closed list`() throws {
+  @Test func `Every reason in JSON output comes from the fixed list`() throws {
     for fault in ExplainedFault.all {
       let json = fault.cluster.explain(fault.wire).json
       for check in json["checks"]?.arrayValue ?? [] {

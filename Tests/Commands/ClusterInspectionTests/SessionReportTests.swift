@@ -22,7 +22,7 @@ import Testing
     }.cluster
   }
 
-  /// What a speaker says of its session.
+  /// Returns a speaker's response about its session.
   private func answer(
     _ state: String, error: SpeakerAnswer.SessionError? = nil, seconds: Int = 240
   ) -> SpeakerAnswer {
@@ -35,7 +35,7 @@ import Testing
     return answer
   }
 
-  @Test func `All sessions are in one table, what failed with its fix`() throws {
+  @Test func `All sessions are shown in one table, and failed sessions include a fix`() throws {
     let refusal = SpeakerAnswer.SessionError(code: 2, subcode: 2, message: "Bad Peer AS")
     let report = SessionReport(
       cluster(),
@@ -51,7 +51,7 @@ import Testing
     try expectGolden(report.text(), "peers.txt")
   }
 
-  @Test func `Machines get the facts of a session, and a wide table has more columns`() throws {
+  @Test func `JSON output has the session details, and the wide table has more columns`() throws {
     var answer = answer("Active", error: .init(code: 2, subcode: 3, message: "Bad BGP Identifier"))
     answer.peers?[0].details = ["holdTime": 90]
     let report = SessionReport(cluster(), answers: ["worker-1": answer])
@@ -67,7 +67,7 @@ import Testing
     try expectGolden(report.text(isWide: true), "peers-wide.txt")
   }
 
-  @Test func `Routes that an answer had no room for are counted`() throws {
+  @Test func `Routes that did not fit into a response are counted`() throws {
     var answer = answer("Established")
     answer.peers?[0].routes = [.init(prefix: "192.0.2.3/32", nextHop: "10.0.0.11")]
     let report = SessionReport(cluster(), answers: ["worker-1": answer])
@@ -101,7 +101,7 @@ import Testing
       text: "\"maintenance\"", result: .works),
   ]
 
-  @Test(arguments: faults) func `The reason is in words`(fault: Fault) {
+  @Test(arguments: faults) func `Session errors are described in readable text`(fault: Fault) {
     let answers = [
       "worker-1": answer("Established"), "worker-2": answer("Active", error: fault.error),
     ]
@@ -128,7 +128,7 @@ import Testing
       .sessions.first?.fix
   }
 
-  @Test func `Silence may be a password of the router's alone, and more hops help only some`() {
+  @Test func `The fix for a silent router mentions passwords, and multihop only if it can help`() {
     let near = silence { _ in }
     #expect(near?.mentions("password", "TTL") == true)
     #expect(near?.contains("ebgpMultiHop") == false)
@@ -144,7 +144,7 @@ import Testing
     }
   }
 
-  @Test func `A password that waits for the next session is shown`() {
+  @Test func `A password that takes effect with the next session is shown`() {
     var answer = answer("Established")
     answer.peers?[0].pendingSettings = ["password"]
     let session = SessionReport(cluster(), answers: ["worker-1": answer]).sessions.first
@@ -152,7 +152,7 @@ import Testing
     #expect(session?.isEstablished == true)
   }
 
-  @Test func `A peer that selects no node is named, and warned of`() {
+  @Test func `A peer that selects no node produces a warning`() {
     var knowledge = cluster()
     knowledge.sources.bgpPeers?.append(
       BGPPeer(
@@ -171,7 +171,7 @@ import Testing
     #expect(problems.first?.message.mentions("BGPPeer router-b", "spec.nodeSelectors") == true)
   }
 
-  @Test func `What a dead node said last counts no more`() {
+  @Test func `The last state that a dead node reported is ignored`() {
     var state = BGPSessionState.Status()
     (state.node, state.peer, state.bgpStatus) = ("worker-1", "router-a", "Established")
     let cluster = { (isReady: Bool) in
@@ -188,12 +188,12 @@ import Testing
     #expect(session?.lastError?.contains("node") == true)
   }
 
-  @Test func `A session that has only begun is no failure yet`() {
+  @Test func `A session that has just started is not yet a failure`() {
     let answers = ["worker-1": answer("Active", seconds: 2), "worker-2": answer("Established")]
     #expect(SessionReport(cluster(), answers: answers).result == .unclear)
   }
 
-  @Test func `Who may not read peers or nodes is not told that there are none`() {
+  @Test func `Unreadable peers or nodes are not reported as nonexistent`() {
     for kind in [BGPPeer.resource, Node.resource] {
       var knowledge = kind == Node.resource ? cluster() : ShopCluster().cluster
       if kind == Node.resource { knowledge.nodes = nil }
@@ -206,7 +206,7 @@ import Testing
     }
   }
 
-  @Test func `A word that means no node, peer or router is an error`() throws {
+  @Test func `A filter that matches no node, peer or router is an error`() throws {
     var report = SessionReport(cluster())
     let error = #expect(throws: InspectionError.self) { try report.filter("nope") }
     #expect(error?.description.mentions("nope", "router-a", "worker-1", "worker-2") == true)
@@ -214,7 +214,7 @@ import Testing
     #expect(report.sessions.map(\.node) == ["worker-2"])
   }
 
-  @Test func `A node that no peer selects wants no session`() throws {
+  @Test func `A node that no peer selects is not expected to have a session`() throws {
     var report = SessionReport(
       cluster { $0.nodeSelectors = [LabelSelector(matchLabels: ["rack": "a"])] })
     #expect(report.result == .looksRight)
@@ -224,7 +224,7 @@ import Testing
     #expect(report.text(isWide: true).mentions("worker-1", "BGPPeer router-a"))
   }
 
-  @Test func `Without a peer all is well, and without a word nobody knows`() {
+  @Test func `The result is healthy without peers, and unclear without session states`() {
     #expect(SessionReport(ShopCluster().cluster).result == .works)
     #expect(SessionReport(ShopCluster().cluster).absence == .noPeer)
     #expect(SessionReport(cluster()).result == .unclear)

@@ -9,13 +9,13 @@ import Testing
 
 @testable import ClusterInspection
 
-/// `metallb shadow` beside upstream's MetalLB.
+/// Tests of `metallb shadow` against upstream MetalLB.
 @Suite struct ShadowReportTests {
   private func report(_ shop: ShopCluster) -> ShadowReport {
     ShadowReport([shop.service], endpoints: [:], in: shop.cluster)
   }
 
-  /// Upstream's, with the owner that both elect.
+  /// Returns an upstream cluster whose owner is the node that both implementations elect.
   private func upstream(_ change: (inout ShopCluster) -> Void = { _ in }) throws -> ShopCluster {
     var shop = ShopCluster { $0.make = "quay.io/metallb/controller:v0.15.3" }
     let owner = try #require(
@@ -25,13 +25,13 @@ import Testing
     return shop
   }
 
-  @Test func `Nothing would change where both agree`() throws {
+  @Test func `No changes are reported when both implementations agree`() throws {
     let report = report(try upstream())
     #expect(!report.isDifferent)
     try expectGolden(report.text(.plain), "shadow.txt")
   }
 
-  @Test func `What was heard on the link is told of Services only`() throws {
+  @Test func `Moves observed on the link are reported only for Service addresses`() throws {
     var report = report(try upstream())
     let (one, other) = (MACAddress(number: 0x0a), MACAddress(number: 0x0b))
     let moves = try ["192.0.2.8", "192.0.2.77"].map { text in
@@ -47,7 +47,7 @@ import Testing
     #expect(report.json["heard"]?[1] == nil)
   }
 
-  @Test func `Another node is named`() throws {
+  @Test func `A different owner is reported`() throws {
     let agreed = try upstream().owners?.first?.node
     let other = agreed == "worker-1" ? "worker-2" : "worker-1"
     let report = report(try upstream { $0.owners = [(other, 3)] })
@@ -56,7 +56,7 @@ import Testing
     try expectGolden(report.text(.plain), "shadow-move.txt")
   }
 
-  @Test func `Where no node would announce it, people read a sentence and scripts a word`() throws {
+  @Test func `If no node is eligible, the reason is a sentence in text and a key in JSON`() throws {
     // Its addresses come from two pools.
     let report = report(
       try upstream {
@@ -68,7 +68,7 @@ import Testing
     #expect(report.json["nodes"]?[0]?["reason"]?.stringValue == "ipNotAllowed")
   }
 
-  @Test func `An address that would go is named, and a pool that would be refused`() throws {
+  @Test func `An address that would be lost and an invalid pool are reported`() throws {
     let report = report(
       try upstream { $0.pools = [ShopCluster.pool("gold", ["192.0.2.0/29"])] })
     #expect(report.addresses.map(\.before) == [["192.0.2.8"]])

@@ -4,7 +4,7 @@ import ClusterInspection
 import KubernetesAPI
 import MetalLBAPI
 
-/// A cluster in which `shop/web` works: every part of it can be broken by a test.
+/// A cluster in which `shop/web` works. Tests can break any part of it.
 struct ShopCluster {
   static let now = Timestamp(seconds: 1_800_000_000)
   static let namespace = "metallb-system"
@@ -24,12 +24,12 @@ struct ShopCluster {
   var states: [ConfigurationState] = []
   var metalLB: MetalLB?
   var endpoints = [("10.0.0.1", "worker-1", true), ("10.0.0.2", "worker-2", true)]
-  /// The ports of the EndpointSlice; nil for those of the Service.
+  /// The ports of the EndpointSlice, or nil to use the Service's ports.
   var slicePorts: [EndpointSlice.Port]?
-  /// Of the endpoints, in their order.
+  /// The hints of the endpoints, in endpoint order.
   var hints: [EndpointSlice.Hints?] = []
   var pods: [Pod] = []
-  /// Of the namespace, where the selector selects none.
+  /// The Pods in the namespace, for when the selector matches none.
   var neighbors: [Pod]?
   var events: [Event] = []
   var ownerPods: [Pod]?
@@ -116,7 +116,7 @@ struct ShopCluster {
 
   // MARK: BGP
 
-  /// Announces the pool to `router-a` alone, and on no link.
+  /// Advertises the pool only to `router-a`, and not on layer 2.
   mutating func useRouter() {
     (l2Advertisements, owners) = ([], nil)
     bgpAdvertisements = [
@@ -171,7 +171,7 @@ struct ShopCluster {
     return deployment
   }
 
-  /// The speakers'.
+  /// Returns the speakers' DaemonSet.
   static func daemonSet(
     _ container: Container = Container(name: "speaker", image: "a"), ready: Int, of desired: Int
   ) -> DaemonSet {
@@ -184,7 +184,7 @@ struct ShopCluster {
     return daemonSet
   }
 
-  // MARK: What a command reads
+  // MARK: Command input
 
   var cluster: ClusterKnowledge {
     var speaker = Container(name: "speaker", image: make)

@@ -13,14 +13,14 @@ import Testing
     return source.value != nil
   }
 
-  @Test func `A kind that hangs costs its time once`() async throws {
+  @Test func `A kind that hangs times out only once`() async throws {
     #expect(try await !read(Pod.resource, Self.silence))
     #expect(try await !read(Pod.resource, nil))
     #expect(reader.unreadable.failed == ["pods: no answer within 5 s"])
     #expect(reader.missing == [Pod.resource])
   }
 
-  @Test func `A server that answers nothing ends the command, one that refuses does not`()
+  @Test func `An unresponsive server stops the command, but a server that denies access does not`()
     async throws
   {
     _ = try await read(Pod.resource, Self.silence)
@@ -29,8 +29,8 @@ import Testing
     try reader.checkServer()
   }
 
-  /// Only the first is a matter of roles.
-  @Test func `Forbidden, unanswered and absent are three things`() async throws {
+  /// Only forbidden kinds can be fixed by granting a role.
+  @Test func `Forbidden, unanswered and absent kinds are distinguished`() async throws {
     func status(_ message: String) throws -> APIStatus {
       try JSONValue.object(["kind": "Status", "message": .string(message)]).decode(APIStatus.self)
     }
@@ -57,7 +57,7 @@ import Testing
   }
 
   @Test(arguments: [KubernetesError.Failure.connection, .credentials, .unauthorized])
-  func `What every source would say ends the command`(failure: KubernetesError.Failure) async {
+  func `An error that affects all kinds stops the command`(failure: KubernetesError.Failure) async {
     let error = KubernetesError(failure)
     await #expect(throws: error) { try await read(Pod.resource, error) }
   }

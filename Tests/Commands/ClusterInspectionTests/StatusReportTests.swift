@@ -16,7 +16,7 @@ import Testing
       knowledge, survey: ServiceSurvey(services ?? [cluster.service], in: knowledge))
   }
 
-  @Test func `What works is told in a few tables`() throws {
+  @Test func `A healthy installation is summarized in a few tables`() throws {
     let report = report(ShopCluster())
     #expect(report.result == .works)
     try expectGolden(report.text(commands: PastedCommands()), "status.txt")
@@ -37,7 +37,7 @@ import Testing
       report.explanation(ofNode: "worker-2", .plain, PastedCommands()).text, "explain-node.txt")
   }
 
-  @Test func `A node without a network may announce nothing, whoever is asked`() throws {
+  @Test func `A node without a network is ineligible in both status and explain`() throws {
     var cluster = ShopCluster()
     cluster.nodes[0].status?.conditions?.append(
       NodeCondition(type: "NetworkUnavailable", status: "True"))
@@ -48,7 +48,7 @@ import Testing
     #expect(explanation.text.contains(NodeRefusal.networkUnavailable.row.sentence))
   }
 
-  @Test func `Machines get the rows of the tables under the same keys as ever`() throws {
+  @Test func `JSON output contains the table rows under stable keys`() throws {
     let report = report(ShopCluster())
     let json = report.json(nil)
     #expect(json["parts"]?[1] == ["name": "speaker", "ready": 3, "desired": 3, "version": "1.4.0"])
@@ -87,7 +87,7 @@ import Testing
     return StatusReport(cluster, survey: ServiceSurvey([], in: cluster))
   }
 
-  @Test func `An operator without a MetalLB object is a half installation`() {
+  @Test func `An operator without a MetalLB object is an incomplete installation`() {
     let report = report(deployments: ["operator"])
     #expect(report.result == .broken)
     let problem = report.problems.first
@@ -99,7 +99,7 @@ import Testing
       ])
   }
 
-  @Test func `Where the operator has a MetalLB object, that one says what keeps the parts away`() {
+  @Test func `With a MetalLB object, the fix for missing components is to describe that object`() {
     let report = report(deployments: ["operator", "controller"]) {
       $0.metalLB = MetalLB(metadata: ObjectMeta(name: "metallb", namespace: "metallb-system"))
     }
@@ -110,7 +110,7 @@ import Testing
       report.problems.first?.fix == ["kubectl -n metallb-system describe metallb metallb"])
   }
 
-  @Test func `Parts that nobody wants do not run`() {
+  @Test func `A component with zero desired Pods is reported as not running`() {
     let report = report(
       deployments: ["controller"], daemonSets: [ShopCluster.daemonSet(ready: 0, of: 0)])
     #expect(report.result == .broken)
@@ -118,7 +118,7 @@ import Testing
     #expect(report.problems.first?.fix.last == "kubectl -n metallb-system edit daemonset speaker")
   }
 
-  @Test func `Without anything of it MetalLB is not installed, and another one is named`() {
+  @Test func `An empty namespace is reported as not installed, and another one is suggested`() {
     let empty = { (cluster: inout ClusterKnowledge) in cluster.sources = ConfigurationSources() }
     let absent = report(empty)
     #expect(absent.result == .broken)
@@ -136,13 +136,13 @@ import Testing
       elsewhere.problems.first?.fix == ["kubectl metallb status --metallb-namespace lab"])
   }
 
-  @Test func `Workloads that may not be read are not missing`() {
+  @Test func `Unreadable workloads are not reported as missing`() {
     let report = report(deployments: ["controller"], daemonSets: nil)
     #expect(report.problems.isEmpty, "\(report.problems)")
     #expect(report.result == .unclear)
   }
 
-  @Test func `Services of which nothing readable says who announces them are unknown`() {
+  @Test func `Services are unknown if no readable object names their announcing nodes`() {
     var cluster = ShopCluster().cluster
     cluster.missing = [IPAddressPool.resource, ServiceL2Status.resource]
     cluster.sources = ConfigurationSources()
@@ -160,7 +160,7 @@ import Testing
     #expect(report.allProblemsText(commands: PastedCommands()) != complete)
   }
 
-  @Test func `Nothing follows from advertisements and namespaces that may not be read`() {
+  @Test func `No conclusions are drawn from unreadable advertisements and namespaces`() {
     let shop = ShopCluster {
       $0.l2Advertisements = []
       $0.pools = [
@@ -183,7 +183,7 @@ import Testing
     #expect(report.result == .unclear)
   }
 
-  @Test func `An address in quarantine is why a Service waits, and not the controller`() {
+  @Test func `A pending Service is attributed to a quarantined address, not to the controller`() {
     let shop = ShopCluster {
       $0.pools = [ShopCluster.pool("gold", ["192.0.2.8-192.0.2.9"])]
       $0.states = [ExplainedFault.quarantine("192.0.2.9", seconds: 480)]
@@ -205,7 +205,7 @@ import Testing
     #expect(lines.allSatisfy { $0.count <= 80 })
     #expect(lines[2].hasPrefix("          word word"))
     #expect(lines.last == "  fix: x")
-    // Without room for the last column it stands below.
+    // If the last column does not fit, it is shown below the row.
     var wide = TextTable(header: [String(repeating: "N", count: 60), "LAST ERROR"])
     wide.add(["worker-1", words + "end"])
     let below = wide.text(terminal).split(separator: "\n")
@@ -213,7 +213,7 @@ import Testing
     #expect(below[2].hasPrefix("  word word") && below.allSatisfy { $0.count <= 80 })
   }
 
-  @Test func `Strict ARP is missed, whatever the operator saw before`() {
+  @Test func `Missing strict ARP is reported regardless of the operator's earlier result`() {
     let report = report(
       deployments: ["controller"], daemonSets: [ShopCluster.daemonSet(ready: 3, of: 3)]
     ) {
@@ -230,7 +230,7 @@ import Testing
     #expect(report.problems.first?.fix.count == 2)
   }
 
-  @Test func `Speakers that do not see each other are named by the view of nodes`() throws {
+  @Test func `The nodes view reports speakers that do not see each other`() throws {
     let unseen = [
       "worker-1": ["cp-1", "worker-3"], "worker-2": ["cp-1", "worker-3"], "worker-3": [],
     ]
@@ -255,7 +255,7 @@ import Testing
     #expect(pair.problems.first?.message.mentions("worker-1", "worker-3") == true)
   }
 
-  @Test func `A speaker that sees few others is named, though it can name only some of them`() {
+  @Test func `A speaker that sees few others is reported even if its list of nodes is partial`() {
     let names = (0..<50).map { "apart-\($0)" }
     let answers = [("worker-1", 1), ("worker-2", 2), ("worker-3", 3)].map { node, members in
       var answer = SpeakerAnswer(id: "1")
@@ -274,7 +274,7 @@ import Testing
     #expect(counts == [[1, 3], [2, 3]])
   }
 
-  @Test func `A pool is not broken for advertisements that may not be read`() throws {
+  @Test func `A pool is not reported as broken because advertisements are unreadable`() throws {
     var cluster = ShopCluster { $0.l2Advertisements = [] }.cluster
     for (missing, result) in [
       ([], .broken), ([L2Advertisement.resource], InspectionResult.unclear),
@@ -285,7 +285,7 @@ import Testing
     }
   }
 
-  @Test func `The last lines name what was left out, and who can change that`() throws {
+  @Test func `The footer lists what was omitted and who can grant access`() throws {
     var unreadable = SourceReader.Unreadable()
     unreadable.otherInstallations = ["lab", "test"]
     unreadable.mayNotAskIn = "metallb-system"
@@ -294,7 +294,7 @@ import Testing
     try expectGolden(unreadable.text(PastedCommands()), "unreadable.txt")
   }
 
-  @Test func `Commands to paste look at the same installation`() {
+  @Test func `Suggested commands target the same installation`() {
     let commands = PastedCommands(kubeconfig: "lab.yaml", metalLBNamespace: "lab")
     #expect(
       commands.metallb("peers")
@@ -302,7 +302,7 @@ import Testing
     #expect(commands.kubectl("get pods") == "kubectl --kubeconfig lab.yaml get pods")
   }
 
-  @Test func `A name that does not exist is no empty table`() {
+  @Test func `A nonexistent name is an error instead of an empty table`() {
     let report = report(ShopCluster())
     let errors: [(StatusView, String)] = [
       (.services, "web"),
@@ -319,7 +319,7 @@ import Testing
     }
   }
 
-  @Test func `A Service that nobody announces is a problem, unless it came a moment ago`() {
+  @Test func `An unannounced Service is a problem unless it was just created`() {
     for (age, result) in [(Duration.seconds(2), InspectionResult.works), (.seconds(20), .broken)] {
       let cluster = ShopCluster()
       let other = ShopCluster.service("other", ["192.0.2.9"], age: age)
@@ -330,7 +330,7 @@ import Testing
   @Test(
     arguments: [(nil, .works), ("Established", .works), ("Active", .broken)]
       as [(String?, InspectionResult)])
-  func `Where nobody writes who announces to routers, the rules and the sessions say it`(
+  func `Without BGP status objects, the announcing nodes are derived from the rules and sessions`(
     state: String?, result: InspectionResult
   ) throws {
     let cluster = ShopCluster {
@@ -353,7 +353,7 @@ import Testing
     #expect(text.contains("worker-1  ready    0          \(cell)\n"), "\(text)")
   }
 
-  @Test func `A full pool is one problem, however many wait, and its holders are listed`() throws {
+  @Test func `A full pool is reported once for all pending Services, and lists its users`() throws {
     let cluster = ShopCluster { $0.pools = [ShopCluster.pool("gold", ["192.0.2.8/32"])] }
     let report = report(
       cluster,
@@ -367,14 +367,14 @@ import Testing
     try expectGolden(pools, "status-pools-full.txt")
   }
 
-  @Test func `A pool with more addresses than can be counted is explained`() throws {
+  @Test func `A pool whose address count overflows is explained`() throws {
     let report = report(ShopCluster { $0.pools[0].spec.addresses += ["2001:db8::/64"] })
     let explanation = try report.explanation(ofPool: "gold", .plain, PastedCommands())
     #expect(explanation.result != .broken)
     #expect(explanation.text.contains("\(Int64.max)"), "\(explanation.text)")
   }
 
-  @Test func `A speaker that does not run is named with its reason`() {
+  @Test func `A speaker that is not running is reported with the reason`() {
     let report = report(
       ShopCluster {
         $0.speakers[2] = ShopCluster.speaker(
@@ -385,7 +385,7 @@ import Testing
     #expect(report.problems.first?.message.mentions("worker-3", "4m", "ErrImagePull") == true)
   }
 
-  @Test func `What FRR refuses is told once for all nodes`() {
+  @Test func `A configuration that FRR rejects is reported once for all nodes`() {
     let refusal = Condition(
       type: ConfigurationState.refusedByFRR, status: "True", lastTransitionTime: ShopCluster.now,
       reason: "RefusedByFRR", message: "line 7: no such command")
@@ -404,7 +404,7 @@ import Testing
       report.problems.first?.message.mentions("worker-1", "worker-3", refusal.message) == true)
   }
 
-  @Test func `The whole stays below 60 lines, whatever there is to tell`() {
+  @Test func `The overview stays below 60 lines regardless of the number of problems`() {
     let names = (0..<100).map { "worker-\($0)" }
     let cluster = ShopCluster {
       $0.nodes = names.map { ShopCluster.node($0) }
@@ -421,7 +421,7 @@ import Testing
     #expect(text.hasSuffix(" more: kubectl metallb status --problems\n"), "\(text)")
   }
 
-  @Test func `Machines get the same, with reasons of the closed list`() {
+  @Test func `JSON output has the same content, with reasons from the fixed list`() {
     let json = report(
       ShopCluster {
         $0.owners = []

@@ -5,7 +5,7 @@ import Testing
 @testable import LabCluster
 
 struct ClusterTopologyTests {
-  @Test func `Every party has its own address on the local network`() throws {
+  @Test func `Every host has its own address on the local network`() throws {
     let topology = try #require(ClusterTopology(number: 3, nodes: 3))
     #expect(topology.network.description == "172.29.3.0/24")
     #expect(topology.machine.description == "172.29.3.1/24")
@@ -19,11 +19,11 @@ struct ClusterTopologyTests {
   }
 
   @Test(arguments: [(-1, 3), (64, 3), (0, 0), (0, 51)])
-  func `Impossible sizes are refused`(_ number: Int, _ nodes: Int) {
+  func `Invalid sizes are rejected`(_ number: Int, _ nodes: Int) {
     #expect(ClusterTopology(number: number, nodes: nodes) == nil)
   }
 
-  @Test func `Networks in use are passed over`() throws {
+  @Test func `Networks that are in use are skipped`() throws {
     let used = ["172.29.0.0/24", "10.181.7.0/24"].compactMap { CIDRBlock($0) }
     let candidates = ClusterTopology.candidates(nodes: 1, avoiding: used)
     #expect(candidates.count == 62)

@@ -3,9 +3,9 @@ import Testing
 
 @testable import LabCluster
 
-/// Trees of control groups as machines and containers have them, in plain folders.
+/// Simulates the cgroup hierarchies of machines and containers with plain directories.
 struct ControlGroupsTests {
-  /// - Parameter files: the contents by path; nil makes a folder.
+  /// - Parameter files: The file contents, keyed by path. A nil value creates a directory.
   private func obstacle(_ files: [String: String?]) throws -> ClusterObstacle? {
     let root = FileManager.default.temporaryDirectory.appending(
       path: "metallb-groups-\(UUID().uuidString)")
@@ -22,25 +22,25 @@ struct ControlGroupsTests {
     return ControlGroups(root: root.path).obstacle()
   }
 
-  @Test func `A tree for each controller will do`() throws {
+  @Test func `One hierarchy per controller is accepted`() throws {
     #expect(try obstacle(["cpu": nil, "cpuset": nil, "memory": nil, "pids": nil]) == nil)
   }
 
-  @Test func `A controller that the kernel keeps off is named`() throws {
+  @Test func `A controller that is disabled in the kernel is reported`() throws {
     #expect(
       try obstacle(["cpu": nil, "cpuset": nil, "pids": nil]) == .controlGroupsMissing(["memory"]))
     let files = ["cgroup.controllers": "cpuset cpu io pids", "cgroup.subtree_control": ""]
     #expect(try obstacle(files) == .controlGroupsMissing(["memory"]))
   }
 
-  @Test func `One tree will do that passes its controllers on`() throws {
+  @Test func `A unified hierarchy that delegates its controllers is accepted`() throws {
     let files = [
       "cgroup.controllers": "cpuset cpu io memory pids", "cgroup.subtree_control": "cpu",
     ]
     #expect(try obstacle(files) == nil)
   }
 
-  @Test func `A tree that passes nothing on is in a container`() throws {
+  @Test func `A hierarchy that delegates no controllers indicates a container`() throws {
     let files = ["cgroup.controllers": "cpuset cpu memory pids", "cgroup.subtree_control": nil]
     guard case .controlGroupsLocked(let path) = try obstacle(files) else {
       Issue.record("nothing was found")

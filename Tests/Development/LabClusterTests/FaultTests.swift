@@ -23,7 +23,7 @@ import Testing
       ("PUT", "apis/apps/v1/namespaces/ns/deployments/d/scale", "update ns deployments.apps/scale"),
       ("GET", "apis/apps/v1", " "), ("GET", "version", " "), ("GET", "", " "),
     ])
-  func `A request is read as authorization reads it`(
+  func `A request is parsed into its authorization attributes`(
     method: String, target: String, expected: String
   ) {
     let request = Self.request(method, target)
@@ -36,8 +36,8 @@ import Testing
         == expected)
   }
 
-  @Test func `A service account is known by its token`() {
-    // {"sub":"system:serviceaccount:ns:web?"}: the last character needs the alphabet for URLs
+  @Test func `A service account is identified by its token`() {
+    // {"sub":"system:serviceaccount:ns:web?"}: the last character requires the base64url alphabet.
     let token = "e30.eyJzdWIiOiJzeXN0ZW06c2VydmljZWFjY291bnQ6bnM6d2ViPyJ9.x"
     for (token, user) in [(token, "system:serviceaccount:ns:web?"), ("a.b", ""), ("..", "")] {
       #expect(RequestAttributes(method: "GET", target: "api/v1/pods", token: token).user == user)
@@ -52,11 +52,11 @@ import Testing
       (.init(resources: ["deployments/status"]), false), (.init(namespaces: ["ns"]), true),
       (.init(namespaces: ["other"]), false), (.init(users: ["somebody"]), false),
     ] as [(Fault.Match, Bool)])
-  func `A fault means the requests that all its lists name`(match: Fault.Match, means: Bool) {
+  func `A fault applies to requests that match all of its lists`(match: Fault.Match, means: Bool) {
     #expect(Fault(.reset(), match).means(Self.update) == means)
   }
 
-  @Test func `Some effects have verbs of their own`() {
+  @Test func `Some effects have default verbs`() {
     func means(_ effect: Fault.Effect, _ method: String, _ query: String = "") -> Bool {
       Fault(effect).means(Self.request(method, "api/v1/pods\(query)"))
     }
@@ -72,7 +72,7 @@ import Testing
     return (1...requests).filter { _ in faults.strike(Self.update).decision != nil }
   }
 
-  @Test func `A schedule says which requests are hit`() {
+  @Test func `A schedule determines which requests are affected`() {
     #expect(hits(.init(), of: 3) == [1, 2, 3])
     #expect(hits(.init(every: 2), of: 6) == [2, 4, 6])
     #expect(hits(.init(after: 2, every: 2), of: 6) == [4, 6])
@@ -83,7 +83,7 @@ import Testing
     #expect(250..<350 ~= hits(some, of: 1000).count)
   }
 
-  @Test func `Delays add up, and the first effect that decides does`() {
+  @Test func `Delays add up, and the first effect that determines the response wins`() {
     let faults = FaultInjector()
     _ = faults.inject(Fault(.latency(.milliseconds(2))))
     let conflict = faults.inject(Fault(.conflict, .init(), .init(count: 1)))

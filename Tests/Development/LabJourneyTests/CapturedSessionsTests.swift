@@ -27,7 +27,7 @@ import Testing
     return CapturedFrame(time: .zero, bytes: packet)
   }
 
-  @Test func `Sessions of a node that follow each other are one speaker's each`() {
+  @Test func `Consecutive sessions of a node are not reported as two speakers`() {
     let sessions = CapturedSessions(
       in: [
         frame(.keepalive, port: 40_000), frame(.fin, port: 40_000), frame(.open, port: 40_001),
@@ -38,13 +38,13 @@ import Testing
     #expect(sessions.doubled.isEmpty)
   }
 
-  @Test func `A second session beside the first one is noticed`() {
+  @Test func `A second concurrent session is detected`() {
     let sessions = CapturedSessions(
       in: [frame(.open, port: 40_001), frame(.open, port: 40_002)], with: router)
     #expect(sessions.doubled == [node])
   }
 
-  @Test func `Cut frames are passed over`() {
+  @Test func `Truncated frames are skipped`() {
     let whole = frame(.open, port: 40_001)
     for length in 0..<whole.bytes.count {
       let cut = CapturedFrame(time: .zero, bytes: Array(whole.bytes.prefix(length)))

@@ -21,7 +21,7 @@ struct SoakFiguresTests {
     return figures
   }
 
-  @Test func `Memory that rises at first and then stays is no fault`() {
+  @Test func `Memory that grows at first and then levels off is not a failure`() {
     let figures = figures { minute in
       [
         usage("/controller", 1, memory: 10_000_000 + min(minute, 8) * 1_000_000),
@@ -52,7 +52,7 @@ struct SoakFiguresTests {
     try expectGolden(figures.text + "\n", "soak-summary.txt")
   }
 
-  @Test func `A process that ended by itself, lost fetches and Services without address are named`()
+  @Test func `Processes that exited, failed requests and Services without an address are reported`()
   {
     var figures = figures { minute in [usage("/controller", minute < 30 ? 1 : 2)] }
     figures.quiet.losses.unanswered = 2

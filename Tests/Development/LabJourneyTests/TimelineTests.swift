@@ -11,11 +11,11 @@ struct TimelineTests {
     (Duration.milliseconds(70), "0.07 s"), (.milliseconds(12_304), "12.30 s"), (.zero, "0.00 s"),
     (.milliseconds(996), "1.00 s"),
   ])
-  func `Durations are given to the hundredth`(_ duration: Duration, _ text: String) {
+  func `Durations are formatted in hundredths of a second`(_ duration: Duration, _ text: String) {
     #expect(duration.secondsText == text)
   }
 
-  @Test func `Lines are aligned, further ones below the first result`() {
+  @Test func `Lines are aligned, and continuation lines start in the result column`() {
     let step = Timeline.Step(
       title: "nodes", result: "one\ntwo", end: .seconds(3), duration: .milliseconds(500),
       isSuccess: true, figures: [:])
@@ -26,7 +26,7 @@ struct TimelineTests {
         """)
   }
 
-  @Test func `Steps are written as they end, with figures for machines`() async throws {
+  @Test func `Steps are printed as they finish, and are also available as JSON`() async throws {
     let output = Mutex("")
     let timeline = Timeline(style: TerminalStyle(isTerminal: false, hasColor: false)) { text in
       output.withLock { $0 += text }
@@ -47,14 +47,14 @@ struct TimelineTests {
     #expect(timeline.json[1]?["ok"] == false)
   }
 
-  @Test func `Colours appear only where they are wanted`() {
+  @Test func `Colors appear only when they are enabled`() {
     let plain = TerminalStyle(isTerminal: true, hasColor: false)
     #expect(plain.strong("x") == "x")
     let colored = TerminalStyle(isTerminal: true, hasColor: true)
     #expect(colored.strong("x") == "\u{1B}[1mx\u{1B}[0m")
   }
 
-  @Test func `The summary names what was not measured`() throws {
+  @Test func `The summary shows which values were not measured`() throws {
     var summary = JourneySummary()
     summary.address = "172.29.0.200"
     summary.failoverTime = .milliseconds(3410)

@@ -5,9 +5,9 @@ import Testing
 
 @testable import LabJourney
 
-/// What the client's tools print, and what is read from it.
+/// Tests that parse the output of the client's tools.
 struct WitnessTests {
-  @Test func `Neighbours are read from what ip prints`() {
+  @Test func `Neighbors are parsed from the output of ip`() {
     #expect(
       ClientHost.hardwareAddress(inNeighbor: "172.29.0.200 lladdr 02:4c:42:00:01:02 REACHABLE\n")
         == MACAddress("02:4c:42:00:01:02"))
@@ -15,7 +15,7 @@ struct WitnessTests {
     #expect(ClientHost.hardwareAddress(inNeighbor: "") == nil)
   }
 
-  @Test func `Everybody who replies is counted once`() {
+  @Test func `Every host that replies is counted once`() {
     let output = """
       ARPING 172.29.0.200 from 172.29.0.2 eth0
       Unicast reply from 172.29.0.200 [02:4C:42:00:01:02]  0.671ms
@@ -47,7 +47,7 @@ struct WitnessTests {
         + [0, 0, 0, 0, 0, 0, 172, 29, 0, target])
   }
 
-  @Test func `An exchange runs from the first question to the first answer after it`() {
+  @Test func `An exchange runs from the first request to the first reply after it`() {
     let frames = [
       Self.frame(1, operation: 2, sender: 200, target: 200),
       Self.frame(10, operation: 1, sender: 2, target: 200),
@@ -75,11 +75,11 @@ struct WitnessTests {
   }
 
   @Test(arguments: [("0.000642", true), ("0.000000", false), ("", false)])
-  func `Whether curl had a connection is read from its times`(text: String, expected: Bool) {
+  func `The curl connect time shows whether a connection was made`(text: String, expected: Bool) {
     #expect(ClientHost.hasConnected(curl: text) == expected)
   }
 
-  @Test func `Memory is read from what the kernel says of a process`() {
+  @Test func `Memory usage is parsed from the process status`() {
     let status =
       "Name:\tmetallb\nVmPeak:\t  90000 kB\nVmRSS:\t   41016 kB\nRssAnon:\t    8000 kB\n"
     #expect(ProgramMemory.Amount(inStatus: status) == .init(resident: 42_000_384, own: 8_192_000))

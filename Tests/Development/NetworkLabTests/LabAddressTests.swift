@@ -12,11 +12,11 @@ struct LabAddressTests {
   }
 
   @Test(arguments: ["", "192.0.2.7/33", "192.0.2.7/-1", "192.0.2.7/", "x/8"])
-  func `What is no address is refused`(_ text: String) {
+  func `Invalid addresses are rejected`(_ text: String) {
     #expect(LabAddress(text) == nil)
   }
 
-  @Test func `The hardware address is found in what ip prints`() {
+  @Test func `The MAC address is parsed from the output of ip`() {
     let line =
       #"2: eth0@if5: <BROADCAST> mtu 1500 state UP \    link/ether 02:00:00:00:00:0a brd ff:ff:ff"#
     #expect(LabNamespace.hardwareAddress(inLink: line) == MACAddress("02:00:00:00:00:0a"))

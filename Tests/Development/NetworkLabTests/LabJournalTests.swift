@@ -8,16 +8,16 @@ struct LabJournalTests {
     LabJournal.Entry.process(id: 12, startTime: 345_678), .directory("/run/metallb-lab/mlab-1234"),
     .interface("mlab-1234-0"), .namespace("mlab-1234-node-1"), .cgroup("mlab-1234"),
   ])
-  func `Entries survive the way to the file and back`(_ entry: LabJournal.Entry) {
+  func `Entries round-trip through the file`(_ entry: LabJournal.Entry) {
     #expect(LabJournal.entry(LabJournal.line(entry)[...]) == entry)
   }
 
   @Test(arguments: ["", "process 12", "process x 1", "namespace", "directory a b", "other x"])
-  func `Lines that are no entry are passed over`(_ line: String) {
+  func `Invalid lines are skipped`(_ line: String) {
     #expect(LabJournal.entry(line[...]) == nil)
   }
 
-  @Test func `The owner counts only while the very same process runs`() throws {
+  @Test func `A lab has an owner only while the original process is running`() throws {
     let path = "/tmp/lab-journal-\(getpid())-\(UInt32.random(in: 0...UInt32.max))"
     defer { unlink(path) }
     let journal = LabJournal(path: path)

@@ -6,7 +6,7 @@ import Testing
 @testable import NetworkLab
 
 extension Tag {
-  /// Needs network namespaces, and so root.
+  /// Tests that need network namespaces, and therefore root.
   @Tag static var namespaces: Self
 }
 
@@ -44,7 +44,7 @@ struct LabNamespaceTests {
     #expect(LabJournal.all().allSatisfy { !$0.path.contains(name) })
   }
 
-  @Test func `A bridge and the machine's own side carry frames`() async throws {
+  @Test func `A bridge and the host's interface carry frames`() async throws {
     try await withLab { lab in
       let net = try await lab.addNamespace("switch")
       let node = try await lab.addNamespace("node")
@@ -62,7 +62,7 @@ struct LabNamespaceTests {
     }
   }
 
-  @Test func `A capture sees frames with the kernel's times`() async throws {
+  @Test func `Captured frames have kernel timestamps`() async throws {
     try await Self.withPair { _, a, b in
       try await b.withCapture(on: "eth0", filter: "arp") { capture in
         try await a.run(["arping", "-U", "-c", "1", "-I", "eth0", "192.0.2.1"])
@@ -78,7 +78,7 @@ struct LabNamespaceTests {
     }
   }
 
-  @Test func `A capture on an interface that is not there fails`() async throws {
+  @Test func `A capture on a nonexistent interface fails`() async throws {
     try await withLab { lab in
       let a = try await lab.addNamespace("a")
       await #expect(throws: LabError.self) {
@@ -87,7 +87,7 @@ struct LabNamespaceTests {
     }
   }
 
-  @Test func `Loss silences a link and healing restores it`() async throws {
+  @Test func `Frame loss blocks a link and healing restores it`() async throws {
     try await Self.withPair { _, a, b in
       let probe = ["arping", "-c", "1", "-w", "1", "-I", "eth0", "192.0.2.2"]
       try await b.loseFrames(percent: 100, on: "eth0")
@@ -99,7 +99,7 @@ struct LabNamespaceTests {
     }
   }
 
-  @Test func `A sandboxed process has its own files beside the machine's programs`() async throws {
+  @Test func `A sandboxed process has its own files and the host's binaries`() async throws {
     try await withLab { lab in
       let a = try await lab.addNamespace("a")
       let log = "\(lab.directory)/log"
@@ -142,7 +142,7 @@ struct LabNamespaceTests {
     }
   }
 
-  @Test func `What a process starts is found in namespaces of its own, too`() async throws {
+  @Test func `Descendants of a process are found even in their own namespaces`() async throws {
     try await withLab { lab in
       let a = try await lab.addNamespace("a")
       let (started, start) = AsyncStream.makeStream(of: LabProcess.self)
@@ -166,7 +166,7 @@ struct LabNamespaceTests {
     let b = try await lab.addNamespace("b")
     try await lab.connect(LinkEnd(a, "eth0"), LinkEnd(b, "eth0"))
     let task = Task { try await LabCommand(in: a, ["sleep", "1000"]).run() }
-    // A process that starts meanwhile could still slip into the namespace while it goes.
+    // A process that is still starting could enter the namespace while it is being removed.
     while try await a.processes().isEmpty {}
     let journal = try #require(LabJournal.all(in: folder).first)
     try journal.append(.cgroup("mlab-left-\(getpid())"))
@@ -177,7 +177,7 @@ struct LabNamespaceTests {
     #expect(!LabFiles.exists(b.path))
   }
 
-  @Test func `A reservation is one lab's until its end`() async throws {
+  @Test func `A reservation belongs to one lab until that lab is removed`() async throws {
     let folder = "/run/metallb-lab-test-reserve-\(getpid())"
     defer { rmdir(folder) }
     let first = try Lab(name: "mlab-first-\(getpid())", folder: folder)
@@ -187,7 +187,7 @@ struct LabNamespaceTests {
     #expect(try await second.reserve("network-2"))
     try await first.tearDown()
     #expect(try await second.reserve("network-1"))
-    // What a lab that is no more has left is taken over.
+    // A reservation left by a lab that no longer exists is taken over.
     try LabFiles.link("\(folder)/network-3.reserved", to: "mlab-gone")
     #expect(try await second.reserve("network-3"))
     try await second.tearDown()
@@ -249,7 +249,7 @@ struct LabNamespaceTests {
   }
 
   @Test(arguments: ["", "a/b", "a b", "ä"])
-  func `Names that would not do are refused`(_ label: String) async throws {
+  func `Invalid names are rejected`(_ label: String) async throws {
     try await withLab { lab in
       await #expect(throws: LabError.invalidName(label)) { try await lab.addNamespace(label) }
     }

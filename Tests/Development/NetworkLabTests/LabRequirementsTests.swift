@@ -8,7 +8,7 @@ struct LabRequirementsTests {
     #expect(LabRequirements.missingCapabilities(inStatus: status).isEmpty)
   }
 
-  @Test func `Missing capabilities are named`() {
+  @Test func `Missing capabilities are reported`() {
     #expect(
       LabRequirements.missingCapabilities(inStatus: "CapEff:\t0000000000001000\n")
         == ["CAP_SYS_ADMIN"])
@@ -27,7 +27,7 @@ struct LabRequirementsTests {
     #expect(error.description.contains("apt-get install iproute2 nftables"))
   }
 
-  @Test func `Tools are looked for as executable files`() {
+  @Test func `Tools must be executable files`() {
     let sh = RequiredTool(name: "sh", package: "dash")
     let absent = RequiredTool(name: "no-such-program", package: "none")
     #expect(LabRequirements.missingTools([sh, absent], path: ["/none", "/bin"]) == [absent])

@@ -17,7 +17,7 @@ struct RouterConfigurationTests {
       usesBFD: usesBFD)
   }
 
-  @Test func `FRR takes what neighbours announce, and shares traffic between them`() throws {
+  @Test func `FRR accepts routes from its neighbors and balances traffic between them`() throws {
     #expect(
       try Self.configuration(usesBFD: false).text(for: .frr) == """
         log stdout informational
@@ -47,9 +47,9 @@ struct RouterConfigurationTests {
         """)
   }
 
-  /// For people who set up a router for `samples/bgp.yaml`. The lab shows that they work.
+  /// The samples are for users who set up a router for `samples/bgp.yaml`. The lab verifies that they work.
   @Test(arguments: RouterSoftware.allCases)
-  func `The samples are what routers of a lab have`(software: RouterSoftware) throws {
+  func `The samples match the configuration of lab routers`(software: RouterSoftware) throws {
     let configuration = RouterConfiguration(
       address: try #require(IPv4Address("192.0.2.1")), asn: 64512,
       neighbors: try (11...13).map {
@@ -60,7 +60,7 @@ struct RouterConfigurationTests {
     #expect(configuration.text(for: software) == sample)
   }
 
-  @Test func `BFD is asked for only where it is wanted`() throws {
+  @Test func `BFD is configured only when it is enabled`() throws {
     for (software, line) in [
       (RouterSoftware.frr, " neighbor 192.0.2.11 bfd\n"), (.bird, "  bfd on;\n"),
     ] {
@@ -76,12 +76,12 @@ struct RouterConfigurationTests {
     ),
     ("198.51.100.1 via 192.0.2.11 dev eth0 proto bird metric 32", ["192.0.2.11"]), ("", []),
   ])
-  func `Next hops are read from what ip prints`(text: String, expected: [String]) {
+  func `Next hops are parsed from the output of ip`(text: String, expected: [String]) {
     #expect(LabRouter.nextHops(inRoutes: text) == Set(expected.compactMap { IPAddress($0) }))
   }
 }
 
-/// Real routers on one link. Two of them stand for nodes and announce the same address; the third one learns it.
+/// Tests with real routers on one link. Two act as nodes and announce the same address, and the third learns it.
 @Suite(
   .tags(.namespaces),
   .enabled(
@@ -96,7 +96,7 @@ struct LabRouterTests {
 
   @Test func `When a node dies, BIRD sends all connections to the other one`() async throws {
     try await withRoutedService(.bird) { scene in
-      // Until then a dead node would be missed by the hold timer alone.
+      // Until BFD is up, only the hold timer would detect a dead node.
       try await scene.awaitBFD()
       try await scene.nodes[0].namespace.setLink("eth0", up: false)
       try await scene.awaitNextHops([scene.nodes[1]])
@@ -118,7 +118,7 @@ struct LabRouterTests {
           try await body(scene)
           throw CancellationError()
         }
-        // A router that ends by itself ends the test with its own error.
+        // If a router exits on its own, the test fails with the router's error.
         do { while try await group.next() != nil {} } catch is CancellationError {}
         group.cancelAll()
       }
@@ -132,7 +132,7 @@ private struct RoutedService: Sendable {
   let client: LabNamespace
   let router: LabRouter
   let nodes: [LabRouter]
-  /// They answer with the name of their node.
+  /// HTTP servers that respond with the name of their node.
   let servers: [LabCommand]
 
   init(_ software: RouterSoftware, in lab: Lab) async throws {
@@ -189,7 +189,7 @@ private struct RoutedService: Sendable {
     }
   }
 
-  /// Waits until the router watches both nodes.
+  /// Waits until the router has BFD sessions with both nodes.
   func awaitBFD() async throws {
     let question =
       router.software == .frr ? "vtysh -c 'show bfd peers brief'" : "birdc show bfd sessions"
@@ -203,7 +203,7 @@ private struct RoutedService: Sendable {
     }
   }
 
-  /// Fetches until all of these nodes have answered, and returns who else did.
+  /// Sends requests until all of these nodes have responded, and returns any other nodes that responded.
   func fetch(from wanted: [LabRouter]) async throws -> Set<String> {
     let labels = Set(wanted.map(\.namespace.label))
     var seen: Set<String> = []

@@ -14,7 +14,7 @@ struct PacketStreamTests {
     CapturedFrame(time: .milliseconds(2500), bytes: [5]),
   ]
 
-  @Test func `Frames come out with their times`() throws {
+  @Test func `Frames are parsed with their timestamps`() throws {
     var stream = PacketStream()
     #expect(try stream.append(Self.littleEndian) == Self.frames)
   }
@@ -36,7 +36,7 @@ struct PacketStreamTests {
         == [CapturedFrame(time: .seconds(1) + .nanoseconds(2), bytes: [9])])
   }
 
-  @Test func `What is no capture is refused`() {
+  @Test func `Data that is not a capture is rejected`() {
     var stream = PacketStream()
     #expect(throws: LabError.malformedCapture("the pcap header is missing")) {
       try stream.append([UInt8](repeating: 1, count: 24))
@@ -66,7 +66,7 @@ struct PacketStreamTests {
     #expect(packet.isGratuitous)
   }
 
-  @Test func `A request for somebody else is not gratuitous`() throws {
+  @Test func `A request for another address is not gratuitous`() throws {
     var frame = Self.announcement
     frame[21] = 1
     frame[41] = 9
@@ -75,7 +75,7 @@ struct PacketStreamTests {
     #expect(!packet.isGratuitous)
   }
 
-  @Test func `Other frames and cut ones are no ARP`() {
+  @Test func `Truncated frames and other protocols are not parsed as ARP`() {
     #expect(ObservedARP(frame: Array(Self.announcement[..<41])) == nil)
     var other = Self.announcement
     other[12] = 0x86

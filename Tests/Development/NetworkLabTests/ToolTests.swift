@@ -3,7 +3,7 @@ import Testing
 
 @Suite struct ToolTests {
   @Test(arguments: ["echo", "/bin/echo"])
-  func `A program is named as on the PATH, or by its path`(program: String) async throws {
+  func `A command can be specified by name or by path`(program: String) async throws {
     #expect(try await Tool.run([program, "a b"]) == "a b\n")
   }
 }
