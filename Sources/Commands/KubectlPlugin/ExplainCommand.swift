@@ -145,7 +145,9 @@ extension Finding {
     _ capture: PacketCapture?, _ silence: WireProof.Silence?, to path: String
   ) throws {
     guard let capture, !capture.frames.isEmpty else {
-      let reason = silence?.historyText ?? "no speaker has captured packets for a move"
+      let reason =
+        silence?.historyText
+        ?? "no speaker has a packet capture of the address moving between nodes"
       throw InspectionError("cannot save \(path): \(reason)")
     }
     do {

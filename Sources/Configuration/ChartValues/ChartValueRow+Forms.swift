@@ -69,7 +69,7 @@ extension ChartValueRow {
       })
   }
 
-  /// A setting of the Pods of one component.
+  /// A Pod setting for one component.
   static func pods<Value>(
     _ path: String,
     _ component: any WritableKeyPath<MetalLB.Spec, MetalLB.ComponentConfig?> & Sendable,

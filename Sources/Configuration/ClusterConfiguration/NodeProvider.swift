@@ -79,7 +79,7 @@ package enum NodeProvider: String, Sendable, Hashable, CaseIterable {
   }
 
   private static func provider(ofIdentifier identifier: String) -> NodeProvider {
-    // Some clouds write no scheme: `ocid1.instance…`, `cn-hangzhou.i-…`.
+    // Some cloud providers omit the scheme: `ocid1.instance…`, `cn-hangzhou.i-…`.
     guard let end = identifier.firstRange(of: "://") else { return .unlisted }
     return schemes[identifier[..<end.lowerBound].lowercased()] ?? .unlisted
   }

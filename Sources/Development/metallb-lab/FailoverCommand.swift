@@ -30,7 +30,7 @@ struct FailoverCommand: AsyncParsableCommand {
   @Option(help: .init("The number of times to trigger each type of failure.", valueName: "count"))
   var rounds = 50
 
-  @Option(help: .init("Measure only this cause.", valueName: "name"))
+  @Option(help: .init("Measure only this type of failure.", valueName: "name"))
   var cause: String?
 
   @Option(

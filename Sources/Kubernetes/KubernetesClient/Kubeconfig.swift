@@ -2,7 +2,7 @@ internal import ErrorText
 internal import KubernetesAPI
 internal import KubernetesYAML
 
-/// A kubeconfig file, `v1` of kind `Config`, as far as this client supports it.
+/// The subset of the kubeconfig format (`v1`, kind `Config`) that this client supports.
 struct Kubeconfig: Decodable, Sendable {
   var currentContext: String?
   var contexts: [Named<Context>]?

@@ -107,7 +107,7 @@ struct PlatformFacts: Sendable, Hashable {
     return String(last.split(separator: ":").first ?? "")
   }
 
-  /// The first name in order, so that the result does not depend on the order of reading.
+  /// The name that sorts first, so that the result does not depend on the order in which objects are read.
   private static func first(_ one: String?, _ other: String) -> String {
     one.map { min($0, other) } ?? other
   }

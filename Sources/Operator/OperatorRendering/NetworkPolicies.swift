@@ -30,7 +30,7 @@ enum Destination: Sendable, Hashable {
   }
 }
 
-/// The allowed traffic of the namespace's Pods. Speakers use the host's network, where policies have no effect.
+/// The NetworkPolicies for the Pods in MetalLB's namespace. Speakers use the host's network, where policies have no effect.
 enum NetworkPolicies {
   /// The policy of the controller, which allows all clients to reach its metrics. It is rendered with the workloads.
   static func controller(_ input: RenderingInput) -> NetworkPolicy {

@@ -19,7 +19,7 @@ package struct ReasonRow: Sendable, Hashable {
   }
 
   package enum Weight: Sendable, Hashable {
-    /// The state is intended by the user.
+    /// The user configured this deliberately.
     case wanted
     case usual
     /// Every affected node emits an event.

@@ -8,7 +8,7 @@ import NetworkAddresses
 struct AdjRIBOut: Sendable {
   typealias Slot = RouteTable.Slot
 
-  /// The peer's state of one prefix.
+  /// The state of one prefix for this peer.
   private struct Place: Sendable {
     /// The ID of the advertised attributes plus 1. It is 0 if the peer has no route, and ``unknown`` if the route must
     /// be resent.

@@ -117,7 +117,7 @@ extension Layer2Responder {
     return .answered(address)
   }
 
-  /// Records the claim in an advertisement. Advertisements never get a reply.
+  /// Records that the sender of a neighbor advertisement claims the address. Advertisements never get a reply.
   private mutating func noteAdvertisement(
     _ payload: RawSpan, _ header: EthernetHeader, on interface: ResponderInterface,
     now: ContinuousClock.Instant

@@ -4,7 +4,7 @@ package import NetworkAddresses
 ///
 /// Each address is requested three times on every interface, 100 ms apart, and all replies within half a second are
 /// recorded. The first host to reply is sent a SYN for each port, with one retransmission. A connection that is
-/// accepted is reset immediately. ARP probes (RFC 5227 §1.1) and solicitations update no neighbor cache. An ordinary
+/// accepted is reset immediately. ARP probes (RFC 5227 §1.1) and solicitations do not update neighbor caches. An ordinary
 /// connection would prove nothing, because kube-proxy redirects it before any frame leaves the node.
 ///
 /// This value type does no I/O. The caller passes in frames and the current time, and sends the returned frames.

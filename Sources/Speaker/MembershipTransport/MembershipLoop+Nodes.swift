@@ -1,7 +1,7 @@
 import Membership
 import NIOCore
 
-/// Kernel probes of unresponsive nodes: connections to the gossip port that are closed immediately.
+/// Checks whether the kernel of an unresponsive node is still up, by briefly connecting to its gossip port.
 extension MembershipLoop {
   struct OpenQuestion {
     let question: KernelQuestion
