@@ -25,6 +25,7 @@ let hummingbirdHTTP2 = Target.Dependency.product(
   name: "HummingbirdHTTP2", package: "hummingbird")
 let hummingbirdTLS = Target.Dependency.product(name: "HummingbirdTLS", package: "hummingbird")
 let httpTypes = Target.Dependency.product(name: "HTTPTypes", package: "swift-http-types")
+let inMemoryLogging = Target.Dependency.product(name: "InMemoryLogging", package: "swift-log")
 let logging = Target.Dependency.product(name: "Logging", package: "swift-log")
 let metrics = Target.Dependency.product(name: "Metrics", package: "swift-metrics")
 let metricsTestKit = Target.Dependency.product(name: "MetricsTestKit", package: "swift-metrics")
@@ -43,14 +44,14 @@ let subprocess = Target.Dependency.product(name: "Subprocess", package: "swift-s
 let unixSignals = Target.Dependency.product(
   name: "UnixSignals", package: "swift-service-lifecycle")
 
-/// A target without sockets, clocks and logging: values go in, values come out. `hack/check-layers` holds it to that.
+/// A target without sockets, clocks or logging, which only transforms values. `hack/check-layers` enforces this.
 func pure(
   _ name: String, _ dependencies: [Target.Dependency] = [], exclude: [String] = []
 ) -> Target {
   .target(name: name, dependencies: dependencies, exclude: exclude, swiftSettings: settings)
 }
 
-/// A target that drives pure ones: it may wait, open sockets and read clocks.
+/// A target that drives pure targets. It may wait, open sockets and read clocks.
 func shell(_ name: String, _ dependencies: [Target.Dependency] = []) -> Target {
   .target(name: name, dependencies: dependencies, swiftSettings: settings)
 }
@@ -65,7 +66,7 @@ func tests(
     resources: resources, swiftSettings: settings)
 }
 
-/// The targets of one subject, in `Sources/<name>/<Target>` and `Tests/<name>/<Target>Tests`.
+/// The targets of one module group, in `Sources/<name>/<Target>` and `Tests/<name>/<Target>Tests`.
 func wing(_ name: String, _ targets: [Target]) -> [Target] {
   for target in targets {
     target.path = "\(target.isTest ? "Tests" : "Sources")/\(name)/\(target.name)"
@@ -73,7 +74,7 @@ func wing(_ name: String, _ targets: [Target]) -> [Target] {
   return targets
 }
 
-/// METALLB_ONLY=BGPTests,BFDTests keeps these targets and what they need: a quick loop on a part.
+/// With METALLB_ONLY=BGPTests,BFDTests, keeps only those targets and their dependencies, for faster iteration.
 func part(of targets: [Target]) -> [Target] {
   guard let only = Context.environment["METALLB_ONLY"] else { return targets }
   var (kept, waiting) = (Set<String>(), only.split(separator: ",").map(String.init))
@@ -96,11 +97,11 @@ let wings: [[Target]] = [
       .systemLibrary(name: "CLibCrypto", providers: [.apt(["libssl-dev"])]),
       pure("Cryptography", ["CLibCrypto"]),
       shell("ErrorText", [nioCore, nioPosix]),
-      // the files of crds/ and the dashboard, which the program carries
+      // The files in crds/ and the dashboard, which are embedded in the binary
       .target(name: "CEmbeddedFiles"),
       .target(name: "CLinuxNetwork"),
       shell("LinuxNetwork", ["CLinuxNetwork", "NetworkAddresses"]),
-      tests("NetworkAddresses", ["SeededRandomness"]),
+      tests("NetworkAddresses", ["SeededRandomness", "GoldenFiles"], exclude: ["Golden"]),
       tests("Timekeeping", ["ManualTime", "SeededRandomness"]),
       tests("Cryptography", ["SeededRandomness", nioSSL]),
       tests("PrometheusMetrics", [coreMetrics]),
@@ -200,18 +201,18 @@ let wings: [[Target]] = [
           "ClusterConfiguration", "KubernetesClient", "ControllerRuntime", logging,
           serviceLifecycle,
         ]),
-      tests(
-        "MetalLBAPI", ["KubernetesAPI", "KubernetesYAML", "KubernetesClient", "KubernetesTesting"]),
+      tests("MetalLBAPI", ["KubernetesAPI", "KubernetesYAML"]),
       tests(
         "LegacyConfiguration",
-        ["NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI"]),
+        ["NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI", "GoldenFiles"],
+        exclude: ["Golden"]),
       tests("ChartValues", ["KubernetesAPI", "KubernetesYAML", "MetalLBAPI"]),
       tests(
         "ClusterConfiguration",
         [
           "NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "LegacyConfiguration",
-          "SeededRandomness",
-        ]),
+          "SeededRandomness", "GoldenFiles",
+        ], exclude: ["Golden"]),
     ]),
   wing(
     "Controller",
@@ -237,15 +238,16 @@ let wings: [[Target]] = [
         "ServiceAssignment",
         [
           "NetworkAddresses", "IPAllocation", "KubernetesAPI", "MetalLBAPI",
-          "ClusterConfiguration", "SeededRandomness",
-        ]),
+          "ClusterConfiguration", "SeededRandomness", "GoldenFiles",
+        ], exclude: ["Golden"]),
       tests(
         "MetalLBController",
         [
           "Timekeeping", "KubernetesAPI", "MetalLBAPI", "LegacyConfiguration",
           "ClusterConfiguration", "ConfigurationWatch", "KubernetesClient", "ControllerRuntime",
           "KubernetesTesting", "LabCluster", "WebhookServer", "WebhookTesting", "ManualTime",
-          "PrometheusMetrics", coreMetrics, logging, serviceLifecycle,
+          "IPAllocation", "NetworkAddresses", "PrometheusMetrics", coreMetrics, logging,
+          serviceLifecycle,
         ]),
     ]),
   wing(
@@ -308,19 +310,22 @@ let wings: [[Target]] = [
       tests("BFD", ["NetworkAddresses", "SeededRandomness"], resources: [.copy("Fixtures")]),
       tests(
         "BGPMessages", ["NetworkAddresses", "SeededRandomness"], resources: [.copy("Fixtures")]),
-      tests("BGP", ["NetworkAddresses", "BGPMessages", "BGPSimulation", "SeededRandomness"]),
+      tests(
+        "BGP",
+        ["NetworkAddresses", "BGPMessages", "BGPSimulation", "SeededRandomness", "GoldenFiles"],
+        exclude: ["Golden"]),
       tests(
         "BGPTransport",
         [
           "NetworkAddresses", "PrometheusMetrics", "BGPMessages", "BGP", "LinuxNetwork",
-          "NamespaceTesting", coreMetrics, logging,
+          "NamespaceTesting", coreMetrics, inMemoryLogging, logging,
         ]),
       tests(
         "Announcement",
         [
           "NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "ClusterConfiguration", "Layer2",
-          "BGP", "SeededRandomness", "Cryptography",
-        ]),
+          "BGP", "SeededRandomness", "Cryptography", "GoldenFiles",
+        ], exclude: ["Golden"]),
       tests(
         "Layer2Transport",
         ["NetworkAddresses", "Layer2", "LinuxNetwork", "NamespaceTesting", logging, metricsTestKit]),
@@ -340,7 +345,7 @@ let wings: [[Target]] = [
         "FRR",
         [
           "NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "ClusterConfiguration", "BGP",
-          "FRRTesting", "SeededRandomness", subprocess,
+          "FRRTesting", "GoldenFiles", "SeededRandomness", subprocess,
         ], exclude: ["Golden"]),
       tests("HostRules", ["NetworkAddresses", "KubernetesAPI"]),
       tests(
@@ -386,7 +391,7 @@ let wings: [[Target]] = [
         "OperatorRendering",
         [
           "ChartValues", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI", "PrometheusMetrics",
-          subprocess,
+          "GoldenFiles", subprocess,
         ], exclude: ["Golden", "Monitoring"]),
       tests(
         "MetalLBOperator",
@@ -395,8 +400,8 @@ let wings: [[Target]] = [
           "ControllerRuntime",
           "ClusterConfiguration", "OperatorRendering", "LegacyConfiguration",
           "KubernetesTesting", "LabCluster", "PrometheusMetrics", "WebhookServer", "WebhookTesting",
-          logging, serviceLifecycle,
-        ], exclude: ["Scenarios.md"]),
+          "GoldenFiles", logging, serviceLifecycle,
+        ], exclude: ["Golden", "Scenarios.md"]),
     ]),
   wing(
     "Commands",
@@ -427,7 +432,7 @@ let wings: [[Target]] = [
           "KubernetesClient", "ControllerRuntime", "FRR", "FRRControl", "HTTPServing",
           "WebhookServer", "PrometheusMetrics",
           "MetalLBController", "MetalLBSpeaker", "MetalLBOperator",
-          "NetworkLab", "LabCluster", "LabJourney", argumentParser, logging,
+          argumentParser, logging,
           metrics,
           serviceLifecycle,
           unixSignals,
@@ -439,8 +444,8 @@ let wings: [[Target]] = [
           "NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI",
           "LegacyConfiguration", "ClusterConfiguration", "KubernetesClient", "IPAllocation",
           "ServiceAssignment", "Layer2", "Announcement", "KubernetesTesting", "LabCluster",
-          "ManualTime", "Timekeeping",
-        ]),
+          "ManualTime", "Timekeeping", "GoldenFiles",
+        ], exclude: ["Golden"]),
     ]),
   wing(
     "Development",
@@ -462,13 +467,26 @@ let wings: [[Target]] = [
           "KubernetesClient", "ControllerRuntime", "ClusterInspection", "NetworkLab", "LabCluster",
           "HTTPServing", httpTypes, hummingbirdCore, logging, nioCore, serviceLifecycle,
         ]),
+      .executableTarget(
+        name: "metallb-lab",
+        dependencies: [
+          "ErrorText", "KubernetesAPI", "KubernetesClient", "OperatorRendering",
+          "ClusterInspection",
+          "KubectlPlugin", "NetworkLab", "LabCluster", "LabJourney", argumentParser, logging,
+          serviceLifecycle, unixSignals,
+        ],
+        swiftSettings: settings),
       tests("NetworkLab", ["NetworkAddresses"]),
       tests("LabCluster", ["NetworkAddresses", "NetworkLab"]),
       tests(
-        "LabJourney", ["NetworkAddresses", "KubernetesAPI", "ClusterInspection", "NetworkLab"]),
+        "LabJourney",
+        [
+          "NetworkAddresses", "KubernetesAPI", "ClusterInspection", "NetworkLab", "LabCluster",
+          "GoldenFiles",
+        ], exclude: ["Golden"]),
     ]),
   [
-    // Shared by tests, and the tests of everything together
+    // Test support targets, and integration tests
     .target(
       name: "SpeakerSimulation",
       dependencies: [
@@ -480,10 +498,11 @@ let wings: [[Target]] = [
       name: "BGPSimulation",
       dependencies: ["NetworkAddresses", "BGPMessages", "BGP", "SeededRandomness", heapModule],
       path: "Tests/Support/BGPSimulation", swiftSettings: settings),
-    // lives of clusters by the thousand: `swift run -c release simulate-speakers 10000`
+    // Simulates thousands of cluster lifetimes: `swift run -c release simulate-speakers 10000`
     .executableTarget(
       name: "simulate-speakers", dependencies: ["SpeakerSimulation"],
       path: "Tests/Support/SimulateSpeakers", swiftSettings: settings),
+    .target(name: "GoldenFiles", path: "Tests/Support/GoldenFiles", swiftSettings: settings),
     .target(name: "ManualTime", path: "Tests/Support/ManualTime", swiftSettings: settings),
     .target(
       name: "SeededRandomness", path: "Tests/Support/SeededRandomness", swiftSettings: settings),
@@ -514,10 +533,20 @@ let wings: [[Target]] = [
       ],
       path: "Tests/Support/FRRTesting", swiftSettings: settings),
     .testTarget(
+      name: "DocumentationTests",
+      dependencies: [
+        "KubernetesAPI", "KubernetesYAML", "KubernetesClient", "KubernetesTesting", "MetalLBAPI",
+        "GoldenFiles", "MetalLBController", "MetalLBOperator", "OperatorRendering", "WebhookServer",
+        "WebhookTesting", "ClusterConfiguration", "ConfigurationWatch", "PrometheusMetrics",
+        "ControllerRuntime", "ServiceAssignment", "metallb", subprocess,
+      ],
+      path: "Tests/DocumentationTests", swiftSettings: settings),
+    .testTarget(
       name: "EndToEndTests",
       dependencies: [
         "KubernetesAPI", "KubernetesYAML", "KubernetesClient", "KubernetesTesting", "MetalLBAPI",
-        "OperatorRendering", "NetworkLab", "LabCluster", "LabJourney", "metallb", subprocess,
+        "OperatorRendering", "NetworkLab", "LabCluster", "LabJourney", "metallb", "metallb-lab",
+        subprocess,
       ],
       exclude: [
         "Releases", "chart.py", "host-rules.sh", "load.py", "release-faults.sh", "requirements.txt",
@@ -529,9 +558,17 @@ let wings: [[Target]] = [
 
 let targets = part(of: wings.flatMap { $0 })
 
+// SwiftPM's test discovery reads the index of the test targets. `hack/build-debug` saves time by indexing nothing else.
+if let store = Context.environment["METALLB_TEST_INDEX"] {
+  let flags = [
+    "-index-store-path", store, "-index-ignore-system-modules", "-index-ignore-clang-modules",
+  ]
+  for target in targets where target.isTest { target.swiftSettings?.append(.unsafeFlags(flags)) }
+}
+
 let package = Package(
   name: "metallb",
-  // Every target is a product, for Benchmarks/.
+  // Every target is exposed as a product so that Benchmarks/ can depend on it.
   products: targets.compactMap { target in
     switch target.type {
     case .regular: .library(name: target.name, targets: [target.name])

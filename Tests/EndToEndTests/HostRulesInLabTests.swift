@@ -2,16 +2,16 @@ import Foundation
 import KubernetesAPI
 import Testing
 
-/// What people try first at a new address: ping, and a wrong port.
+/// Tests for the first things that users try on a new address: ping and a closed port.
 extension SharedLabTests {
   @Suite struct HostRulesTests {
     @Test(.timeLimit(.minutes(10)))
-    func `With host rules, an address answers ping and refuses ports, and stays what it is`()
+    func `With host rules, an address responds to ping, refuses closed ports, and keeps serving`()
       async throws
     {
       try await Shell.withInstallation { shell in
         try await shell.quickStart()
-        // A client tries ping first, and does not stop.
+        // A client starts pinging before the rules exist, and keeps pinging.
         try await shell("! \(shell.echo())")
         try await shell(
           """
@@ -20,9 +20,9 @@ extension SharedLabTests {
           """)
         try await shell("until \(shell.echo()); do sleep 0.2; done")
 
-        // Neither a port without a Service nor what listens on the node: the kubelet.
+        // Both an unused port and a port on which the node listens (the kubelet's) are refused.
         for port in [81, 10_250] {
-          #expect(try await shell.connect(to: port) < 0.01)
+          try await shell.expectRefused(port: port)
         }
         try await shell("nsenter --net=$CLIENT curl -sf --noproxy '*' http://${ADDRESSES%%-*}/")
 
@@ -42,7 +42,7 @@ extension SharedLabTests {
           END
           until \(shell.echo(second)); do sleep 0.2; done
           """)
-        #expect(try await shell.connect(to: 81, "[\(second)]") < 0.01)
+        try await shell.expectRefused(port: 81, second)
 
         // From behind a router too, and with kube-proxy in either mode. Streams stay open through all changes of the rules.
         let routed = try await shell.announceToRouter()
@@ -58,16 +58,19 @@ extension SharedLabTests {
           tar -xOf $HOME/case.tar --wildcards '*/rules/node-1.txt' | grep -x 'ports4: \(routed) protocol 6 port 80'
           """)
 
-        // Another program removes the rules.
+        // Another process removes the rules.
         let owner = try await shell.output(
           "kubectl -n metallb-system get servicel2statuses -o jsonpath='{.items[0].status.node}'")
         let node = "nsenter --net=${CLIENT%client}\(owner)"
         try await shell("\(node) nft delete table inet metallb")
-        try await shell(
-          "timeout 2 sh -c 'until \(node) nft list table inet metallb >/dev/null 2>&1; do :; done'")
+        let restoration = try await ContinuousClock().measure {
+          try await shell(
+            "until \(node) nft list table inet metallb >/dev/null 2>&1; do sleep 0.05; done")
+        }
+        Benchmark.record("restoring deleted host rules", restoration, atMost: .seconds(2))
         try await shell("until kubectl get events | grep -F hostRulesRemoved; do sleep 0.2; done")
 
-        // No node announces it now, and the client still knows the way.
+        // No node announces the address now, but the client still has a neighbor entry for it.
         try await shell("kubectl scale deployment web --replicas=0")
         try await shell("while \(shell.echo()); do sleep 0.2; done")
         try await shell(
@@ -75,9 +78,9 @@ extension SharedLabTests {
           until nsenter --net=$CLIENT curl -s --noproxy '*' --max-time 1 http://${ADDRESSES%%-*}/
             [ $? = 7 ]; do :; done
           """)
-        #expect(try await shell.connect(to: 80) < 0.01)
+        try await shell.expectRefused(port: 80)
 
-        // Nothing stays when the rules are switched off.
+        // No rules remain after host rules are disabled.
         try await shell(
           """
           kubectl -n metallb-system patch metallb metallb --type=merge \
@@ -90,8 +93,9 @@ extension SharedLabTests {
 }
 
 extension Shell {
-  /// A command of the client that sends one echo request (RFC 792), and fails without an answer. All have one identifier, as those of
-  /// a `ping` that runs on: the kernel takes them for one connection, and remembers what it did with the first.
+  /// Returns a client command that sends one echo request (RFC 792) and fails if there is no reply. All requests use
+  /// the same identifier, like those of a running `ping`, so conntrack treats them as one connection and reuses its
+  /// decision for the first request.
   fileprivate func echo(_ address: String = "${ADDRESSES%%-*}") -> String {
     """
     nsenter --net=$CLIENT python3 -c "
@@ -105,18 +109,25 @@ extension Shell {
     """
   }
 
-  /// The shortest of several times in which a port refuses the client, in seconds.
-  fileprivate func connect(
-    to port: Int, _ host: String = "${ADDRESSES%%-*}"
-  ) async throws -> Double {
-    let times = try await output(
+  /// Checks that connections to a port are refused, as opposed to timing out or finding no route.
+  fileprivate func expectRefused(port: Int, _ host: String = "${ADDRESSES%%-*}") async throws {
+    let shortest = try await output(
       """
-      for try in 1 2 3 4 5; do
-        nsenter --net=$CLIENT curl -gs --noproxy '*' --max-time 5 -w '%{time_total} ' \
-          "http://\(host):\(port)/" && exit 1
-        [ $? = 7 ] || exit 1
-      done
+      nsenter --net=$CLIENT python3 - \(host) <<'END'
+      import socket, sys, time
+      def attempt():
+          start = time.monotonic()
+          try:
+              socket.create_connection((sys.argv[1], \(port)), 20)
+          except ConnectionRefusedError:
+              return time.monotonic() - start
+          sys.exit("the connection was accepted")
+      print(min(attempt() for _ in range(5)), end="")
+      END
+      (exit $?)
       """)
-    return times.split(separator: " ").compactMap { Double($0) }.min() ?? .infinity
+    Benchmark.record(
+      "seconds until port \(port) refuses a connection", try #require(Double(shortest)),
+      atMost: 0.01)
   }
 }

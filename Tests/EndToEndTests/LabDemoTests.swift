@@ -2,8 +2,8 @@ import Foundation
 import KubernetesAPI
 import Testing
 
-/// The user's journey on a real Kubernetes of this machine: the program as a container image, the manifest that ships, the RBAC that
-/// ships.
+/// The end-to-end user scenario on a real Kubernetes cluster on this machine, using a container image of the binary and
+/// the shipped manifest and RBAC rules.
 @Suite(.serialized, .needsLab)
 struct LabDemoTests {
   @Test(.timeLimit(.minutes(15)))
@@ -19,38 +19,40 @@ struct LabDemoTests {
     #expect(summary["ownerBefore"]?.stringValue != nil)
     #expect(summary["ownerBefore"] != summary["ownerAfter"])
     #expect(summary["objectsLeft"]?.integerValue == 0)
-    // One session of each node at a time is a condition of the step.
+    // The step itself verifies that each node has only one session at a time.
     let switches = try #require(summary[path: ["router", "switches"]]?.arrayValue)
     #expect(switches.map { $0["backend"] } == ["frr", "native"])
-    for figures in switches { #expect(figures["withoutRouteSeconds"] == 0) }
+    for change in switches {
+      let seconds = try #require(change["withoutRouteSeconds"]?.doubleValue)
+      Benchmark.record("seconds without a route during a backend change", seconds, atMost: 0)
+    }
     let failover = try #require(summary["failoverSeconds"]?.doubleValue)
-    #expect(failover < 30, "speakers notice a dead one by themselves")
-    let names = steps.compactMap { $0["step"]?.stringValue }
-    let proxy = try #require(names.firstIndex(of: "kube-proxy to iptables"))
-    #expect(names[proxy...].contains("fetch it from the client"))
+    Benchmark.record("seconds until failover in the demo", failover, atMost: 10)
+    let proxy = try #require(steps.firstIndex { $0[path: ["figures", "proxyMode"]] == "iptables" })
+    #expect(steps[proxy...].contains { $0[path: ["figures", "reachableSeconds"]] != nil })
   }
 
   @Test(.timeLimit(.minutes(10)))
-  func `An address moves when its node crashes or stands still, and without loss on SIGTERM`()
+  func `An address moves when its node crashes or pauses, or its speaker terminates`()
     async throws
   {
     let json = try await Self.run(["failover", "--rounds", "1", "--node-grace-period", "8"])
-    // Generous, as the machine may be busy: hack/lab failover measures.
     for (cause, limit) in [("crash", 20.0), ("termination", 5.0), ("pause", 20.0)] {
       let figures = try #require(json[path: ["summary", cause]])
       #expect(figures["rounds"] == 1)
       let longest = try #require(figures[path: ["announcedSeconds", "max"]]?.doubleValue)
-      #expect(longest < limit, "until another node announced after a \(cause)")
+      Benchmark.record("seconds until another node announces (\(cause))", longest, atMost: limit)
     }
-    #expect(json[path: ["summary", "termination", "lost"]] == 0)
+    let lost = try #require(json[path: ["summary", "termination", "lost"]]?.integerValue)
+    Benchmark.record("requests lost when a speaker terminates", lost, atMost: 0)
   }
 
-  /// Runs a command of `metallb lab`, and returns the report that it writes.
+  /// Runs a command of `metallb-lab`, and returns the report that it writes.
   private static func run(_ arguments: [String]) async throws -> JSONValue {
     let report = FileManager.default.temporaryDirectory.appending(
       path: "metallb-lab-\(UUID().uuidString).json")
     defer { try? FileManager.default.removeItem(at: report) }
-    let lab = try await Program.run(["lab"] + arguments + ["--json", report.path])
+    let lab = try await Program.run(executable: "metallb-lab", arguments + ["--json", report.path])
     #expect(lab.isSuccess, "\(lab.output)\(lab.error)")
     return try JSONValue(parsing: String(contentsOf: report, encoding: .utf8))
   }

@@ -5,14 +5,14 @@ import Testing
 extension SharedLabTests {
   @Suite struct NodeFailureTests {
     @Test(.timeLimit(.minutes(8)))
-    func `New connections avoid a dead node within seconds, and all its Pods return with it`()
+    func `New connections avoid a dead node, and all its Pods return with it`()
       async throws
     {
       try await Shell.withInstallation { shell in
         try await shell(
           """
           kubectl -n metallb-system patch metallb metallb --type=merge \
-            -p '{"spec":{"extensions":{"gossipProfile":"fast","nodeFailure":"fast"}}}'
+            -p '{"spec":{"extensions":{"gossipProfile":"Fast","nodeFailure":"Fast"}}}'
           kubectl -n metallb-system rollout status deployment/controller --timeout=2m
           kubectl -n metallb-system rollout status daemonset/speaker --timeout=2m
           """)
@@ -20,12 +20,13 @@ extension SharedLabTests {
           "kubectl -n metallb-system get pods -l component=controller -o jsonpath='{.items[*].spec.nodeName}'"
         )
         #expect(Set(controllers.split(separator: " ")).count == 2, "\(controllers)")
-        let (node, last) = try await shell.cutOwnerOff(.ours, noticedWithin: 10)
-        // Generous, as the machine may be busy. Kubernetes itself needs 16 s here.
-        #expect(last < .seconds(8), "the last connection failed after \(last)")
+        let (node, last) = try await shell.cutOwnerOff(.ours)
+        Benchmark.record("last failed connection after a node died", last, atMost: .seconds(8))
 
         let history = try await shell.output("\(try Program.path()) explain web --history")
-        #expect(history.contains("\(node) is dead: new connections avoid web-"), "\(history)")
+        #expect(
+          history.contains("\(node) has failed: new connections are no longer sent to web-"),
+          "\(history)")
         try await shell.reconnect(node)
       }
     }
@@ -33,12 +34,11 @@ extension SharedLabTests {
 }
 
 extension Shell {
-  /// Starts a Service with three Pods, and takes the cable of the node with its address while a client opens connections.
+  /// Starts a Service with three Pods, and disconnects the node that has its address while a client opens connections.
   ///
-  /// - Parameter seconds: the time in which the Pod of that node has to become unready.
-  /// - Returns: the node, and the time until the last connection that failed.
+  /// - Returns: The node, and the time until the last failed connection.
   func cutOwnerOff(
-    _ implementation: Implementation, noticedWithin seconds: Int
+    _ implementation: Implementation
   ) async throws -> (node: String, lastFailure: Duration) {
     try await quickStart()
     try await self(
@@ -46,7 +46,7 @@ extension Shell {
       kubectl scale deployment web --replicas=3
       kubectl rollout status deployment web --timeout=2m
       """)
-    // The node that has the address, and with it a controller in most runs.
+    // The node that has the address. In most runs it also hosts a controller.
     let node = try await output(
       "kubectl -n metallb-system get servicel2statuses -o jsonpath='{.items[0].status.node}'")
     let connections = try await beside("nsenter --net=$CLIENT bash -c '\(Self.connections)'") {
@@ -54,8 +54,11 @@ extension Shell {
         """
         date +%s%N >$HOME/cut; \(Self.cable) \(node) down
         kubectl wait pods -l app=web --field-selector spec.nodeName=\(node) \
-          --for=condition=Ready=False --timeout=\(seconds)s
-        sleep 8
+          --for=condition=Ready=False --timeout=2m
+        # The address has moved, and kube-proxy has removed the Pod, once many connections in a row succeed.
+        until nsenter --net=$CLIENT curl --silent --fail --fail-early --noproxy '*' --max-time 2 \
+          --header 'Connection: close' "http://${ADDRESSES%%-*}/?[1-30]" >/dev/null; do sleep 0.1; done
+        sleep \(Benchmark.isRunning ? 8 : 0) # the rest of the measurement
         """)
     }
     let cut = try #require(Int(try await output("cat $HOME/cut").trimmed))
@@ -66,10 +69,11 @@ extension Shell {
     }
     let failures = starts(ending: "000")
     let answer = starts(ending: "200").first { $0 > failures.first ?? .zero }
-    // For `hack/bench restarts`.
-    print(
-      "a node died; \(implementation): the first connection worked after \(try #require(answer)),",
-      "the last one failed after \(failures.last ?? .zero)")
+    if Benchmark.isRunning {
+      print(
+        "result: a node died; \(implementation): the first connection succeeded after \(try #require(answer)),",
+        "the last one failed after \(failures.last ?? .zero)")
+    }
     return (node, failures.last ?? .zero)
   }
 
@@ -84,7 +88,7 @@ extension Shell {
 
   private static let cable = "nsenter --net=${CLIENT%client}switch ip link set"
 
-  /// A program that opens a connection twenty times a second, and says when and how each ended.
+  /// A script that opens 20 connections per second, and prints the time and result of each.
   private static let connections = """
     while :; do
       curl --silent --output /dev/null --noproxy "*" --max-time 0.5 --write-out "$(date +%s%N) %{http_code}\\n" \

@@ -4,14 +4,14 @@ import LabJourney
 import NetworkLab
 import Testing
 
-/// Tests that share one cluster of this machine, as it takes half a minute to start. Each installs MetalLB and removes it.
+/// Tests that share one cluster on this machine, because a cluster takes half a minute to start.
 @Suite(.serialized, .needsLab, .runsLab)
 enum SharedLabTests {
   static let lastRelease = "1.0.0"
 }
 
 extension Trait where Self == ConditionTrait {
-  /// Leaves a suite out, with the reason, where no cluster can run.
+  /// Skips a suite, with the reason, if no cluster can run on this machine.
   static var needsLab: Self {
     .enabled(if: Program.labObstacle == nil, "\(Program.labObstacle ?? "")")
   }
@@ -28,7 +28,7 @@ extension Program {
   }()
 }
 
-/// Runs a cluster around a suite.
+/// Runs a cluster for the duration of a suite.
 private struct LabTrait: SuiteTrait, TestScoping {
   func provideScope(
     for test: Test, testCase: Test.Case?,

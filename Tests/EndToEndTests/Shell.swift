@@ -1,19 +1,20 @@
 import Foundation
 import KubernetesAPI
 import Subprocess
+import Synchronization
 
-/// Runs command lines as a person types them, at the top of the checkout.
+/// Runs command lines as a user would type them, in the root of the checkout.
 struct Shell: Sendable {
   var variables: [String: String]
 
-  /// Of the cluster that all tests of ``SharedLabTests`` use.
+  /// The shell for the cluster that all tests in ``SharedLabTests`` use.
   @TaskLocal static var shared: Shell?
 
   struct Failure: Error, CustomStringConvertible {
     var description: String
   }
 
-  /// Runs `body` with a cluster on this machine: three nodes, and BIRD as a router beside them.
+  /// Runs `body` with a cluster on this machine that has three nodes and a router (BIRD, or FRR for benchmarks).
   static func withLab(_ body: @escaping @Sendable (Shell) async throws -> Void) async throws {
     let folder = FileManager.default.temporaryDirectory.appending(
       path: "metallb-lab-\(UUID().uuidString)")
@@ -21,16 +22,16 @@ struct Shell: Sendable {
     defer { try? FileManager.default.removeItem(at: folder) }
     let kubeconfig = folder.appending(path: "kubeconfig").path
     var arguments = [
-      "lab", "up", "--dual-stack", "--kubeconfig", kubeconfig,
+      "up", "--dual-stack", "--kubeconfig", kubeconfig,
       "--image", "localhost/metallb:v\(SharedLabTests.lastRelease)",
     ]
-    // Measurements use Kubernetes' own timing.
+    // Benchmarks use the default Kubernetes timing.
     arguments +=
-      ProcessInfo.processInfo.environment["METALLB_TEST_FIGURES"] == nil
-      ? ["--router", "bird", "--node-grace-period", "16"] : ["--router", "frr"]
+      Benchmark.isRunning
+      ? ["--router", "frr"] : ["--router", "bird", "--node-grace-period", "16"]
     if let folder = Implementation.upstreamFolder { arguments += ["--upstream", folder] }
-    _ = try await RunningProgram.run(arguments) { lab in
-      // A cluster must not stay when the tests are killed.
+    _ = try await RunningProgram.run(executable: "metallb-lab", arguments) { lab in
+      // Stop the cluster if the tests are killed.
       async let _ = Subprocess.run(
         .name("sh"),
         arguments: [
@@ -41,8 +42,11 @@ struct Shell: Sendable {
     }
   }
 
-  /// Waits until `lab up` says that it is ready. The commands know `CLIENT`, the client's network namespace; `ADDRESSES` and `ADDRESSES6`,
-  /// ranges for Services; and `ROUTER_OBJECTS`, the file of the objects that announce to the router.
+  /// Waits until `lab up` reports that it is ready. Commands can use these variables:
+  /// - `CLIENT`: the client's network namespace.
+  /// - `ADDRESSES` and `ADDRESSES6`: address ranges for Services.
+  /// - `ROUTER_OBJECTS`: the file with the objects that announce to the router.
+  /// - `LAB_NAME`: the lab's name, for `hack/lab env`.
   private init(
     invitedBy lab: RunningProgram, kubeconfig: String, folder: String
   ) async throws {
@@ -52,17 +56,18 @@ struct Shell: Sendable {
       "PATH": "\(programs):\(ProcessInfo.processInfo.environment["PATH"] ?? "")",
     ]
     for await line in lab.lines {
-      for (name, start) in [
-        ("CLIENT", "nsenter --net="), ("ADDRESSES", "free addresses: "),
-        ("ADDRESSES6", "free IPv6 addresses: "),
-        ("ROUTER_OBJECTS", "kubectl apply -f "),
+      guard let name = line.firstMatch(of: /mlab-[0-9a-f]+/)?.output else { continue }
+      variables["LAB_NAME"] = String(name)
+      for (variable, value) in [
+        ("CLIENT", "/run/netns/$LAB_CLIENT_NETNS"), ("ADDRESSES", "$LAB_ADDRESSES"),
+        ("ADDRESSES6", "$LAB_IPV6_ADDRESSES"), ("ROUTER_OBJECTS", "$LAB_ROUTER_MANIFEST"),
       ] {
-        guard let range = line.range(of: start) else { continue }
-        variables[name] = String(line[range.upperBound...])
-        if name == "ROUTER_OBJECTS" { return }
+        variables[variable] = try await output(
+          "eval \"$(hack/lab env \(name))\" && printf %s \(value)")
       }
+      return
     }
-    throw RunningProgram.Ended(awaited: "kubectl apply -f")
+    throw RunningProgram.Ended(awaited: "the name of the lab")
   }
 
   static let hasKubectl = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":")
@@ -85,17 +90,17 @@ struct Shell: Sendable {
 }
 
 extension Shell {
-  /// What a command says on standard output.
+  /// Runs a command and returns its standard output.
   func output(_ line: String) async throws -> String {
     let file = "\(variables["HOME"] ?? "")/output"
     try await self("{ \(line); } >\(file)")
     return try String(contentsOfFile: file, encoding: .utf8)
   }
 
-  /// Runs a program beside `body`, and ends it afterwards.
+  /// Runs a command in the background while `body` runs, and stops it afterwards.
   ///
-  /// - Parameter line: one program with its arguments.
-  /// - Returns: what it said, on standard output and standard error.
+  /// - Parameter line: A single command with its arguments.
+  /// - Returns: The command's standard output and standard error.
   func beside(_ line: String, _ body: () async throws -> Void) async throws -> String {
     let file = "\(variables["HOME"] ?? "")/beside-\(UUID().uuidString)"
     async let program: Void = self(
@@ -116,73 +121,98 @@ extension Shell {
     return try String(contentsOfFile: file, encoding: .utf8)
   }
 
-  /// Installs the operator, and by it controller and speakers.
-  ///
-  /// - Parameter manifest: the file, in the shell's words.
-  func install(manifest: String) async throws {
-    try await self("kubectl apply --server-side -f \(manifest)")
-    // The API server asks webhooks about every object from here on.
-    try await self(
-      "kubectl -n metallb-system wait --for=condition=Available deployment --all --timeout=3m")
-    try await self("kubectl apply -f samples/metallb.yaml")
-    try await self(
-      "kubectl -n metallb-system wait --for=condition=Available metallb/metallb --timeout=3m")
-  }
+  static let defaultManifest = "bundle/metallb-operator.yaml"
 
-  /// Installs MetalLB in the shared cluster for the time of `body`, and removes it with all that uses it.
+  /// The manifest that the previous test may have applied, and whether its operator still runs unchanged.
+  private static let previous = Mutex<(manifest: String, isReusable: Bool)?>(nil)
+
+  /// Runs `body` in the shared cluster with a new controller and new speakers, and without pools or Services.
   ///
-  /// - Parameter manifest: the file, in the shell's words.
+  /// Installing and removing the operator takes longer than most tests, so consecutive tests with the default manifest share it.
+  ///
+  /// - Parameter manifest: The path of the operator's manifest, as a shell word.
   static func withInstallation(
-    manifest: String = "bundle/metallb-operator.yaml", _ body: (Shell) async throws -> Void
+    manifest: String = defaultManifest, _ body: (Shell) async throws -> Void
   ) async throws {
-    try await withCleanCluster(manifest: manifest) { shell in
-      try await shell.install(manifest: manifest)
+    let canShare = manifest == defaultManifest
+    let isInstalled = canShare && previous.withLock { $0?.isReusable == true }
+    try await withCluster(manifest: manifest, keepsOperator: isInstalled) { shell in
+      if !isInstalled {
+        try await shell("kubectl apply --server-side -f \(manifest)")
+        // The API server sends every MetalLB object to the webhooks from here on.
+        try await shell(
+          "kubectl -n metallb-system wait --for=condition=Available deployment --all --timeout=3m")
+      }
+      try await shell("kubectl apply -f samples/metallb.yaml")
+      try await shell(
+        "kubectl -n metallb-system wait --for=condition=Available metallb/metallb --timeout=3m")
       try await body(shell)
     }
+    previous.withLock { $0?.isReusable = canShare }
   }
 
-  /// Leaves the installation to `body`, and removes it with all that uses it.
-  static func withCleanCluster(
-    manifest: String = "bundle/metallb-operator.yaml", _ body: (Shell) async throws -> Void
+  /// Runs `body` in the shared cluster without MetalLB, for tests that install it themselves.
+  static func withCleanCluster(_ body: (Shell) async throws -> Void) async throws {
+    try await withCluster(manifest: defaultManifest, keepsOperator: false, body)
+  }
+
+  private static func withCluster(
+    manifest: String, keepsOperator: Bool, _ body: (Shell) async throws -> Void
   ) async throws {
-    guard var shell = shared else { throw Failure(description: "no lab runs") }
-    // Files of one test are not another one's.
+    guard var shell = shared else { throw Failure(description: "no lab is running") }
+    // Each test has its own home directory.
     let home = "\(shell.variables["HOME"] ?? "")/\(UUID().uuidString)"
     try FileManager.default.createDirectory(atPath: home, withIntermediateDirectories: true)
     shell.variables["HOME"] = home
+    let leftover = previous.withLock { state in
+      defer { state = (manifest, false) }
+      return state?.manifest
+    }
     do {
+      if let leftover { try await shell.cleanUp(removing: keepsOperator ? nil : leftover) }
       try await body(shell)
     } catch {
       let state = try? await shell.output(
         "kubectl get nodes,pods,services -A -o wide; kubectl get events -A")
-      try? await shell.uninstall(manifest: manifest)
       throw Failure(description: "\(error)\n\(state ?? "")")
     }
-    try await shell.uninstall(manifest: manifest)
   }
 
-  private func uninstall(manifest: String) async throws {
+  /// Removes the objects of the previous test, and the operator if its manifest is given.
+  private func cleanUp(removing manifest: String?) async throws {
+    let removal =
+      manifest.map { "kubectl delete --ignore-not-found --timeout=3m -f \($0)" } ?? """
+        # The webhooks reject the deletion of an object that another one refers to.
+        kubectl -n metallb-system delete --all \
+          l2advertisements,bgpadvertisements,bgppeers,bfdprofiles,ipaddresspools,communities
+        kubectl -n metallb-system delete --ignore-not-found secret floating-ip
+        until [ -z "$(kubectl -n metallb-system get -o name pods -l 'component in (speaker, controller)')" ] &&
+          [ -z "$(kubectl -n metallb-system get -o name daemonsets,servicel2statuses,servicebgpstatuses)" ]
+        do sleep 0.2; done
+        """
     try await self(
       """
+      set -e
       kubectl label nodes --all node.kubernetes.io/exclude-from-external-load-balancers-
       kubectl delete services,deployments --all --wait=false
       ! kubectl get crd metallbs.metallb.io >/dev/null 2>&1 || kubectl -n metallb-system delete metallb --all --timeout=2m
-      kubectl delete --ignore-not-found --timeout=3m -f \(manifest)
-      kubectl wait --for=delete pods --all --timeout=2m
+      \(removal)
+      until [ -z "$(kubectl get pods -o name)" ]; do sleep 0.2; done
       """)
   }
 
-  /// The rest of the quick start of the README, until the Service answers.
+  /// Runs the rest of the README's quick start, until the Service responds.
   func quickStart() async throws {
     try await self(
       "sed \"s/192.0.2.240-192.0.2.250/$ADDRESSES/\" samples/ipaddresspool.yaml | kubectl apply -f -"
     )
-    // Without a request for processor time, the server would be the first to starve.
+    // Without a CPU request, the server would be the first to starve.
     try await self(
-      "sed 's|image: .*|image: lab/echo:1\\n        resources: {requests: {cpu: 200m}}|' samples/service.yaml | kubectl apply -f -"
+      "sed '/image: /a\\        resources: {requests: {cpu: 200m}}' samples/service.yaml | kubectl apply -f -"
     )
     try await self("kubectl wait --for=condition=Available deployment/web --timeout=3m")
-    try await self("until kubectl get service web | grep -F \"${ADDRESSES%%-*}\"; do :; done")
+    try await self(
+      "until kubectl get service web | grep -F \"${ADDRESSES%%-*}\"; do sleep 0.1; done")
     try await self(
       """
       until nsenter --net="$CLIENT" curl --silent --fail --noproxy '*' --max-time 1 \
@@ -190,8 +220,8 @@ extension Shell {
       """)
   }
 
-  /// Announces the Pods of ``quickStart()`` to the router too, by a Service `routed` and without BFD. Returns its address once the
-  /// router has all three nodes for it.
+  /// Also announces the Pods of ``quickStart()`` to the router, through a Service named `routed` and without BFD.
+  /// Returns its address once the router has all three nodes as next hops.
   func announceToRouter() async throws -> String {
     try await output(
       """
@@ -207,9 +237,11 @@ extension Shell {
       """)
   }
 
-  /// Keeps streams to an address open beside `body`, and opens 20 connections a second. Returns the last counts of `load.py`.
+  /// Keeps streams to an address open while `body` runs, and opens 20 connections per second. Returns the final counts
+  /// from `load.py`.
   ///
-  /// - Parameter isSlow: a line every 2 s instead of four a second. More than 200 fast streams overload the test server.
+  /// - Parameter isSlow: Whether streams send a line every 2 s instead of four per second. More than 200 fast streams
+  ///   overload the test server.
   func underLoad(
     _ address: String, streams: Int = 200, isSlow: Bool = false, _ body: () async throws -> Void
   ) async throws -> JSONValue {

@@ -6,7 +6,7 @@ import MetalLBAPI
 import Synchronization
 import Testing
 
-/// The speaker's command line and environment, as upstream's manifests write them (spec/speaker 1.1), and its process.
+/// Tests of the speaker's process, and of its command line and environment as used in upstream's manifests.
 @Suite(.timeLimit(.minutes(3))) struct SpeakerCommandTests {
   private static let missing = "--kubeconfig=/nonexistent/kubeconfig"
   private static let node = ["METALLB_NODE_NAME": "node-1"]
@@ -54,7 +54,7 @@ import Testing
   ]
 
   @Test(arguments: understood)
-  func `Every flag and variable is taken`(start: Start) async throws {
+  func `Every flag and variable is accepted`(start: Start) async throws {
     let outcome = try await Program.run(
       as: "speaker", start.arguments + [Self.missing],
       variables: start.variables.merging(Self.node) { $1 })
@@ -62,24 +62,24 @@ import Testing
     #expect(outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
   }
 
-  @Test func `The node may also be named by a flag`() async throws {
+  @Test func `The node name can also be set with a flag`() async throws {
     let outcome = try await Program.run(as: "speaker", ["--node-name=node-1", Self.missing])
     #expect(outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
   }
 
   private static let refused: [(start: Start, word: String)] = [
-    (.flag("--ml-bindaddr=node-1"), "--ml-bindaddr (node-1)"),
-    (.flag("--ml-bindaddr=192.0.2.1", "--ml-bindport=0"), "--ml-bindport (0)"),
-    (.flag("--ml-bindaddr=192.0.2.1", "--ml-bindport=x"), "--ml-bindport (x)"),
+    (.flag("--ml-bindaddr=node-1"), "--ml-bindaddr 'node-1'"),
+    (.flag("--ml-bindaddr=192.0.2.1", "--ml-bindport=0"), "--ml-bindport '0'"),
+    (.flag("--ml-bindaddr=192.0.2.1", "--ml-bindport=x"), "--ml-bindport 'x'"),
     (
       Start(
         arguments: ["--ml-bindaddr=192.0.2.1"], variables: ["METALLB_ML_BIND_PORT": "65536"]),
-      "--ml-bindport (65536)"
+      "--ml-bindport '65536'"
     ),
-    (.variable("METALLB_ML_BIND_ADDR", "192.0.2.300"), "--ml-bindaddr (192.0.2.300)"),
-    (.variable("METALLB_BGP_TYPE", "bird"), "METALLB_BGP_TYPE (bird)"),
-    (.flag("--bgp-debounce-timeout=0"), "--bgp-debounce-timeout (0)"),
-    (.variable("METALLB_BGP_DEBOUNCE_TIMEOUT", "3s"), "--bgp-debounce-timeout (3s)"),
+    (.variable("METALLB_ML_BIND_ADDR", "192.0.2.300"), "--ml-bindaddr '192.0.2.300'"),
+    (.variable("METALLB_BGP_TYPE", "bird"), "METALLB_BGP_TYPE 'bird'"),
+    (.flag("--bgp-debounce-timeout=0"), "--bgp-debounce-timeout '0'"),
+    (.variable("METALLB_BGP_DEBOUNCE_TIMEOUT", "3s"), "--bgp-debounce-timeout '3s'"),
     (.flag("--frrk8s-secret-passthrough"), "--frrk8s-secret-passthrough"),
     (
       Start(
@@ -93,25 +93,25 @@ import Testing
   ]
 
   @Test(arguments: refused)
-  func `A value that means nothing ends the process with 1`(
+  func `An invalid value makes the process exit with status 1`(
     start: Start, word: String
   ) async throws {
     let outcome = try await Program.run(
       as: "speaker", start.arguments + [Self.missing],
       variables: start.variables.merging(Self.node) { $1 })
     #expect(outcome.exitCode == 1)
-    #expect(outcome.error.contains(word), "\(outcome)")
+    for part in word.split(separator: " ") { #expect(outcome.error.contains(part), "\(outcome)") }
     #expect(!outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
   }
 
-  @Test func `Without a node name it ends with 1`() async throws {
+  @Test func `Without a node name the process exits with status 1`() async throws {
     let outcome = try await Program.run(as: "speaker", [Self.missing])
     #expect(outcome.exitCode == 1)
     #expect(outcome.error.contains("METALLB_NODE_NAME"), "\(outcome)")
   }
 
   @Test(arguments: ["controller", "manager"])
-  func `So do the other processes when their command line is at fault`(name: String) async throws {
+  func `The other components also exit with status 1 on a usage error`(name: String) async throws {
     let outcome = try await Program.run(as: name, ["--log-level=loud"])
     #expect(outcome.exitCode == 1)
     #expect(outcome.error.contains("--log-level"))
@@ -120,7 +120,7 @@ import Testing
 
   // MARK: The process
 
-  /// Runs a speaker that handles no Service of anybody.
+  /// Runs a speaker that handles no Services.
   private func withSpeaker(
     _ arguments: [String], _ body: @escaping @Sendable (RunningProgram) async throws -> Void
   ) async throws -> RunningProgram.End {
@@ -141,16 +141,16 @@ import Testing
   private static let isRoot = geteuid() == 0
 
   @Test(.enabled(if: isRoot, "needs root to open packet sockets"))
-  func `Its log is JSON, and names what has no effect once`() async throws {
+  func `The log is JSON and reports each ignored setting once`() async throws {
     let lines = Mutex<[JSONValue]>([])
-    let port = try FreePort.next()
+    let port = try ReservedPort.next()
     let end = try await withSpeaker(
       ["--health-probe-port=\(port)", "--pprof-bind-address=:6060", "--log-level=debug"]
     ) { program in
       for await line in program.lines {
         let event = try JSONValue(parsing: line)
         lines.withLock { $0.append(event) }
-        if event["msg"] == "configuration in force" { break }
+        if event["msg"] == "configuration applied" { break }
       }
     }
     #expect(end.exitCode == 0)
@@ -167,45 +167,23 @@ import Testing
   }
 
   @Test(.enabled(if: isRoot, "needs root to open packet sockets"))
-  func `Its probes answer on the loopback address alone`() async throws {
-    let port = try FreePort.next()
+  func `The probes listen only on the loopback address`() async throws {
+    let port = try ReservedPort.next()
     let end = try await withSpeaker(["--health-probe-port=\(port)"]) { program in
-      try await program.waitForLine("configuration in force")
-      // The probes come beside the configuration.
-      while try FreePort.listeners(on: port).isEmpty {
+      try await program.waitForLine("configuration applied")
+      // The probe endpoint starts concurrently with loading the configuration.
+      while try Self.listeners(on: port).isEmpty {
         try await Task.sleep(for: .milliseconds(20))
       }
-      #expect(try FreePort.listeners(on: port) == ["0100007F"])
+      #expect(try Self.listeners(on: port) == ["0100007F"])
     }
     #expect(end.exitCode == 0)
   }
 }
 
-/// TCP ports of this host.
-enum FreePort {
-  struct Failure: Error { var code: Int32 }
-
-  /// One that was free a moment ago, and that the kernel gives to nobody who asks for any.
-  static func next() throws -> Int {
-    let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
-    defer { close(descriptor) }
-    var address = sockaddr_in()
-    address.sin_family = sa_family_t(AF_INET)
-    while true {
-      let port = UInt16.random(in: 20_000..<30_000)
-      address.sin_port = port.bigEndian
-      let result = withUnsafePointer(to: address) { pointer in
-        pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-          bind(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
-        }
-      }
-      if result == 0 { return Int(port) }
-      guard errno == EADDRINUSE else { throw Failure(code: errno) }
-    }
-  }
-
-  /// The addresses on which somebody listens on a port, as `/proc/net/tcp` and `tcp6` write them.
-  static func listeners(on port: Int) throws -> [String] {
+extension SpeakerCommandTests {
+  /// The addresses that listen on a TCP port, in the notation of `/proc/net/tcp` and `/proc/net/tcp6`.
+  private static func listeners(on port: Int) throws -> [String] {
     let suffix = ":" + String(format: "%04X", port)
     return try ["/proc/net/tcp", "/proc/net/tcp6"].flatMap { file in
       try String(contentsOfFile: file, encoding: .utf8).split(separator: "\n").compactMap { line in

@@ -7,13 +7,13 @@ import MetalLBAPI
 import Subprocess
 import Testing
 
-/// `status`, `explain` and `peers` as people and scripts start them, against an API server without any speaker.
+/// Runs `status`, `explain` and `peers` as users and scripts do, against an API server without speakers.
 @Suite(
   .timeLimit(.minutes(3)), .needsClusterOfItsOwn)
 struct ToolsCommandTests {
   /// Runs `body` with a kubeconfig of a cluster that has a pool and a Service without an advertisement.
   private func withCluster(_ body: (TestCluster, String) async throws -> Void) async throws {
-    // Its answers are about the whole cluster.
+    // The commands report on the whole cluster.
     try await withTestCluster(isAlone: true) { cluster in
       for (_, text) in CustomResourceDefinitions.yaml { try await cluster.installCRDs(yaml: text) }
       _ = try await cluster.client.create(
@@ -41,7 +41,7 @@ struct ToolsCommandTests {
     words + ["--metallb-namespace", cluster.namespace, "--kubeconfig", kubeconfig]
   }
 
-  @Test func `JSON and YAML say the same, and the exit status is the result`() async throws {
+  @Test func `JSON and YAML output match, and the exit status reflects the result`() async throws {
     try await withCluster { cluster, kubeconfig in
       for words in [["status"], ["explain", "\(cluster.namespace)/web"], ["peers"]] {
         let all = arguments(words + ["--no-probe"], cluster, kubeconfig)
@@ -56,10 +56,10 @@ struct ToolsCommandTests {
     }
   }
 
-  /// The Service has the address and the port of the API server, which surely listens.
+  /// The Service uses the address and port of the API server, which is certain to be listening.
   @Test(
     arguments: [false, true])
-  func `Where speakers write nothing down, a connection from here is proof`(
+  func `If speakers write no status, a connection from this machine proves that the Service works`(
     isBGP: Bool
   ) async throws {
     try await withTestCluster(isAlone: true) { cluster in
@@ -102,18 +102,21 @@ struct ToolsCommandTests {
       try cluster.kubeconfig.write(to: file, atomically: true, encoding: .utf8)
       defer { try? FileManager.default.removeItem(at: file) }
       let outcome = try await Program.run(
-        arguments(["explain", "\(namespace)/web"], cluster, file.path))
+        arguments(["explain", "\(namespace)/web", "-o", "json"], cluster, file.path))
       #expect(outcome.exitCode == 0, "\(outcome)")
+      let checks = try JSONValue(parsing: outcome.output)["checks"]?.arrayValue ?? []
+      let announcement = checks.first { $0["check"] == (isBGP ? "gold" : "owner") }
+      #expect(announcement?["state"] == (isBGP ? "unknown" : "ok"), "\(outcome)")
       #expect(
-        outcome.output.contains(
-          isBGP
-            ? "gold        unknown  upstream's native and FRR modes tell sessions only in metrics"
-            : "owner       ok       expected node"), "\(outcome)")
-      #expect(outcome.output.contains("from here   ok       port \(port) after "), "\(outcome)")
+        announcement?["message"]?.stringValue?.contains(isBGP ? "metrics" : "election") == true,
+        "\(outcome)")
+      let local = checks.first { $0["check"] == "from here" }
+      #expect(local?["state"] == "ok", "\(outcome)")
+      #expect(local?["message"]?.stringValue?.contains("\(port)") == true, "\(outcome)")
     }
   }
 
-  /// A ready node with a ready speaker of upstream's.
+  /// Adds a ready node with a ready upstream speaker.
   private func addUpstreamsSpeaker(_ cluster: TestCluster) async throws {
     let labels = ["app": "metallb", "component": "speaker"]
     var node = try await cluster.client.create(Node(metadata: ObjectMeta(name: "node")))
@@ -138,7 +141,7 @@ struct ToolsCommandTests {
     _ = try await cluster.client.updateStatus(pod)
   }
 
-  @Test func `The fix that is named can be pasted`() async throws {
+  @Test func `The suggested fix can be pasted into a shell`() async throws {
     try await withCluster { cluster, kubeconfig in
       let words = arguments(["explain", "\(cluster.namespace)/web"], cluster, kubeconfig)
       let broken = try await Program.run(words)
@@ -156,7 +159,7 @@ struct ToolsCommandTests {
     }
   }
 
-  @Test func `A full pool says who has its address`() async throws {
+  @Test func `A full pool lists the Service that has its address`() async throws {
     try await withCluster { cluster, kubeconfig in
       let client = cluster.client
       var pool = try await client.get(IPAddressPool.self, "gold", namespace: cluster.namespace)
@@ -173,19 +176,21 @@ struct ToolsCommandTests {
       let explained = try await Program.run(
         arguments(["explain", "\(cluster.namespace)/second"], cluster, kubeconfig))
       #expect(explained.exitCode == 2)
+      let lines = explained.output.split(separator: "\n").map { $0.drop { $0 == " " } }
       #expect(
-        explained.output.contains("gold      192.0.2.3 is held by \(cluster.namespace)/web"),
-        "\(explained)")
+        lines.contains {
+          $0.hasPrefix("gold ") && $0.contains("192.0.2.3")
+            && $0.contains("\(cluster.namespace)/web")
+        }, "\(explained)")
       #expect(
-        explained.output.contains("reserved  assigns only on request (autoAssign: false)"),
-        "\(explained)")
+        lines.contains { $0.hasPrefix("reserved ") && $0.contains("autoAssign") }, "\(explained)")
       let holders = try await Program.run(arguments(["status", "pools"], cluster, kubeconfig))
       #expect(
         holders.output.contains("gold  192.0.2.3  \(cluster.namespace)/web"), "\(holders)")
     }
   }
 
-  @Test func `A user of one namespace learns about their Service, and whom to ask for more`()
+  @Test func `A user with access to one namespace sees their Service and how to get more access`()
     async throws
   {
     try await withCluster { cluster, _ in
@@ -225,7 +230,7 @@ struct ToolsCommandTests {
       let explained = try await run("explain", "echo")
       #expect(explained.exitCode != 2, "\(explained)")
       #expect(explained.output.contains("owner       ok       worker-7"), "\(explained)")
-      #expect(explained.output.contains("not readable for you: "), "\(explained)")
+      #expect(explained.output.contains("--clusterrole=metallb-tools-view"), "\(explained)")
       #expect(try await run("explain", "192.0.2.9").output.contains("\(home)/echo"))
       let services = try await run("status", "services")
       #expect(services.exitCode == 1)
@@ -233,12 +238,12 @@ struct ToolsCommandTests {
       #expect(services.output.contains("192.0.2.9"), "\(services)")
       let peers = try await run("peers")
       #expect(peers.exitCode == 1)
-      #expect(peers.output.contains("not readable for you: "), "\(peers)")
+      #expect(peers.output.contains("--clusterrole=metallb-tools-view"), "\(peers)")
       try await client.delete(Namespace.self, home)
     }
   }
 
-  @Test func `Names that do not exist, and servers, are named`() async throws {
+  @Test func `Errors name nonexistent objects and unreachable servers`() async throws {
     try await withCluster { cluster, kubeconfig in
       for words in [
         ["peers", "nope"], ["status", "pools", "nope"], ["status", "services", "nope"],
@@ -247,10 +252,11 @@ struct ToolsCommandTests {
         #expect(outcome.exitCode == 1, "\(outcome)")
         #expect(outcome.error.contains("nope"), "\(outcome)")
       }
-      // As with kubectl, and the same words for all three.
+      // `-A` works as in kubectl, and is accepted by all three commands.
       #expect(try await Program.run(arguments(["peers", "-A"], cluster, kubeconfig)).exitCode == 0)
       let own = try await Program.run(arguments(["status", "services"], cluster, kubeconfig))
-      #expect(own.output.contains("no service of type LoadBalancer in namespace default"), "\(own)")
+      #expect(
+        own.output.contains("namespace default") && !own.output.contains("NAMESPACE"), "\(own)")
       let all = try await Program.run(arguments(["status", "services", "-A"], cluster, kubeconfig))
       #expect(all.output.contains("web"), "\(all)")
     }
@@ -272,7 +278,7 @@ struct ToolsCommandTests {
     }
   }
 
-  @Test func `Nobody who redirects or wants no colour gets control characters`() async throws {
+  @Test func `Redirected or colorless output contains no control characters`() async throws {
     try await withCluster { cluster, kubeconfig in
       let words = arguments(["status"], cluster, kubeconfig)
       let piped = try await Program.run(words)
@@ -286,7 +292,7 @@ struct ToolsCommandTests {
     }
   }
 
-  @Test func `kubectl gets names for the word that is being written`() async throws {
+  @Test func `kubectl gets completions for the word that is being typed`() async throws {
     try await withCluster { cluster, kubeconfig in
       func complete(_ words: [String]) async throws -> [String] {
         let outcome = try await Program.run(as: "kubectl_complete-metallb", words)
@@ -320,7 +326,7 @@ struct ToolsCommandTests {
   }
 
   @Test(arguments: ["bash", "zsh", "fish"])
-  func `Shells without kubectl get a script`(shell: String) async throws {
+  func `A completion script is available for use without kubectl`(shell: String) async throws {
     let outcome = try await Program.run(["--generate-completion-script", shell])
     #expect(outcome.isSuccess)
     #expect(outcome.output.contains("explain"))

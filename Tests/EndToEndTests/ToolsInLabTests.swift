@@ -2,48 +2,56 @@ import Foundation
 import KubernetesAPI
 import Testing
 
-/// The tools for people on a cluster that works, and then on one that does not, one fault after the other. Each line is what
-/// somebody would type.
+/// Runs the user-facing tools on a healthy cluster, and then with one fault after another. Each command is one that a
+/// user would type.
 extension SharedLabTests {
   @Suite struct ToolsTests {
     @Test(.timeLimit(.minutes(10)))
-    func `Every fault has its line, and the line mends it`() async throws {
+    func `Every fault is reported with a fix that resolves it`() async throws {
       try await Shell.withInstallation { shell in
         var shell = shell
         try await shell.quickStart()
         try await shell.addPlugin()
 
-        try await shell.expect("metallb status", 0, ["metallb-system works", "speaker"])
+        try await shell.expect("metallb status", 0, ["metallb-system", "speaker"])
         let works = try await shell.expect(
-          "metallb explain web", 0, ["works at", "connection  ok"])
+          "metallb explain web", 0, ["connection  ok"])
         let owner = try await shell.owner()
-        #expect(works.contains(": \(owner) answered after"), "\(owner)\n\(works)")
+        #expect(
+          works.split(separator: "\n").contains {
+            $0.hasPrefix("ARP/NDP     ok") && $0.contains(" to \(owner) ")
+          }, "\(owner)\n\(works)")
 
-        // As kubectl's plug-in, with its completion.
-        try await shell.expect("kubectl metallb status -A", 0, ["works"])
+        // Run as a kubectl plugin, including completion.
+        try await shell.expect("kubectl metallb status -A -o json", 0, ["\"works\""])
         let names = try await shell.output("kubectl __complete metallb explain '' 2>/dev/null")
         #expect(names.split(separator: "\n").contains("web"), "\(names)")
         #expect(names.split(separator: "\n").last == ":4", "\(names)")
 
-        // Nothing advertises the pool; what is named as the fix brings it back.
+        // Nothing advertises the pool, and the suggested fix restores the advertisement.
         try await shell("kubectl -n metallb-system delete l2advertisement --all")
         let broken = try await shell.expect("metallb explain web", 2, ["advertised  failed"])
         let fix = try #require(broken.split(separator: "fix: ").last?.split(separator: "\n").first)
         try await shell(String(fix))
-        try await shell.expect("metallb explain web --wait 30s", 0, ["works at"])
+        try await shell.expect("metallb explain web --wait 30s -o json", 0, ["\"works\""])
 
-        // The speaker of the owner ends: another node takes over, as the advertisement says, and both remember.
+        // The owner's speaker stops. Another node takes over as the advertisement specifies, and both record the move.
         try await shell(
           """
-          for advertisement in $(kubectl -n metallb-system get l2advertisements -o name); do
-            kubectl -n metallb-system patch $advertisement --type=merge \
-              -p '{"spec":{"extensions":{"onRestart":"Move"}}}'
-          done
-          sleep 1
+          set -e
+          patch() {
+            kubectl -n metallb-system patch $(kubectl -n metallb-system get l2advertisements -o name) --type=merge -p "$1"
+          }
+          statuses() { kubectl -n metallb-system get servicel2statuses -o name; }
+          # Withdrawing the address in the same update shows when the speaker has seen the setting.
+          patch '{"spec":{"extensions":{"onRestart":"Move"},"nodeSelectors":[{"matchLabels":{"no":"node"}}]}}'
+          until [ -z "$(statuses)" ]; do sleep 0.1; done
+          patch '{"spec":{"nodeSelectors":null}}'
+          until [ -n "$(statuses)" ]; do sleep 0.1; done
           kubectl -n metallb-system delete pod --field-selector spec.nodeName=\(owner)
           """)
         try await shell("kubectl -n metallb-system rollout status daemonset/speaker --timeout=2m")
-        try await shell.expect("metallb explain web --wait 30s", 0, ["works at"])
+        try await shell.expect("metallb explain web --wait 30s -o json", 0, ["\"works\""])
         try await shell.expect(
           "metallb explain web --history --save $HOME/move.pcapng", 0,
           ["HISTORY", owner, "handover"])
@@ -56,7 +64,7 @@ extension SharedLabTests {
       }
     }
 
-    /// A host on the link takes the address, and gives it back.
+    /// Another host on the link takes the address and then releases it.
     private func expectForeignHost(_ shell: Shell) async throws {
       let route = try await shell.output(
         "nsenter --net=$CLIENT ip -o route get ${ADDRESSES%%-*}")
@@ -66,10 +74,11 @@ extension SharedLabTests {
         link.split(separator: " ").drop { $0 != "link/ether" }.dropFirst().first)
       try await shell("nsenter --net=$CLIENT ip addr add ${ADDRESSES%%-*}/32 dev \(device)")
       try await shell.expect(
-        "metallb explain ${ADDRESSES%%-*}", 2,
-        ["answer      failed  \(hardware) answers for ", "which is no node"])
+        "metallb explain ${ADDRESSES%%-*} -o json", 2,
+        ["\"OtherHost\"", String(hardware)])
       try await shell("nsenter --net=$CLIENT ip addr del ${ADDRESSES%%-*}/32 dev \(device)")
-      try await shell.expect("metallb explain ${ADDRESSES%%-*} --wait 30s", 0, ["works at"])
+      try await shell.expect(
+        "metallb explain ${ADDRESSES%%-*} --wait 30s -o json", 0, ["\"works\""])
     }
 
     /// A firewall on the owner drops connections, and lets ARP through.
@@ -81,12 +90,12 @@ extension SharedLabTests {
           chain web { type filter hook prerouting priority -400; tcp dport 80 drop; }
         }'
         """)
-      try await shell.expect("metallb explain web", 2, ["answer      ok", "connection  failed"])
+      try await shell.expect("metallb explain web", 2, ["ARP/NDP     ok", "connection  failed"])
       try await shell("\(node) nft delete table inet closed")
-      try await shell.expect("metallb explain web --wait 30s", 0, ["works at"])
+      try await shell.expect("metallb explain web --wait 30s -o json", 0, ["\"works\""])
     }
 
-    /// The Pods go. They may serve for a moment; the first fault that is named is the right one.
+    /// The Pods are removed. They may keep serving briefly, but the first reported failure must be the right one.
     private func expectNoPods(_ shell: Shell) async throws {
       try await shell("kubectl scale deployment web --replicas=0")
       try await shell.expect(
@@ -96,10 +105,10 @@ extension SharedLabTests {
         """, 2, ["endpoints   failed"])
       try await shell("kubectl scale deployment web --replicas=2")
       try await shell("kubectl rollout status deployment web --timeout=2m")
-      try await shell.expect("metallb explain web --wait 30s", 0, ["works at"])
+      try await shell.expect("metallb explain web --wait 30s -o json", 0, ["\"works\""])
     }
 
-    /// The owner's node is cut off. Who watches sees one owner after the other.
+    /// The owner's node is disconnected. A user who is watching sees one owner and then the next.
     private func expectFailover(_ shell: Shell) async throws {
       let owner = try await shell.owner()
       let cable = "nsenter --net=${CLIENT%client}switch ip link set \(owner)"
@@ -118,18 +127,18 @@ extension SharedLabTests {
       }
       let changes = owners.indices.filter { $0 == 0 || owners[$0] != owners[$0 - 1] }
       #expect(changes.count == 2 && owners.first == "ok \(owner)", "\(text)")
-      #expect(text.contains("from \(owner), which died: at most "), "\(text)")
+      #expect(text.contains("from \(owner) because that node failed (up to "), "\(text)")
       try await shell("kubectl wait --for=condition=Ready nodes --all --timeout=3m")
     }
 
     @Test(.timeLimit(.minutes(5)))
-    func `A router that expects another AS is named, and the session is found mended`() async throws
+    func `A router that expects a different ASN is reported, and so is the recovery`() async throws
     {
       try await Shell.withInstallation { shell in
         var shell = shell
         try await shell.addPlugin()
         try await shell("kubectl apply -f $ROUTER_OBJECTS")
-        try await shell.expect("metallb peers --wait 1m", 0, ["3 of 3 sessions are established"])
+        try await shell.expect("metallb peers --wait 1m", 0, ["3 of 3 "])
 
         let peer = try await shell.output("kubectl -n metallb-system get bgppeers -o name")
           .trimmingCharacters(in: .whitespacesAndNewlines)
@@ -141,20 +150,20 @@ extension SharedLabTests {
           )
         }
         try await setAS("64999")
-        // A session may be away for five seconds.
+        // A session may be down for five seconds before it is reported.
         try await shell("until metallb peers >/dev/null; [ $? = 2 ]; do sleep 1; done")
         try await shell.expect(
           "metallb peers", 2,
-          ["it expects another AS than 64999", "fix: set myASN of BGPPeer"])
+          ["64999", "2/2", "spec.myASN"])
         try await setAS(asNumber)
-        try await shell.expect("metallb peers --wait 2m", 0, ["3 of 3 sessions are established"])
+        try await shell.expect("metallb peers --wait 2m", 0, ["3 of 3 "])
       }
     }
   }
 }
 
 extension Shell {
-  /// Makes `metallb` and the plug-in of kubectl known to this shell.
+  /// Makes `metallb` and the kubectl plugin available in this shell.
   fileprivate mutating func addPlugin() async throws {
     let folder = "\(variables["HOME"] ?? "")/bin"
     let program = try Program.path()
@@ -170,7 +179,7 @@ extension Shell {
       "kubectl -n metallb-system get servicel2statuses -o jsonpath='{.items[0].status.node}'")
   }
 
-  /// Runs a command that ends with a status, and looks for what it should say.
+  /// Runs a command, and checks its exit status and output.
   @discardableResult
   fileprivate func expect(
     _ line: String, _ status: Int, _ parts: [String],

@@ -1,4 +1,7 @@
-# The pack in an airgapped installation, with the labels that let speakers come up.
+# Values for an air-gapped installation of the Spectro Cloud Palette pack. The
+# namespace labels allow the speaker Pods under Pod Security admission.
+# MetalLB ignores the enforce-version label with a warning, because only Palette can
+# evaluate its template.
 pack:
   content:
     images:

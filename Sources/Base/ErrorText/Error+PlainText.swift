@@ -9,15 +9,15 @@ import NIOPosix
 #endif
 
 extension Error {
-  /// The text of the error for users. Commands, logs, events, status and webhooks print errors with it.
+  /// A human-readable description of the error, for use in commands, logs, events, status and webhooks.
   ///
-  /// Errors of this project have a description. Those of the standard library and of packages would print Swift types and
-  /// functions, so their texts are here.
+  /// This project's errors provide their own descriptions. Errors from the standard library and from dependencies would
+  /// print Swift type and function names, so their descriptions are defined here.
   package var plainText: String {
     switch self {
     case let error as DecodingError: error.fieldDescription
     case let error as EncodingError: error.fieldDescription
-    case is CancellationError: "it was cancelled"
+    case is CancellationError: "the operation was canceled"
     case let error as POSIXError: systemText(error.code.rawValue)
     case let error as CocoaError: error.fileDescription
     case let error as IOError: systemText(error.errnoCode)
@@ -28,12 +28,12 @@ extension Error {
     }
   }
 
-  /// The name of an enum's case as words, and its texts and numbers: `noSuchFile(path: "/a")` is `no such file: /a`.
+  /// Describes an enum case by its name and associated values. `noSuchFile(path: "/a")` becomes `no such file: /a`.
   private var caseDescription: String {
     let mirror = Mirror(reflecting: self)
     guard mirror.displayStyle == .enum else {
       let facts = mirror.children.compactMap { $0.value as? String }
-      return facts.isEmpty ? "an error without a description" : facts.joined(separator: ", ")
+      return facts.isEmpty ? "unknown error" : facts.joined(separator: ", ")
     }
     guard let payload = mirror.children.first else { return "\(self)".camelCaseWords }
     var facts: [String] = []
@@ -49,12 +49,12 @@ extension Error {
   }
 }
 
-/// An error of a package that `Base` does not use. The target that uses the package supplies the text.
+/// An error from a package that `Base` does not depend on. The target that uses the package provides the description.
 package protocol ErrorInWords: Error {
   var words: String { get }
 }
 
-/// `address already in use`
+/// Returns the description of an errno, such as `address already in use`.
 ///
 /// - Parameter code: a positive errno.
 private func systemText(_ code: Int32) -> String {
@@ -72,7 +72,7 @@ extension DecodingError {
     case .valueNotFound(_, let context): context.codingPath.fieldText + ": required value"
     case .keyNotFound(let key, let context):
       (context.codingPath + [key]).fieldText + ": required value"
-    @unknown default: "a value is not as expected"
+    @unknown default: "unexpected value"
     }
   }
 }
@@ -82,7 +82,7 @@ extension EncodingError {
     switch self {
     case .invalidValue(_, let context):
       context.codingPath.fieldText + ": " + context.debugDescription
-    @unknown default: "a value cannot be written"
+    @unknown default: "cannot encode a value"
     }
   }
 }
@@ -109,8 +109,8 @@ extension CocoaError {
     case .fileReadNoPermission, .fileWriteNoPermission: systemText(EACCES)
     case .fileWriteOutOfSpace: systemText(ENOSPC)
     case .fileReadInapplicableStringEncoding, .fileReadUnknownStringEncoding, .fileReadCorruptFile:
-      "it is no UTF-8 text"
-    default: underlying.map(\.plainText) ?? "it cannot be read or written"
+      "the file is not valid UTF-8"
+    default: underlying.map(\.plainText) ?? "cannot read or write the file"
     }
   }
 }
@@ -118,7 +118,7 @@ extension CocoaError {
 // MARK: Packages
 
 extension NIOConnectionError {
-  /// Why none of the host's addresses answered, each reason once.
+  /// The distinct reasons why connecting to the host's addresses failed.
   fileprivate var connectionDescription: String {
     var reasons: [String] = []
     for failure in connectionErrors {
@@ -126,14 +126,15 @@ extension NIOConnectionError {
       if !reasons.contains(reason) { reasons.append(reason) }
     }
     guard reasons.isEmpty else { return reasons.joined(separator: ", ") }
-    return "no address is known for the host \(host)"
+    return "cannot resolve host \(host)"
   }
 }
 
 // MARK: Words
 
 extension String {
-  /// `noSuchFile` as `no such file`; abbreviations such as `TLS` stay.
+  /// The string split into lowercase words, so that `noSuchFile` becomes `no such file`. Acronyms such as `TLS` keep
+  /// their case.
   package var camelCaseWords: String {
     var words: [String] = [""]
     var previous: Character = " "
@@ -146,7 +147,7 @@ extension String {
       .joined(separator: " ")
   }
 
-  /// `Connect timeout` as `connect timeout`; `TLS handshake timeout` stays.
+  /// The string with its first letter lowercased, unless it starts with an acronym, as in `TLS handshake timeout`.
   package var lowercasedFirst: String {
     guard let first, dropFirst().first?.isUppercase != true else { return self }
     return first.lowercased() + dropFirst()

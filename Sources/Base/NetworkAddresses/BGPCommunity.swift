@@ -7,11 +7,11 @@ package enum BGPCommunity: Sendable, Hashable {
 }
 
 extension BGPCommunity {
-  /// Why a text is no community.
+  /// The reason why a string is not a valid community.
   package enum ParsingError: Error, Hashable {
-    /// Neither two nor four sections: it may be a name.
+    /// The string has neither two nor four sections. It may be the name of a community.
     case format
-    /// A section that is no number in range.
+    /// A section is not a number, or is out of range.
     case section(String)
     /// Four sections that do not begin with `large`.
     case marker
@@ -55,7 +55,7 @@ extension BGPCommunity: Comparable {
 }
 
 extension BGPCommunity: CustomStringConvertible {
-  /// As it is written in objects.
+  /// The community in the notation that custom resources use.
   package var description: String {
     switch self {
     case .standard(let first, let second): "\(first):\(second)"
@@ -68,11 +68,11 @@ extension BGPCommunity.ParsingError: CustomStringConvertible {
   package var description: String {
     switch self {
     case .format:
-      "invalid community format: write two numbers up to 65535, as in 64512:7, or large:64512:1:2"
+      "invalid community format: use two numbers from 0 to 65535, such as 64512:7, or a large community such as large:64512:1:2"
     case .section(let text):
-      "invalid community value: invalid section \"\(text)\": write a number up to 65535, in large communities up to 4294967295"
+      "invalid community value: invalid section \"\(text)\": must be a number from 0 to 65535, or from 0 to 4294967295 in a large community"
     case .marker:
-      "invalid community value: expected community to be of format large: write large:64512:1:2"
+      "invalid community value: expected community to be of format large: use a value such as large:64512:1:2"
     }
   }
 }

@@ -4,22 +4,24 @@ import ErrorText
 import KubernetesAPI
 import KubernetesClient
 
-/// The cluster, and the namespace of MetalLB in it.
+/// The options that select the cluster and MetalLB's namespace.
 package struct ClusterOptions: ParsableArguments {
   @Option(
     name: .customLong("metallb-namespace"),
-    help: "Where MetalLB runs, if it is not found; also METALLB_NAMESPACE.")
+    help: ArgumentHelp(
+      "Namespace in which MetalLB is installed. Defaults to $METALLB_NAMESPACE, or is detected automatically.",
+      valueName: "namespace"))
   package var metalLBNamespace: String?
 
-  @Option(help: "A context of the kubeconfig.")
+  @Option(help: ArgumentHelp("Name of the kubeconfig context to use.", valueName: "name"))
   package var context: String?
 
-  @Option(help: "A kubeconfig.")
+  @Option(help: ArgumentHelp("Path to the kubeconfig file to use.", valueName: "file"))
   package var kubeconfig: String?
 
   package init() {}
 
-  /// The namespace of MetalLB that the user gave, as an option or in the environment.
+  /// The MetalLB namespace that the user specified, as an option or in the environment.
   var namedNamespace: String? {
     if let metalLBNamespace, !metalLBNamespace.isEmpty { return metalLBNamespace }
     return processEnvironment()["METALLB_NAMESPACE"].flatMap {
@@ -37,7 +39,8 @@ package struct ClusterOptions: ParsableArguments {
       userAgent: "metallb-\(verb)")
   }
 
-  /// An error in words. If the server does not answer, the text begins with its address, which is the most likely mistake.
+  /// Describes an error. If the server does not respond, the text starts with the server's address, because a wrong
+  /// address is the most likely cause.
   func text(of error: any Error) -> String {
     guard let failure = error as? KubernetesError,
       [.connection, .timeout].contains(failure.failure),
@@ -47,9 +50,9 @@ package struct ClusterOptions: ParsableArguments {
     return "\(configuration.server): \(error.plainText)"
   }
 
-  /// The namespace of MetalLB: the given one, or else the one that is found.
+  /// Returns the MetalLB namespace that the user specified, or otherwise the detected namespace.
   ///
-  /// - Parameter name: the value of another option of the command.
+  /// - Parameter name: A namespace from another option of the command.
   func location(_ client: APIClient, or name: String?) async throws -> String {
     if let name = name ?? namedNamespace, !name.isEmpty { return name }
     let reader = SourceReader(client: client)
@@ -59,7 +62,7 @@ package struct ClusterOptions: ParsableArguments {
     guard location.isKnown || reader.unanswered.isEmpty else {
       let kinds = reader.unanswered.map(\.plural).sorted().inWords()
       throw InspectionError(
-        "no answer of the API server about \(kinds), which would say where MetalLB runs: try again, or give --metallb-namespace"
+        "cannot detect the MetalLB namespace: failed to list \(kinds); try again, or specify --metallb-namespace"
       )
     }
     return location.namespace
@@ -74,37 +77,41 @@ package struct ClusterOptions: ParsableArguments {
   }
 }
 
-/// The format of an output.
+/// The output format.
 package enum OutputFormat: String, ExpressibleByArgument, CaseIterable, Sendable {
   case table, wide, json, yaml
+
+  static var help: ArgumentHelp { ArgumentHelp("Output format.", valueName: "format") }
 }
 
 /// The common options of `status`, `explain` and `peers`.
 struct InspectionOptions: ParsableArguments {
   @OptionGroup var cluster: ClusterOptions
 
-  @Option(name: .shortAndLong, help: "table, wide, json or yaml.")
+  @Option(name: .shortAndLong, help: OutputFormat.help)
   var output = OutputFormat.table
 
   @Flag(
     name: .customLong("no-probe"),
-    help: "Read the API only: send nothing on any network, and ask no speaker.")
+    help: "Only read from the Kubernetes API. Do not query speakers or send network probes.")
   var noProbe = false
 
   @Option(
-    help: "Look again every second until the result is \"works\", or the time is over: 30s, 2m.")
+    help: ArgumentHelp(
+      "Repeat the check every second until it passes or the timeout expires, for example 30s or 2m.",
+      valueName: "duration"))
   var wait: WaitDuration?
 
-  @Flag(name: .shortAndLong, help: "Show it again on every change.")
+  @Flag(name: .shortAndLong, help: "Watch for changes and update the output.")
   var watch = false
 
   func validate() throws {
     guard wait == nil || !watch else {
-      throw ValidationError("--wait ends by itself, --watch does not: give one of them.")
+      throw ValidationError("--wait and --watch cannot be used together.")
     }
   }
 
-  /// - Throws: ``ExitCode`` when there is no cluster to look at.
+  /// - Throws: ``ExitCode`` if there is no cluster to inspect.
   func makeInspector(_ verb: String) throws -> Inspector {
     do {
       return try cluster.inspector(verb, probes: !noProbe)
@@ -130,12 +137,13 @@ struct WaitDuration: ExpressibleByArgument, Sendable {
   }
 }
 
-/// The namespace of Services, with kubectl's options.
+/// The kubectl-style options that select the namespace of Services.
 struct ServiceScope: ParsableArguments {
   @Option(
-    name: .shortAndLong, help: "The namespace of Services; by default that of the context.")
+    name: .shortAndLong,
+    help: "Namespace of the Services. Defaults to the namespace of the current context.")
   var namespace: String?
 
-  @Flag(name: [.customShort("A"), .long], help: "Services of all namespaces.")
+  @Flag(name: [.customShort("A"), .long], help: "Include Services in all namespaces.")
   var allNamespaces = false
 }

@@ -2,9 +2,9 @@ import ArgumentParser
 import FRR
 import MetalLBSpeaker
 
-/// The options for BGP that upstream's speaker has.
+/// The BGP options of upstream's speaker.
 struct BackendOptions: ParsableArguments {
-  /// In milliseconds. It has no effect, because simultaneous changes are sent together without a delay.
+  /// The debounce timeout in milliseconds. It is ignored, because simultaneous changes are batched without a delay.
   @Option(name: .customLong("bgp-debounce-timeout"))
   var debounceTimeout = environment("METALLB_BGP_DEBOUNCE_TIMEOUT")
 
@@ -14,7 +14,7 @@ struct BackendOptions: ParsableArguments {
   @Flag(name: .customLong("frrk8s-secret-passthrough"))
   var passesSecretsThrough = false
 
-  /// It has no effect, which is also true of recent versions of upstream.
+  /// Ignored, as in recent upstream versions.
   @Option var host = environment("METALLB_HOST")
 
   var type: SpeakerOptions.BGPType {
@@ -22,7 +22,7 @@ struct BackendOptions: ParsableArguments {
       let text = environment("METALLB_BGP_TYPE")
       if text.isEmpty { return .native }
       guard let type = SpeakerOptions.BGPType(rawValue: text) else {
-        throw ValidationError("METALLB_BGP_TYPE (\(text)) must be native, frr or frr-k8s.")
+        throw ValidationError("METALLB_BGP_TYPE must be native, frr or frr-k8s, got '\(text)'.")
       }
       return type
     }
@@ -42,7 +42,7 @@ struct BackendOptions: ParsableArguments {
       guard let level = IntegratedConfiguration.LogLevel(rawValue: named) else {
         let levels = IntegratedConfiguration.LogLevel.allCases.map(\.rawValue)
         throw ValidationError(
-          "FRR_LOGGING_LEVEL (\(named)) must be one of \(levels.joined(separator: ", ")).")
+          "FRR_LOGGING_LEVEL must be one of \(levels.joined(separator: ", ")), got '\(named)'.")
       }
       options.logLevel = level
     }
@@ -55,11 +55,12 @@ struct BackendOptions: ParsableArguments {
     let type = try type
     guard debounceTimeout.isEmpty || Int(debounceTimeout) ?? 0 > 0 else {
       throw ValidationError(
-        "--bgp-debounce-timeout (\(debounceTimeout)) must be a number of milliseconds above 0.")
+        "--bgp-debounce-timeout must be a positive number of milliseconds, got '\(debounceTimeout)'."
+      )
     }
     guard !passesSecretsThrough || type == .frrK8s && !frrK8sNamespace.isEmpty else {
       throw ValidationError(
-        "--frrk8s-secret-passthrough needs METALLB_BGP_TYPE=frr-k8s and --frrk8s-namespace.")
+        "--frrk8s-secret-passthrough requires METALLB_BGP_TYPE=frr-k8s and --frrk8s-namespace.")
     }
   }
 }

@@ -1,8 +1,8 @@
 import ArgumentParser
 import Logging
 
-/// Flags of upstream's processes that have no counterpart here, also those of later releases. They are accepted and ignored, so
-/// that upstream's manifests can start this program.
+/// Upstream flags that have no counterpart here, including flags from later releases. They are accepted and ignored so
+/// that upstream's manifests can start this binary.
 struct ForeignFlags: ParsableArguments {
   @Option(name: .customLong("pprof-bind-address")) var profilingAddress = ""
 
@@ -11,13 +11,13 @@ struct ForeignFlags: ParsableArguments {
   func explain(_ logger: Logger) {
     if !profilingAddress.isEmpty {
       logger.warning(
-        "--pprof-bind-address has no effect: there is no profiling endpoint",
+        "--pprof-bind-address has no effect: profiling is not supported",
         metadata: ["address": "\(profilingAddress)"])
     }
     // The value is not logged, because it may be a secret.
     for flag in unknown.filter({ $0.hasPrefix("-") }).map({ $0.prefix { $0 != "=" } }) {
       logger.warning(
-        "ignoring an unknown flag", metadata: ["flag": "\(flag)"])
+        "ignoring unknown flag", metadata: ["flag": "\(flag)"])
     }
   }
 }

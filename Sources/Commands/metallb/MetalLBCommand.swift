@@ -13,18 +13,32 @@ struct MetalLBCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "metallb",
     abstract: "A load balancer for bare-metal Kubernetes clusters.",
+    discussion: """
+      This binary contains the MetalLB components (operator, controller and speaker) and the \
+      commands that install, inspect and troubleshoot them.
+
+      Examples:
+        # Print the installation manifest
+        metallb render install
+
+        # Show the health of the installation
+        metallb status
+
+        # Find out why the Service web in namespace shop is unreachable
+        metallb explain web -n shop
+      """,
     version: ProductVersion.current,
     subcommands: PluginCommand.subcommands.map {
       $0 == ShadowCommand.self ? ListeningShadowCommand.self : $0
     } + [
       OperatorCommand.self, ControllerCommand.self, SpeakerCommand.self,
-      ConfigMapToCRsCommand.self, LabCommand.self, LabEchoCommand.self,
+      ConfigMapToCRsCommand.self,
       CpToolCommand.self, WaitCommand.self, FRRReloadCommand.self, FRRMetricsCommand.self,
       InstallCRDsCommand.self,
     ]
   )
 
-  /// Container images start the components by upstream's paths, so the program's name determines the subcommand (design D1).
+  /// Container images start the components under upstream's paths, so the name of the binary determines the subcommand.
   static let commandsByProgramName = [
     "controller": "controller", "speaker": "speaker", "manager": "operator",
     "metallb-operator": "operator", "configmaptocrs": "configmaptocrs", "cp-tool": "cp-tool",
@@ -55,8 +69,7 @@ struct MetalLBCommand: AsyncParsableCommand {
     }
   }
 
-  /// Ends the process. As with upstream, the commands of containers exit with 1 after every error, also after one in the
-  /// command line.
+  /// Exits the process. As in upstream, container commands exit with status 1 on every error, including usage errors.
   private static func end(by error: any Error, command: String) -> Never {
     // ArgumentParser would print errors of other types as Swift values.
     if !(error is ExitCode), exitCode(for: error) == .failure {

@@ -12,49 +12,57 @@ import UnixSignals
 /// The value of an environment variable; empty if it is not set.
 func environment(_ name: String) -> String { processEnvironment()[name] ?? "" }
 
-/// The namespace of a process that has no flag for it: its Pod's, or else that of the kubeconfig.
+/// Returns the namespace from the flag or, if the flag is empty, the namespace of the Pod or the kubeconfig.
 func ownNamespace(_ flag: String, client: APIClient) -> String {
   flag.isEmpty ? client.namespace : flag
 }
 
-/// The common options of controller and speaker: log, metrics, probes, connection (spec/controller 4.6, spec/speaker
-/// 1.1).
+/// The logging, metrics, probe and connection options that the controller and the speaker share.
 struct ProcessOptions: ParsableArguments {
-  @Option(name: .customLong("log-level"), help: "all, debug, info, warn, error or none.")
+  @Option(name: .customLong("log-level"), help: .logLevel)
   var logLevel: LogLevel = .info
 
-  @Option(help: "HTTPS port of /metrics; 0 turns metrics off.")
+  @Option(
+    help: .init(
+      "HTTPS port for /metrics. Use 0 to disable metrics.",
+      valueName: "port"))
   var port = 9120
 
-  @Option(name: .customLong("health-probe-port"), help: "HTTP port of /healthz and /readyz.")
+  @Option(name: .customLong("health-probe-port"), help: .healthPort)
   var healthProbePort = 17472
 
-  @Option(help: "A kubeconfig; without one, the Pod's service account.")
+  @Option(help: .kubeconfig)
   var kubeconfig: String?
 
   @Option(
     name: .customLong("tls-min-version"),
-    help: "VersionTLS12 or VersionTLS13; by default what TLS_MIN_VERSION says.")
+    help: .tlsMinVersion(variable: "TLS_MIN_VERSION"))
   var tlsMinVersion: String?
 
   @Option(
     name: .customLong("tls-cipher-suites"),
-    help: "IANA names, with TLS 1.2 only; by default what TLS_CIPHER_SUITES says.")
+    help: .tlsCipherSuites(variable: "TLS_CIPHER_SUITES"))
   var tlsCipherSuites: String?
 
   @Option(
     name: .customLong("tls-curve-preferences"),
-    help: "Numbers of the TLS registry; by default what TLS_CURVE_PREFERENCES says.")
+    help: .tlsCurvePreferences(variable: "TLS_CURVE_PREFERENCES"))
   var tlsCurvePreferences: String?
 
   @Option(
     name: .customLong("metrics-cert-dir"),
-    help: "A directory with tls.crt and tls.key; without one, a certificate is made.")
+    help: .init(
+      """
+      Directory that contains tls.crt and tls.key for the metrics endpoint. If omitted, a \
+      self-signed certificate is generated.
+      """,
+      valueName: "directory"))
   var metricsCertDir = ""
 
   func validate() throws {
     guard 0...65535 ~= port, 1...65535 ~= healthProbePort else {
-      throw ValidationError("--port and --health-probe-port take port numbers.")
+      throw ValidationError(
+        "--port must be from 0 to 65535, and --health-probe-port from 1 to 65535.")
     }
     do {
       _ = try tls
@@ -67,8 +75,8 @@ struct ProcessOptions: ParsableArguments {
     get throws(TLSLimitsError) { try tls.limits }
   }
 
-  /// The TLS limits, and the ignored parts of the environment. An invalid flag ends the process. An invalid variable is only
-  /// ignored, because it may come from a ConfigMap that was made for other programs.
+  /// The TLS limits, and the environment settings that were ignored. An invalid flag makes the process exit. An invalid
+  /// variable is only ignored, because it may come from a ConfigMap that is intended for other software.
   private var tls: (limits: TLSLimits, leftOut: [TLSLimitsError]) {
     get throws(TLSLimitsError) {
       var problems: [TLSLimitsError] = []
@@ -98,7 +106,7 @@ struct ProcessOptions: ParsableArguments {
   ) throws -> [any Service] {
     let tls = try tls
     for problem in tls.leftOut {
-      logger.warning("ignoring an invalid TLS setting of the environment", error: problem)
+      logger.warning("ignoring invalid TLS environment variable", error: problem)
     }
     let health = HealthEndpoint(address: healthAddress, readiness: readiness, logger: logger)
     guard port != 0 else { return [health] }
@@ -115,10 +123,11 @@ struct ProcessOptions: ParsableArguments {
   }
 }
 
-/// Runs services until SIGTERM or SIGINT, then stops them in reverse order. A second signal ends the process at once.
+/// Runs the services until SIGTERM or SIGINT, and then stops them in reverse order. A second signal makes the process
+/// exit immediately.
 ///
-/// - Parameter grace: the time for unfinished work. It is shorter than the Pod's grace period, so that there is time left to
-///   release a Lease.
+/// - Parameter grace: The time allowed for unfinished work. It is shorter than the Pod's grace period, to leave time
+///   for releasing a Lease.
 func runUntilSignalled(_ services: [any Service], grace: Duration, logger: Logger) async throws {
   raiseDescriptorLimit()
   let group = ServiceGroup(parts: services, grace: grace, logger: logger)
@@ -130,27 +139,28 @@ func runUntilSignalled(_ services: [any Service], grace: Duration, logger: Logge
         var isEnding = false
         for await signal in signals {
           if isEnding {
-            logger.warning("A second signal ends the process", metadata: ["signal": "\(signal)"])
+            logger.warning(
+              "received a second signal; exiting immediately", metadata: ["signal": "\(signal)"])
             _exit(EXIT_FAILURE)
           }
           isEnding = true
-          logger.info("received a signal to end", metadata: ["signal": "\(signal)"])
+          logger.info("received signal; shutting down", metadata: ["signal": "\(signal)"])
           await group.triggerGracefulShutdown()
         }
       }
-      // The signals are handled until the services have ended.
+      // Keep handling signals until the services have stopped.
       try await tasks.next()
       tasks.cancelAll()
     }
   } catch {
-    logger.error("The process ends", metadata: ["error": "\(error.plainText)"])
+    logger.error("exiting because of an error", metadata: ["error": "\(error.plainText)"])
     throw ExitCode.failure
   }
 }
 
-/// Lets this process open more files and sockets than the 1,024 that the kernel grants at first, as far as it may.
+/// Raises the limit on open file descriptors from the default of 1,024, as far as the hard limit allows.
 private func raiseDescriptorLimit() {
-  // More is of no use, and some programs that are started from here would try to close that many.
+  // A higher limit has no benefit, and some child processes would try to close that many descriptors.
   let enough: rlim_t = 65_536
   var limit = rlimit()
   guard getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0, limit.rlim_cur < enough

@@ -9,7 +9,7 @@ struct ChartReading {
   var problems: [ChartProblem] = []
   /// Repository and tag by component.
   var images: [ImageOwner: ImageParts] = [:]
-  /// Of controller and speaker; the object has one for both.
+  /// The log levels of the controller and the speaker. The MetalLB resource has a single level for both.
   var logLevels: [String: String] = [:]
   var monitors: Set<String> = []
   var isFRREnabled: Bool?
@@ -20,13 +20,13 @@ struct ChartReading {
   var hasPrometheusRules = false
   var ignoresExclusionLabel = false
   var healthPorts: [String: Int] = [:]
-  /// Addresses and options of the pack's manifest flavour, in the words of the ConfigMap.
+  /// The addresses and options of the pack's manifest flavor, under the keys that the legacy ConfigMap uses.
   var packPool: [String: JSONValue] = [:]
 
   enum ImageOwner: Hashable, CaseIterable {
     case controller, speaker, frr, frrK8s
 
-    /// The image of the newest chart that we know.
+    /// The default image in the latest supported version of the chart.
     var ofChart: (repository: String, tag: String) {
       switch self {
       case .controller: ("quay.io/metallb/controller", "v0.16.1")
@@ -36,7 +36,7 @@ struct ChartReading {
       }
     }
 
-    /// Whether this product has an image of its own for it.
+    /// Whether this project provides its own image for the component.
     var isReplaced: Bool {
       switch self {
       case .controller, .speaker: true
@@ -44,7 +44,7 @@ struct ChartReading {
       }
     }
 
-    /// Whether the chart's default values have a tag. For others, the tag is the version of the chart.
+    /// Whether the chart's default values specify a tag. Other images use the chart's version as their tag.
     var hasTagOfChart: Bool { self == .frr }
   }
 
@@ -69,8 +69,9 @@ struct ChartReading {
     return spec
   }
 
-  /// Without a value, the operator chooses, and keeps the backend of a cluster that it takes over. The chart uses the
-  /// native backend when its default, frr-k8s, is turned off; `speaker.frr` is off by default.
+  /// The BGP backend. If it is nil, the operator chooses, and keeps the backend of a cluster that it takes over.
+  ///
+  /// The chart uses the native backend when its default, frr-k8s, is disabled. `speaker.frr` is disabled by default.
   private var backend: String? {
     if isFRRK8sExternal { return "frr-k8s-external" }
     if isFRREnabled == true { return "frr" }
@@ -118,13 +119,13 @@ struct ChartReading {
       ChartProblem(
         .withoutEffect, path: images[owner]?.path ?? "",
         """
-        \(images[owner]?.tag ?? "") is a release of upstream's, and this version's own image runs instead; to run \
-        upstream's, write the repository, too
+        \(images[owner]?.tag ?? "") is an upstream release tag, so this version's image is used \
+        instead; to run the upstream image, also set the repository
         """)
     }
   }
 
-  /// Repositories without a tag: the chart would add its own version, which the values do not contain.
+  /// Problems for repositories without a tag. The chart would use its own version, which is not part of the values.
   private var assumedTags: [ChartProblem] {
     ImageOwner.allCases.compactMap { owner in
       guard let parts = images[owner], let repository = parts.repository, parts.tag == nil,
@@ -132,44 +133,46 @@ struct ChartReading {
       else { return nil }
       return ChartProblem(
         .assumed, path: parts.path,
-        "without a tag, which would be the chart's version: \(owner.ofChart.tag) is taken; write the tag"
+        "no tag is set, so \(owner.ofChart.tag) is assumed; set the tag explicitly"
       )
     }
   }
 
-  /// The values that the chart refuses to render, and those that one MetalLB object cannot express.
+  /// Returns problems for values that the chart rejects or that a single MetalLB resource cannot express.
   func contradictions() -> [ChartProblem] {
     var problems = assumedTags + releasesAlone
     func refuse(_ path: String, _ message: String) {
       problems.append(ChartProblem(.contradiction, path: path, message))
     }
     if isFRREnabled == true, isFRRK8sEnabled == true || isFRRK8sExternal {
-      refuse("speaker.frr.enabled", "excludes frrk8s: turn one of them off")
+      refuse(
+        "speaker.frr.enabled",
+        "cannot be combined with frrk8s.enabled or frrk8s.external; disable one of them")
     }
     if isFRRK8sEnabled == true, isFRRK8sExternal {
-      refuse("frrk8s.external", "excludes frrk8s.enabled: turn one of them off")
+      refuse("frrk8s.external", "cannot be combined with frrk8s.enabled; disable one of them")
     }
     if isFRRK8sExternal, spec.frrk8sConfig?.namespace == nil {
-      refuse("frrk8s.external", "needs frrk8s.namespace")
+      refuse("frrk8s.external", "requires frrk8s.namespace")
     }
     if isFRRK8sEnabled == true, !isSpeakerEnabled {
-      refuse("frrk8s.enabled", "needs the speaker")
+      refuse("frrk8s.enabled", "requires speaker.enabled to be true")
     }
     if monitors.count > 1 {
       refuse(
         "prometheus.podMonitor.enabled",
-        "excludes prometheus.serviceMonitor.enabled: turn one of them off")
+        "cannot be combined with prometheus.serviceMonitor.enabled; disable one of them")
     }
     if Set(healthPorts.values).count > 1 {
       refuse(
         healthPorts.keys.sorted().first ?? "",
-        "controller and speaker have one port for all probes: write the same number everywhere")
+        "all controller and speaker probes share one port; set them to the same number")
     }
     if Set(logLevels.values).count > 1 {
       problems.append(
         ChartProblem(
           .withoutEffect, path: "controller.logLevel",
-          "there is one level for controller and speaker, the more talkative one is taken"))
+          "the controller and speakers share one log level, so the more verbose level is used"))
     }
     return problems
   }

@@ -1,9 +1,9 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// Forms that many values have.
+/// Factories for common kinds of rows.
 extension ChartValueRow {
-  /// A text that becomes a variable of the operator.
+  /// A string value that sets an environment variable of the operator.
   static func variable(_ path: String, _ name: String) -> ChartValueRow {
     .init(
       path,
@@ -53,7 +53,8 @@ extension ChartValueRow {
       path,
       .read { reading, value, _ throws(ValueFault) in
         guard !value.isEmptyValue else { return }
-        reading.spec[keyPath: field] = try value.typed([String: String].self, "labels, all texts")
+        reading.spec[keyPath: field] = try value.typed(
+          [String: String].self, "a map of labels with string values")
       })
   }
 
@@ -68,7 +69,7 @@ extension ChartValueRow {
       })
   }
 
-  /// A setting of the Pods of one component.
+  /// A Pod setting for one component.
   static func pods<Value>(
     _ path: String,
     _ component: any WritableKeyPath<MetalLB.Spec, MetalLB.ComponentConfig?> & Sendable,

@@ -1,13 +1,13 @@
 import KubernetesAPI
 import KubernetesYAML
 
-/// A release of a chart, described by an object of another tool.
+/// A Helm release that is described by a resource of a deployment tool such as Flux or Argo CD.
 struct HelmRelease {
   private(set) var name: String
   private(set) var values: JSONValue = .object([:])
   private(set) var namespace: String?
   private(set) var problems: [ChartProblem] = []
-  /// The ConfigMaps and Secrets that were read for it: `ConfigMap values`.
+  /// The ConfigMaps and Secrets that values were read from, in the form `ConfigMap values`.
   private(set) var sources: Set<String> = []
   /// The chart's name or location.
   private var chart = ""
@@ -23,7 +23,7 @@ struct HelmRelease {
     case configMap = "ConfigMap"
     case secret = "Secret"
 
-    /// The API group of the object; nil when the kind is enough.
+    /// The API groups that the kind can belong to, or `v1` for the core group.
     var groups: [String] {
       switch self {
       case .helmRelease: ["helm.toolkit.fluxcd.io", "helm.fluxcd.io"]
@@ -45,16 +45,17 @@ struct HelmRelease {
 
   var isOfMetalLB: Bool { "\(name) \(chart)".lowercased().contains("metallb") }
 
-  /// Whether an object is a release by itself.
+  /// Returns whether the object describes a release on its own.
   static func isKnown(_ document: JSONValue) -> Bool {
     guard let kind = Kind(document) else { return false }
     return kind != .configMap && kind != .secret
   }
 
-  /// Nil for an object that describes no release. ConfigMaps and Secrets count only if no other object does.
+  /// Reads a release, or returns nil if the object does not describe one. A ConfigMap or Secret is used only if no
+  /// other object in the file describes a release.
   ///
-  /// - Parameter documents: all documents of the file, which may contain referenced objects.
-  /// - Throws: `ChartProblem` for values that are elsewhere.
+  /// - Parameter documents: All documents in the file, which may include referenced objects.
+  /// - Throws: `ChartProblem` if the release refers to values outside the file.
   init?(_ document: JSONValue, in documents: [JSONValue]) throws {
     guard let kind = Kind(document) else { return nil }
     self.init(kind, document[path: ["metadata", "name"]]?.stringValue ?? "", documents)
@@ -72,7 +73,7 @@ struct HelmRelease {
     }
   }
 
-  /// Files of tools whose configuration has no kind. Nil for values alone.
+  /// Reads the configuration file of a tool that does not use a `kind` field. Returns nil for a plain values file.
   init?(withoutKind document: JSONValue) throws {
     if document["helmCharts"]?.arrayValue != nil {
       self.init(.kustomization, "", [])
@@ -85,7 +86,7 @@ struct HelmRelease {
     } else if document["releases"]?.arrayValue != nil {
       throw ChartProblem(
         .invalid, path: "releases",
-        "files of Helmfile are not read: give the values of MetalLB alone")
+        "Helmfile files are not supported; pass a file that contains only the MetalLB values")
     } else {
       return nil
     }
@@ -95,7 +96,7 @@ struct HelmRelease {
     (self.kind, self.name, self.documents) = (kind, name, documents)
   }
 
-  /// Whether both belong to one release: K3s has a separate object for changes by users.
+  /// Returns whether both objects belong to the same release. K3s stores user overrides in a separate object.
   func isPart(of other: HelmRelease) -> Bool {
     name == other.name && [kind, other.kind].contains(.helmChartConfig)
   }
@@ -132,7 +133,8 @@ struct HelmRelease {
     if spec["postRenderers"]?.arrayValue?.isEmpty == false {
       problems.append(
         ChartProblem(
-          .withoutEffect, path: "spec.postRenderers", "they change manifests of the chart alone"))
+          .withoutEffect, path: "spec.postRenderers",
+          "post-renderers apply only to manifests that Helm renders"))
     }
   }
 
@@ -170,16 +172,17 @@ struct HelmRelease {
     else {
       guard !charts.isEmpty else {
         throw ChartProblem(
-          .invalid, path: "spec.source", "Application \(name) installs no Helm chart")
+          .invalid, path: "spec.source", "Application \(name) does not install a Helm chart")
       }
       throw ChartProblem(
-        .invalid, path: "spec.sources", "several charts: give the values of MetalLB alone")
+        .invalid, path: "spec.sources",
+        "found multiple charts; pass a file that contains only the MetalLB values")
     }
     chart = (source["chart"] ?? source["path"])?.stringValue ?? ""
     let helm = source["helm"] ?? .null
     let place = spec["sources"] == nil ? "spec.source.helm" : "spec.sources[].helm"
     try refuse(helm, ["valueFiles", "fileParameters"], at: place)
-    // Argo CD reads the text only without an object.
+    // Argo CD reads the `values` string only if `valuesObject` is not set.
     if let object = helm["valuesObject"], !object.isNull {
       merge(object)
     } else if let text = helm["values"]?.stringValue {
@@ -200,8 +203,8 @@ struct HelmRelease {
       throw ChartProblem(
         .invalid, path: "helmCharts",
         charts.isEmpty
-          ? "this Kustomization has no chart: give the values alone"
-          : "several charts: give the values of MetalLB alone")
+          ? "the Kustomization has no Helm chart; pass a plain values file"
+          : "found multiple charts; pass a file that contains only the MetalLB values")
     }
     self.chart = chart["name"]?.stringValue ?? ""
     namespace = (chart["namespace"] ?? document["namespace"])?.stringValue
@@ -213,7 +216,7 @@ struct HelmRelease {
 
   private mutating func merge(_ other: JSONValue) { values = values.merging(other) }
 
-  /// Refuses values in other files, which would be missing here.
+  /// Rejects references to values in other files, because those values are not available.
   private func refuse(_ parent: JSONValue?, _ keys: [String], at place: String) throws(ChartProblem)
   {
     for key in keys {
@@ -221,7 +224,7 @@ struct HelmRelease {
       let files = value.stringValue ?? value.jsonText
       throw ChartProblem(
         .invalid, path: "\(place).\(key)",
-        "the values are elsewhere (\(files)): give a file that has all of them")
+        "external values (\(files)) are not supported; merge all values into one file")
     }
   }
 
@@ -231,7 +234,8 @@ struct HelmRelease {
     guard !path.isEmpty, !path.contains("[") else {
       throw ChartProblem(
         .invalid, path: "\(place): \(path)",
-        "places in lists are not read here: write the whole list into the values")
+        "the path must not be empty or contain a list index; specify the whole list in the values instead"
+      )
     }
     values[path: path.helmKeys] = value
   }
@@ -244,7 +248,7 @@ struct HelmRelease {
       throw ChartProblem(.invalid, path: place, "\(error)")
     }
     guard value.isNull || value.objectValue != nil else {
-      throw ChartProblem(.invalid, path: place, "expected keys and values")
+      throw ChartProblem(.invalid, path: place, "expected a YAML mapping")
     }
     return value
   }
@@ -263,9 +267,10 @@ struct HelmRelease {
       sources.insert("\(kind) \(name)")
       return text
     }
-    let reason = "the values are in key \(key) of \(kind) \(name), which is not in the file"
+    let reason = "key \(key) of the referenced \(kind) \(name) was not found in the file"
     guard reference["optional"] == true else {
-      throw ChartProblem(.invalid, path: place, "\(reason): add that object as another document")
+      throw ChartProblem(
+        .invalid, path: place, "\(reason); add the \(kind) as another YAML document")
     }
     problems.append(ChartProblem(.withoutEffect, path: place, reason))
     return nil

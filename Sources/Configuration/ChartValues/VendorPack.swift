@@ -4,7 +4,7 @@ import MetalLBAPI
 
 /// The vendor's pack, which contains the chart and the manifests.
 extension ChartReading {
-  /// Reads a whole file of any of the known shapes.
+  /// Reads a whole file in any of the supported layouts.
   mutating func read(_ document: JSONValue) {
     let known = problems.count
     defer { refuseStrangers(document, known) }
@@ -29,20 +29,23 @@ extension ChartReading {
     UpstreamChart.walk.walk(rest, prefix: [], into: &self)
   }
 
-  /// Refuses a file without any known key, which belongs to another chart or tool.
+  /// Rejects a file that has no known key, because it belongs to another chart or tool.
   private mutating func refuseStrangers(_ document: JSONValue, _ known: Int) {
     let keys = document.objectValue?.keys ?? []
     let unknown = Set(problems[known...].filter { $0.reason == .unknown }.map(\.path))
     guard !keys.isEmpty, unknown.isSuperset(of: keys), document.asksForSomething else { return }
     note(
       .invalid, "",
-      "no key in it is a value of MetalLB's chart: give the part that is, without the keys around it"
+      """
+      the file contains no known MetalLB chart values; if they are nested under other keys, \
+      move them to the top level
+      """
     )
   }
 
   private mutating func readCharts(_ charts: JSONValue) {
     guard let members = charts.objectValue else {
-      note(.invalid, "charts", "expected keys and values below it")
+      note(.invalid, "charts", "expected a YAML mapping")
       return
     }
     for (name, chart) in members {
@@ -52,7 +55,7 @@ extension ChartReading {
         continue
       }
       guard let parts = chart.objectValue else {
-        note(.invalid, path, "expected keys and values below it")
+        note(.invalid, path, "expected a YAML mapping")
         continue
       }
       if name == "metallb" {
@@ -73,7 +76,7 @@ extension ChartReading {
   /// Objects by kind and name.
   private mutating func readConfiguration(_ configuration: JSONValue, _ path: String) {
     guard let kinds = configuration.objectValue else {
-      note(.invalid, path, "expected keys and values below it")
+      note(.invalid, path, "expected a YAML mapping")
       return
     }
     for (plural, byName) in kinds {
@@ -83,7 +86,7 @@ extension ChartReading {
       }
       guard !byName.isEmptyValue else { continue }
       guard let named = byName.objectValue else {
-        note(.invalid, "\(path).\(plural)", "expected objects by name")
+        note(.invalid, "\(path).\(plural)", "expected a map from names to objects")
         continue
       }
       for (name, object) in named where !object.isNull {
@@ -96,7 +99,7 @@ extension ChartReading {
     _ object: JSONValue, _ name: String, _ kind: (String, String), _ path: String
   ) {
     guard let members = object.objectValue else {
-      note(.invalid, path, "expected keys and values below it")
+      note(.invalid, path, "expected a YAML mapping")
       return
     }
     var result: JSONValue = [
@@ -153,12 +156,14 @@ extension ChartReading {
       "metallb.addresses",
       .read { reading, value, _ throws(ValueFault) in
         let addresses = try value.texts()
-        guard !addresses.isEmpty else { throw ValueFault("expected at least one range or CIDR") }
+        guard !addresses.isEmpty else {
+          throw ValueFault("expected at least one address range or CIDR")
+        }
         reading.packPool["addresses"] = .strings(addresses)
       }),
   ])
 
-  /// The manifest flavour has one pool for layer 2, in the ConfigMap that the pack's documentation names.
+  /// Adds the single layer 2 pool of the manifest flavor to the ConfigMap that the pack's documentation specifies.
   private mutating func addPackPool() {
     guard packPool["addresses"] != nil else { return }
     var pool: JSONValue = ["name": "default", "protocol": "layer2"]
@@ -186,22 +191,22 @@ extension ChartReading {
       }),
   ])
 
-  /// `"metallb-system": "a=b,c=d"`. Templates of the vendor's platform cannot be evaluated here.
+  /// Reads labels in the form `"metallb-system": "a=b,c=d"`. Templates of the vendor's platform cannot be evaluated.
   private mutating func addNamespaceLabels(_ value: JSONValue, _ path: String) throws(ValueFault) {
     guard let members = value.objectValue else {
-      throw ValueFault("expected texts by the name of a namespace")
+      throw ValueFault("expected a map from namespace names to label lists")
     }
     for (_, list) in members {
       for pair in try list.text().split(separator: ",") {
         let parts = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
         let key = String(parts[0].filter { $0 != " " })
         guard parts.count == 2, !key.isEmpty else {
-          throw ValueFault("expected key=value: \(pair)")
+          throw ValueFault("expected key=value, got \"\(pair)\"")
         }
         guard !parts[1].contains("{{") else {
           note(
             .withoutEffect, "\(path).\(key)",
-            "its template is evaluated by the pack's platform only")
+            "the value contains a template that only the pack vendor's platform can evaluate")
           continue
         }
         options.namespaceLabels[key] = String(parts[1])
@@ -209,11 +214,11 @@ extension ChartReading {
     }
   }
 
-  /// Puts configuration of the ConfigMap era into the ConfigMap, which controller and speakers read.
+  /// Stores legacy configuration in the ConfigMap that the controller and the speakers read.
   mutating func addConfigMap(_ value: JSONValue) throws(ValueFault) {
     guard !value.isEmptyValue else { return }
     guard value.objectValue != nil, let text = try? value.yamlText() else {
-      throw ValueFault("expected the configuration as keys and values")
+      throw ValueFault("expected the configuration as a YAML mapping")
     }
     objects.append([
       "apiVersion": "v1", "kind": "ConfigMap", "metadata": ["name": "config"],

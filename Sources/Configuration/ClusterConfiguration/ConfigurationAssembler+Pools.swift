@@ -38,8 +38,8 @@ extension ConfigurationAssembler {
     }
   }
 
-  /// A pool whose entry departed keeps the announcement of the entry until an advertisement selects it, as the
-  /// advertisement may arrive later than the pool.
+  /// Keeps announcing a pool as its departed entry did until an advertisement selects the pool, because the
+  /// advertisement may be created after the pool.
   mutating func announceDepartedPools(
     _ pools: inout [String: AcceptedPool], communities: [String: BGPCommunity],
     _ assessment: inout ConfigurationAssessment
@@ -56,7 +56,7 @@ extension ConfigurationAssembler {
 
 /// An accepted pool.
 struct AcceptedPool {
-  /// The addresses; of several equal sources, those of the lowest rank.
+  /// The pool's addresses. If several sources are equal, this is the version of the lowest-ranked source.
   var version: PoolVersion
   var configured: ConfiguredPool
   /// The ConfigMap entry that announces the pool, and its source. Nil if only advertisements announce it.
@@ -64,10 +64,10 @@ struct AcceptedPool {
   /// Whether the entry `legacy` has departed, and an IPAddressPool has replaced it.
   var isDeparted = false
 
-  /// Whether advertisements may select it. A legacy pool names its own protocol.
+  /// Whether advertisements can select the pool. A legacy pool specifies its own protocol instead.
   var isSelectable: Bool { version.legacy == nil }
 
-  /// Whether an entry of the ConfigMap announces it, which an equal advertisement replaces.
+  /// Returns whether the source is the ConfigMap entry that announces the pool. An equal advertisement replaces it.
   func isAnnouncedByEntry(_ source: ConfigurationObject) -> Bool { legacy?.source == source }
 
   fileprivate mutating func announceItself(
@@ -85,13 +85,13 @@ struct AcceptedPool {
   }
 }
 
-/// The pools taken so far, in rank order.
+/// The pools that have been accepted so far, in rank order.
 private struct AcceptedPools {
-  /// By the names of their objects.
+  /// The pools, keyed by object name.
   private(set) var pools: [String: AcceptedPool] = [:]
   private(set) var warnings: [ConfigurationWarning] = []
   private var space = AddressSpace()
-  /// The keys of `pools`, by the names that are in force.
+  /// Maps the effective name of each pool to its key in `pools`.
   private var keys: [String: String] = [:]
   private var namespaces: NamespaceSelection
   private let communities: [String: BGPCommunity]
@@ -132,7 +132,7 @@ private struct AcceptedPools {
     return nil
   }
 
-  /// Adds a departed entry of the ConfigMap, in the last rank.
+  /// Adds a departed ConfigMap entry, which has the lowest rank.
   private mutating func remember(
     _ version: PoolVersion, _ object: ConfigurationObject, for other: AcceptedPool
   ) -> ConfigurationFault? {
@@ -153,10 +153,10 @@ private struct AcceptedPools {
       LegacyAnnouncements($0, of: version.pool, source: source, communities: communities)
     }
     if own.protocol != others.protocol {
-      return EntryDifference(field: "spec.protocol", entry: others.protocol.rawValue)
+      return EntryDifference(field: "spec.protocol", entry: .text(others.protocol.rawValue))
     }
     guard !announcements[0].isSame(as: announcements[1]) else { return nil }
-    return EntryDifference(field: "spec.bgpAdvertisements", entry: "something else")
+    return EntryDifference(field: "spec.bgpAdvertisements", entry: .other)
   }
 
   private func duplicate(_ pool: ParsedPool, of key: String) -> ConfigurationFault {
@@ -170,10 +170,10 @@ private struct AcceptedPools {
     of pool: ParsedPool, _ index: Int, in field: String, with claim: AddressSpace.Claim
   ) -> ConfigurationFault {
     let other = pools[claim.pool]
-    let owner = other.map { ", \($0.configured.source)" } ?? ""
+    let owner = other.map { " (\($0.configured.source))" } ?? ""
     return ConfigurationFault(
       .overlappingAddresses, field: field,
-      "CIDR \"\(pool.notations[index])\" in pool \"\(pool.name)\" overlaps with already defined CIDR \"\(claim.notation)\" of pool \"\(other?.configured.name ?? claim.pool)\"\(owner): remove the addresses from one of them"
+      "CIDR \"\(pool.notations[index])\" in pool \"\(pool.name)\" overlaps with already defined CIDR \"\(claim.notation)\" of pool \"\(other?.configured.name ?? claim.pool)\"\(owner): remove the overlapping addresses from one of the pools"
     )
   }
 }

@@ -3,7 +3,7 @@ import LegacyConfiguration
 import MetalLBAPI
 
 extension ConfigurationAssembler {
-  /// The entries that only the ConfigMap has, with the obstacle to replacing each of them.
+  /// Returns the entries that exist only in the ConfigMap, each with what prevents an object from replacing it.
   func unclaimed(
     _ legacy: LegacySource, pools: [String: AcceptedPool], peers: [ConfiguredPeer],
     profiles: [String: ConfiguredBFDProfile], communities: AcceptedCommunities,
@@ -65,7 +65,7 @@ extension ConfigurationAssembler {
           }.map { "\($0.object): \($0.fault)" }))
     }
     entries += problems.filter(\.object.isConfigMap).map {
-      UnclaimedEntry(entry: $0.object.entry ?? "the text", obstacle: "\($0.fault)")
+      UnclaimedEntry(entry: $0.object.entry ?? "the configuration", obstacle: "\($0.fault)")
     }
     return entries
   }

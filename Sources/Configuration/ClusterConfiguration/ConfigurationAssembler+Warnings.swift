@@ -17,7 +17,7 @@ extension ConfigurationAssembler {
         if pool.isSelectable, isSilent {
           return ConfigurationWarning(
             object: configured.source, reason: .poolNotAdvertised,
-            "no advertisement selects the pool, so no node announces its addresses: add an L2Advertisement or a BGPAdvertisement"
+            "no advertisement selects this pool, so its addresses are not announced: create an L2Advertisement or a BGPAdvertisement"
           )
         }
         if pool.isSelectable, let entry = pool.legacy?.source,
@@ -25,13 +25,14 @@ extension ConfigurationAssembler {
         {
           return ConfigurationWarning(
             object: configured.source, reason: .poolNotAdvertised,
-            "only \(entry) advertises the pool: before you delete that, add an L2Advertisement or a BGPAdvertisement"
+            "this pool is advertised only by \(entry): create an L2Advertisement or a BGPAdvertisement before you delete the legacy definition"
           )
         }
         if let legacy = pool.legacy?.pool, legacy.protocol == .bgp, !isSilent, !hasPeers {
           return ConfigurationWarning(
             object: configured.source, reason: .noPeer,
-            "there is no peer, so no router learns the addresses: add one")
+            "no BGP peer is configured, so the addresses are not advertised to any router: add a peer"
+          )
         }
         return nil
       }
@@ -48,7 +49,7 @@ extension AcceptedPool {
     }
   }
 
-  /// A family of the pool's addresses that is announced neither over a session nor on a link.
+  /// Returns a warning if an address family of the pool is announced neither over BGP nor on layer 2.
   fileprivate func familyWarning(_ peers: [ConfiguredPeer]) -> ConfigurationWarning? {
     guard configured.l2Advertisements.isEmpty else { return nil }
     let told = peers.filter { peer in
@@ -58,11 +59,12 @@ extension AcceptedPool {
     guard let peer = told.first, let family = missing.first else { return nil }
     return ConfigurationWarning(
       object: configured.source, reason: .familyNotCarried,
-      "no router hears of its \(family) addresses: set spec.dualStackAddressFamily of \(peer.source) to true, or add a BGPPeer with an \(family) address"
+      "the pool's \(family) addresses are not advertised to any router: set spec.dualStackAddressFamily to true in \(peer.source), or add a BGPPeer with an \(family) address"
     )
   }
 
-  /// Advertisements for the same Services with different rules for owners. Each pair of objects is reported once for each pool.
+  /// Warnings about advertisements that apply to the same Services but have different ownership settings. Each pair of
+  /// objects is reported once per pool.
   fileprivate var ownershipWarnings: [ConfigurationWarning] {
     var warnings: [ConfigurationWarning] = []
     let advertisements = configured.l2Advertisements
@@ -71,7 +73,7 @@ extension AcceptedPool {
         warnings.append(
           ConfigurationWarning(
             object: advertisement.source, reason: .nothingMovesAddresses,
-            "spec.extensions.addressResolution is Disabled and there is no floatingIPHook, so that no client finds the addresses: add a hook, or remove the field"
+            "spec.extensions.addressResolution is Disabled and no floatingIPHook is set, so clients cannot reach the addresses: add a floatingIPHook, or remove addressResolution"
           ))
       }
       guard
@@ -84,13 +86,14 @@ extension AcceptedPool {
       else { continue }
       let consequence =
         other.isBalanced != advertisement.isBalanced
-        ? "ownership: upstream counts"
+        ? "ownership: Upstream applies"
         : other.resolvesAddresses != advertisement.resolvesAddresses
-          ? "nodes answer ARP and NDP" : "the floatingIPHook of the first one is called"
+          ? "nodes respond to ARP and NDP requests"
+          : "only the floatingIPHook of the first advertisement is called"
       warnings.append(
         ConfigurationWarning(
           object: advertisement.source, reason: .differentOwnership,
-          "\(other.source) is for the same Services of pool \"\(configured.name)\" and has other spec.extensions, so \(consequence): write the same in both"
+          "\(other.source) selects the same Services in pool \"\(configured.name)\" with different spec.extensions, so \(consequence): use the same settings in both advertisements"
         ))
     }
     return warnings
@@ -103,7 +106,8 @@ extension AcceptedPool {
 }
 
 extension ConfiguredL2Advertisement {
-  /// Whether both may be for one Service. Different selectors count as selecting different Services.
+  /// Returns whether both advertisements can apply to the same Service. Different selectors are assumed to select
+  /// different Services.
   fileprivate func meets(_ other: Self) -> Bool {
     serviceSelectors.isEmpty || other.serviceSelectors.isEmpty
       || serviceSelectors == other.serviceSelectors
@@ -111,9 +115,9 @@ extension ConfiguredL2Advertisement {
 }
 
 extension PoolSelection {
-  /// Names of missing pools, and selectors that match no pool.
+  /// Returns warnings for pool names that do not exist and selectors that match no pool.
   ///
-  /// - Parameter stored: names of all IPAddressPools, including those with faults.
+  /// - Parameter stored: The names of all IPAddressPools, including invalid ones.
   func warnings(
     _ object: ConfigurationObject, selected: [String], _ pools: [String: AcceptedPool],
     stored: Set<String>
@@ -125,13 +129,13 @@ extension PoolSelection {
         warnings.append(
           ConfigurationWarning(
             object: object, reason: .selfAnnouncedPool,
-            "pool \"\(name)\" comes from \(pool.configured.source), which advertises it itself: remove the name"
+            "pool \"\(name)\" is already advertised by its own definition in \(pool.configured.source): remove the name from spec.ipAddressPools"
           ))
       } else if !stored.contains(name) {
         warnings.append(
           ConfigurationWarning(
             object: object, reason: .unknownPool,
-            "there is no pool \"\(name)\": correct the name in spec.ipAddressPools, or create the pool"
+            "pool \"\(name)\" does not exist: correct the name in spec.ipAddressPools, or create the pool"
           ))
       }
     }
@@ -139,36 +143,38 @@ extension PoolSelection {
       warnings.append(
         ConfigurationWarning(
           object: object, reason: .noPoolSelected,
-          "spec.ipAddressPoolSelectors match no pool: correct them, or label a pool"))
+          "spec.ipAddressPoolSelectors does not match any pool: correct the selectors, or label a pool"
+        ))
     }
     return warnings
   }
 }
 
 extension NodeSelection {
-  /// Node selectors of an advertisement or a peer that match no node.
+  /// Returns a warning if the node selectors of an advertisement or peer match no node.
   mutating func warnings(
     _ object: ConfigurationObject, _ selectors: [LabelSelector],
-    consequence: String = "no node announces for it"
+    consequence: String = "the advertisement has no effect"
   ) -> [ConfigurationWarning] {
     guard isEmpty(selectors) else { return [] }
     let field = object.isConfigMap ? "node-selectors" : "spec.nodeSelectors"
     return [
       ConfigurationWarning(
         object: object, reason: .noNodeSelected,
-        "\(field) match no node, so \(consequence): correct them, or label a node")
+        "\(field) does not match any node, so \(consequence): correct the selectors, or label a node"
+      )
     ]
   }
 }
 
 extension ValidatedConfiguration {
-  /// Advertisements with interfaces that are missing or unusable on a selected node.
+  /// Returns warnings for advertisements that list interfaces that are missing or unusable on a selected node.
   ///
   /// - Parameters:
-  ///   - node: its name, for the message.
-  ///   - labels: of the node.
-  ///   - interfaces: all interfaces of the node that are not excluded.
-  ///   - unusable: the unusable ones, with the reason.
+  ///   - node: The name of the node, used in the message.
+  ///   - labels: The labels of the node.
+  ///   - interfaces: All interfaces of the node that are not excluded.
+  ///   - unusable: The unusable interfaces, each with the reason.
   package func unknownInterfaces(
     node: String, labels: [String: String], interfaces: Set<String>,
     unusable: [String: String] = [:]
@@ -181,7 +187,7 @@ extension ValidatedConfiguration {
       let isHopeless = missing.count + reasons.count == advertisement.interfaces.count
       if !missing.isEmpty {
         let names = missing.map { "\"\($0)\"" }.joined(separator: ", ")
-        reasons.insert("it has no interface \(names)", at: 0)
+        reasons.insert("the node has no interface \(names)", at: 0)
       }
       guard !reasons.isEmpty, advertisement.selectsNode(labels: labels),
         seen.insert(advertisement.source).inserted
@@ -191,8 +197,8 @@ extension ValidatedConfiguration {
         ConfigurationWarning(
           object: advertisement.source, reason: isHopeless ? .noInterface : .unknownInterface,
           isHopeless
-            ? "node \(node) announces nothing for it, as \(reason): correct spec.interfaces, or select other nodes"
-            : "node \(node) cannot use all its interfaces, as \(reason): correct spec.interfaces, unless other nodes can"
+            ? "node \(node) cannot announce addresses for this advertisement because \(reason): correct spec.interfaces, or select other nodes"
+            : "node \(node) cannot use some of the listed interfaces because \(reason): correct spec.interfaces, unless those interfaces are meant for other nodes"
         ))
     }
     return warnings

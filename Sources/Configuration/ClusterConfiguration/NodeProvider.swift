@@ -1,6 +1,6 @@
 package import KubernetesAPI
 
-/// The provider of a cluster's machines. MetalLB's table of cloud compatibility says what works where.
+/// The provider of a cluster's machines. Support for each provider follows MetalLB's cloud compatibility table.
 package enum NodeProvider: String, Sendable, Hashable, CaseIterable {
   case aws = "AWS"
   case azure = "Azure"
@@ -13,56 +13,55 @@ package enum NodeProvider: String, Sendable, Hashable, CaseIterable {
   case proxmox = "Proxmox"
   case vmware = "VMware"
   case vultr = "Vultr"
-  /// Machines of one's own, or a cluster in containers on one.
-  case onPremises = "machines of your own"
+  /// On-premises machines, or a cluster that runs in containers on such a machine.
+  case onPremises = "on-premises hardware"
   /// A provider that is not in the table.
-  case unlisted = "a provider that is not listed"
+  case unlisted = "an unrecognized provider"
 
   /// Whether addresses can be announced there.
   package enum Support: Sendable, Hashable {
     case works
-    /// Works under a condition, which the text names.
+    /// Announcements work under the condition that the message describes.
     case worksIf(String)
-    /// Does not work. The text has the reason and an alternative.
+    /// Announcements do not work. The message gives the reason and an alternative.
     case fails(String)
     case unknown(String)
   }
 
   package var support: Support {
     switch self {
-    case .aws: .fails(Self.emulated(insteadUse: "the load balancers of EKS"))
-    case .azure: .fails(Self.emulated(insteadUse: "the load balancers of AKS"))
+    case .aws: .fails(Self.emulated(insteadUse: "the EKS load balancers"))
+    case .azure: .fails(Self.emulated(insteadUse: "the AKS load balancers"))
     case .digitalOcean:
-      .fails(Self.emulated(insteadUse: "the load balancers of DigitalOcean Kubernetes"))
-    case .googleCloud: .fails(Self.emulated(insteadUse: "the load balancers of GKE"))
+      .fails(Self.emulated(insteadUse: "the DigitalOcean Kubernetes load balancers"))
+    case .googleCloud: .fails(Self.emulated(insteadUse: "the GKE load balancers"))
     case .equinixMetal:
-      .worksIf("use BGP mode with the provider's routers; layer 2 does not reach other servers")
+      .worksIf(
+        "use BGP mode with the provider's routers, because layer 2 announcements do not reach other servers"
+      )
     case .hetzner:
       .worksIf(
-        "addresses must be routed to the node: use a vSwitch, or floating IPs that follow the node")
-    case .ovh: .worksIf("the nodes must be connected by a vRack")
+        "the addresses must be routed to the node, so use a vSwitch or floating IPs that move to the announcing node"
+      )
+    case .ovh: .worksIf("the nodes must be connected through a vRack")
     case .openStack:
       .worksIf(
-        "layer 2 mode needs ARP spoofing protection (port security) off on the ports of all nodes")
+        "layer 2 mode requires ARP spoofing protection (port security) to be disabled on the ports of all nodes"
+      )
     case .proxmox, .vmware, .vultr, .onPremises: .works
     case .unlisted:
       .unknown(
-        """
-        its support is not known and very likely missing: test that another machine gets an answer \
-        to ARP for an address of a Service, or use the load balancers of the provider
-        """)
+        "MetalLB is unlikely to work on this network: check that another machine receives ARP replies for a Service address, or use the provider's load balancers"
+      )
     }
   }
 
   private static func emulated(insteadUse alternative: String) -> String {
-    """
-    its network resolves only addresses that it assigned itself, so that layer 2 mode has no \
-    effect, and it routes no prefixes by BGP: use \(alternative)
-    """
+    "the provider's network does not accept BGP routes and resolves only provider-assigned addresses, so neither layer 2 nor BGP mode works: use \(alternative) instead"
   }
 
-  /// Reads `spec.providerID`, whose scheme names the provider; without one, labels that only one provider sets decide.
-  /// A node with neither is on premises.
+  /// Detects the provider from the scheme of `spec.providerID` or, if that is empty, from provider-specific labels. A
+  /// node with neither is considered on premises.
   package init(_ node: Node) {
     let labels = node.metadata.labels.keys
     // Managed clusters of OVH run on its OpenStack.
@@ -80,7 +79,7 @@ package enum NodeProvider: String, Sendable, Hashable, CaseIterable {
   }
 
   private static func provider(ofIdentifier identifier: String) -> NodeProvider {
-    // Some clouds write no scheme: `ocid1.instance…`, `cn-hangzhou.i-…`.
+    // Some cloud providers omit the scheme: `ocid1.instance…`, `cn-hangzhou.i-…`.
     guard let end = identifier.firstRange(of: "://") else { return .unlisted }
     return schemes[identifier[..<end.lowerBound].lowercased()] ?? .unlisted
   }

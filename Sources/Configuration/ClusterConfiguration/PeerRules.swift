@@ -1,7 +1,7 @@
 import KubernetesAPI
 import NetworkAddresses
 
-/// The peers that one node cannot have together, in rank order.
+/// Detects peers that cannot coexist on one node. Peers are checked in rank order.
 ///
 /// | | native | FRR |
 /// |---|---|---|
@@ -9,15 +9,18 @@ import NetworkAddresses
 /// | one router ID for each | session | node |
 /// | one local AS number for each | session | VRF of a node |
 ///
-/// A router has one session with an address of a node: each new connection ends the previous one, so two peers would end each
-/// other's sessions forever. A peer without a `sourceAddress` may use that of the other one.
+/// A router keeps one session per node address. Each new connection closes the previous one, so two such peers would
+/// keep resetting each other's sessions. A peer without a `sourceAddress` may end up using the same address as the
+/// other peer.
 struct PeerRules {
   enum Verdict {
     /// The peer has no node left, or the backend does not support it.
     case refused(ConfigurationFault)
+    /// The peer is accepted.
+    ///
     /// - Parameters:
-    ///   - yielded: the selectors of peers that have the session on their nodes.
-    ///   - fault: the fault on these nodes, if there are any.
+    ///   - yielded: The selectors of other peers that define the session on the nodes they select.
+    ///   - fault: The error that applies to those nodes, if there are any.
     case taken(yielded: [[LabelSelector]], ConfigurationFault?)
   }
 
@@ -28,7 +31,7 @@ struct PeerRules {
 
   private let backend: ConfigurationSources.Backend
   private var peers: [ConfiguredPeer] = []
-  /// All router IDs so far, and all local AS numbers of each VRF: mostly there is only one.
+  /// All router IDs and the local ASNs of each VRF seen so far. There is usually only one of each.
   private var routerIDs: Set<IPv4Address?> = []
   private var localASNs: [String: Set<UInt32>] = [:]
   private var sessions: [Router: [ConfiguredPeer]] = [:]
@@ -72,12 +75,13 @@ struct PeerRules {
   private func sameRouter(
     _ peer: ConfiguredPeer, _ other: ConfiguredPeer
   ) -> ConfigurationFault {
-    var remedy = "remove one of them"
+    var remedy = "remove one of the peers"
     if peer.families.count == 1, other.families.count == 1 {
-      remedy += "; for both address families set dualStackAddressFamily of the other one to true"
+      remedy +=
+        " (to advertise both IP families, set dualStackAddressFamily to true on the remaining peer)"
     }
     if backend == .native, peer.sourceAddress != other.sourceAddress {
-      remedy += ", or give both a sourceAddress of their own"
+      remedy += ", or set a different sourceAddress on each peer"
     }
     let field: String
     switch peer.endpoint {
@@ -86,7 +90,7 @@ struct PeerRules {
     }
     return ConfigurationFault(
       .conflictingPeers, field: field,
-      "\(other.source) is for the same router, on a node of both, and a router has one session with a node: \(remedy)"
+      "\(other.source) connects to the same router and selects some of the same nodes, but a router accepts only one session per node: \(remedy)"
     )
   }
 
@@ -101,19 +105,20 @@ struct PeerRules {
       if other.routerID != peer.routerID, meet(peer, other, &nodes) {
         return ConfigurationFault(
           .conflictingPeers, field: "spec.routerID",
-          "\(other.source) has another router ID, on a node of both: FRR has one for each node")
+          "\(other.source) uses a different router ID and selects some of the same nodes, but FRR supports only one router ID per node: use the same routerID"
+        )
       }
       if other.myASN != peer.myASN, other.vrf == peer.vrf, meet(peer, other, &nodes) {
         return ConfigurationFault(
           .conflictingPeers, field: "spec.myASN",
-          "\(other.source) has the local AS number \(other.myASN), on a node of both: FRR has one for each VRF; localASN shows another one to a peer"
+          "\(other.source) uses local ASN \(other.myASN) and selects some of the same nodes, but FRR supports only one ASN per VRF: use the same myASN, and set localASN to present a different ASN to a peer"
         )
       }
     }
     return nil
   }
 
-  /// Unknown nodes count as shared.
+  /// Returns whether the peers share a node. If the nodes are unknown, they are assumed to.
   private func meet(
     _ left: ConfiguredPeer, _ right: ConfiguredPeer, _ nodes: inout NodeSelection
   ) -> Bool {

@@ -9,10 +9,10 @@ package import NetworkAddresses
 /// Namespaces, Secrets ─────────────┘  faults of one object   problems, warnings
 /// ```
 ///
-/// A `ConfigurationAssembler` turns ``ConfigurationSources`` into a ``ConfigurationAssessment``: this value, and the
-/// faults of all rejected objects. A faulty object never affects others. Controller, speakers, operator and webhooks use
-/// the same rules. Node selectors are kept as selectors, so that a new node does not change the configuration. Nodes are
-/// only used to find out whether two objects select the same one.
+/// A `ConfigurationAssembler` turns ``ConfigurationSources`` into a ``ConfigurationAssessment``, which contains this
+/// value and the errors of all rejected objects. An invalid object never affects other objects. The controller, the
+/// speakers, the operator and the webhooks all use the same rules. Node selectors are kept unresolved, so that a new
+/// node does not change the configuration. Nodes are used only to check whether two objects select the same node.
 ///
 /// Pools do not overlap, names are unique, and every selector, address and interface list is well formed.
 package struct ValidatedConfiguration: Sendable, Hashable {
@@ -20,10 +20,10 @@ package struct ValidatedConfiguration: Sendable, Hashable {
   package let pools: [ConfiguredPool]
   /// Sorted by name.
   package let peers: [ConfiguredPeer]
-  /// First addresses of all ranges in ascending order, with the pool that each belongs to.
+  /// All ranges, sorted by first address, each with the index of its pool.
   private let ranges: [(range: AddressRange, pool: Int)]
 
-  /// - Parameter pools: with unique names and without overlaps, in any order.
+  /// - Parameter pools: The pools, in any order. They must have unique names and must not overlap.
   package init(pools: [ConfiguredPool] = [], peers: [ConfiguredPeer] = []) {
     self.peers = peers.sorted { $0.name < $1.name }
     let sorted = pools.sorted { $0.name < $1.name }
@@ -38,14 +38,14 @@ package struct ValidatedConfiguration: Sendable, Hashable {
     return index < pools.count && pools[index].name == name ? pools[index] : nil
   }
 
-  /// The pool that holds the address. Takes a binary search.
+  /// Returns the pool that contains the address, using binary search.
   package func pool(containing address: IPAddress) -> ConfiguredPool? {
     let next = ranges.partitioningIndex { $0.range.first > address }
     guard next > 0, ranges[next - 1].range.contains(address) else { return nil }
     return pools[ranges[next - 1].pool]
   }
 
-  /// A pool that has an address in common with the range.
+  /// Returns a pool that overlaps the range.
   func pool(overlapping range: AddressRange) -> ConfiguredPool? {
     let next = ranges.partitioningIndex { $0.range.first > range.last }
     guard next > 0, ranges[next - 1].range.overlaps(range) else { return nil }

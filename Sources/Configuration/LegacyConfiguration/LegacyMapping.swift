@@ -1,14 +1,13 @@
 import KubernetesAPI
 import KubernetesYAML
 
-/// One mapping of a document while it is read: typed access to its keys, and an error for each key that was not read,
-/// with its line and path.
+/// Provides typed access to one mapping of a document, and reports each key that was not read with its line and path.
 ///
-/// Every `read…` method returns nil when the key is absent, null or an empty text, as programs write unset values
-/// (`hold-time: ""`), and throws ``LegacyProblem`` for a wrong type.
+/// Every `read…` method returns nil if the key is absent, null or an empty string, because tools write unset values
+/// that way (`hold-time: ""`). It throws ``LegacyProblem`` if the value has the wrong type.
 struct LegacyMapping {
   let entry: LegacyProblem.Entry
-  /// The place of the mapping in the document: `address-pools[0]`.
+  /// The path of the mapping in the document, such as `address-pools[0]`.
   let path: String
   let line: Int?
   private let members: [String: YAMLNode]
@@ -25,7 +24,7 @@ struct LegacyMapping {
     guard case .mapping(let mapping) = node.content else {
       throw LegacyProblem(
         .wrongType, entry: entry, path: path, line: node.line,
-        message: "expected keys and values, found \(node.kindName)")
+        message: "expected a mapping, found \(node.kindName)")
     }
     self.entry = entry
     self.path = path
@@ -36,7 +35,7 @@ struct LegacyMapping {
       guard let name = key.text else {
         throw LegacyProblem(
           .wrongType, entry: entry, path: path, line: key.line,
-          message: "a key must be a plain word")
+          message: "a key must be a string")
       }
       members[name] = value
       keys.append((name, key.line))
@@ -59,7 +58,7 @@ struct LegacyMapping {
   func finish() throws(LegacyProblem) {
     for key in keys where !known.contains(key.name) {
       let meant = known.first { Self.bare($0) == Self.bare(key.name) }
-      let hint = meant.map { ": write \($0)" } ?? ": remove it"
+      let hint = meant.map { ": did you mean \($0)?" } ?? ": remove it"
       let problem = LegacyProblem(
         .unknownKey, entry: entry, path: place(key.name), line: key.line,
         message: "unknown key \"\(key.name)\"\(hint)")
@@ -75,14 +74,14 @@ struct LegacyMapping {
 
   mutating func readRequiredString(_ key: String) throws(LegacyProblem) -> String {
     guard let text = try readString(key), !text.isEmpty else {
-      throw problem(.missingKey, key, "\(key) is missing")
+      throw problem(.missingKey, key, "\(key) is required")
     }
     return text
   }
 
   mutating func readBool(_ key: String) throws(LegacyProblem) -> Bool? {
     guard let node = read(key) else { return nil }
-    // Booleans of YAML 1.1, which all generations accepted.
+    // YAML 1.1 booleans, which all versions accepted.
     switch try string(node, place(key)).lowercased() {
     case "true", "yes", "on", "y": return true
     case "false", "no", "off", "n": return false
@@ -95,7 +94,7 @@ struct LegacyMapping {
   ) throws(LegacyProblem) -> Value? {
     guard let node = read(key) else { return nil }
     guard let value = Value(try string(node, place(key))) else {
-      throw wrongType(node, place(key), "a whole number from \(Value.min) to \(Value.max)")
+      throw wrongType(node, place(key), "an integer between \(Value.min) and \(Value.max)")
     }
     return value
   }
@@ -104,7 +103,7 @@ struct LegacyMapping {
     _ key: String, as type: Value.Type = Value.self
   ) throws(LegacyProblem) -> Value {
     guard let value = try readInteger(key, as: type) else {
-      throw problem(.missingKey, key, "\(key) is missing")
+      throw problem(.missingKey, key, "\(key) is required")
     }
     return value
   }
@@ -127,7 +126,7 @@ struct LegacyMapping {
     return strings
   }
 
-  /// A mapping from text to text, in the order written.
+  /// Reads a string-to-string mapping, in the order written.
   mutating func readPairs(_ key: String) throws(LegacyProblem) -> [(key: String, value: String)]? {
     guard let node = read(key) else { return nil }
     var mapping = try LegacyMapping(node, entry: entry, path: place(key))
@@ -171,24 +170,24 @@ struct LegacyMapping {
   private func place(_ key: String) -> String { path.isEmpty ? key : "\(path).\(key)" }
 
   private func string(_ node: YAMLNode, _ place: String) throws(LegacyProblem) -> String {
-    guard let text = node.text else { throw wrongType(node, place, "a single value") }
+    guard let text = node.text else { throw wrongType(node, place, "a scalar value") }
     return text
   }
 
-  /// The error has the type of the value, but never its text, which could be a password.
+  /// Creates an error that includes the value's type but never its text, which could be a password.
   private func wrongType(_ node: YAMLNode, _ place: String, _ expected: String) -> LegacyProblem {
     LegacyProblem(
       .wrongType, entry: entry, path: place, line: node.line,
       message: "expected \(expected), found \(node.kindName)")
   }
 
-  /// `autoAssign`, `auto_assign` and `auto-assign` are the same word.
+  /// Normalizes a key so that `autoAssign`, `auto_assign` and `auto-assign` compare equal.
   private static func bare(_ key: String) -> String {
     key.lowercased().filter { $0 != "-" && $0 != "_" }
   }
 }
 
-/// Keys that no generation has, gathered while a document is read.
+/// Collects the keys that no version of the format defines while a document is read.
 final class UnknownKeys {
   var problems: [LegacyProblem] = []
 }
@@ -204,8 +203,8 @@ extension YAMLNode {
 
   fileprivate var kindName: String {
     switch content {
-    case .scalar: isNull ? "nothing" : "another value"
-    case .mapping: "keys and values"
+    case .scalar: isNull ? "no value" : "a different value"
+    case .mapping: "a mapping"
     case .sequence: "a list"
     }
   }

@@ -1,9 +1,10 @@
 import NetworkAddresses
 
 extension LegacyPool {
-  /// Reads one item of `address-pools` of any generation.
+  /// Reads one item of `address-pools` in any version of the format.
   ///
-  /// - Parameter mayBeEarly: whether nothing else in the document rules out 0.1 and 0.2, which had no `protocol` key.
+  /// - Parameter mayBeEarly: Whether the rest of the document is consistent with versions 0.1 and 0.2, which had no
+  ///   `protocol` key.
   init(reading mapping: inout LegacyMapping, mayBeEarly: Bool) throws(LegacyProblem) {
     let name = try mapping.readRequiredString("name")
     let usesCIDR = mapping.contains("cidr")
@@ -18,7 +19,8 @@ extension LegacyPool {
         mayBeEarly && usesCIDR && autoAssign == nil && arpNetwork == nil
         && !mapping.contains("bgp-advertisements")
       guard isEarly else {
-        throw mapping.problem(.missingKey, "protocol", "protocol is missing: write layer2 or bgp")
+        throw mapping.problem(
+          .missingKey, "protocol", "protocol is required: set it to layer2 or bgp")
       }
       self.init(
         name: name, protocol: .bgp, addresses: addresses, avoidBuggyIPs: avoidBuggyIPs ?? false,
@@ -31,13 +33,13 @@ extension LegacyPool {
     case "layer2", "arp", "ndp": announcement = .layer2
     default:
       throw mapping.problem(
-        .invalidValue, "protocol", "\"\(word)\" is not a protocol: write layer2 or bgp")
+        .invalidValue, "protocol", "unsupported protocol \"\(word)\": must be layer2 or bgp")
     }
     if announcement == .layer2, !entries.isEmpty {
       let key = mapping.contains("advertisements") ? "advertisements" : "bgp-advertisements"
       throw mapping.problem(
         .conflictingKeys, key,
-        "a layer2 pool has no BGP advertisements: remove them, or set protocol to bgp")
+        "a layer2 pool cannot have BGP advertisements: remove them, or set protocol to bgp")
     }
     self.init(
       name: name, protocol: announcement, addresses: addresses, autoAssign: autoAssign ?? true,
@@ -50,7 +52,7 @@ extension LegacyPool {
     }
   }
 
-  /// `addresses`, or up to 0.5 `cidr`.
+  /// Reads `addresses`, which was called `cidr` up to version 0.5.
   private static func readAddresses(
     _ mapping: inout LegacyMapping
   ) throws(LegacyProblem) -> [String] {
@@ -58,7 +60,8 @@ extension LegacyPool {
     let blocks = try mapping.readStrings("cidr")
     guard addresses == nil || blocks == nil else {
       throw mapping.problem(
-        .conflictingKeys, "cidr", "cidr is the older name of addresses: write all of them there")
+        .conflictingKeys, "cidr",
+        "both 'addresses' and its former name 'cidr' are set: move all entries to 'addresses'")
     }
     guard let list = addresses ?? blocks, !list.isEmpty else {
       throw mapping.problem(
@@ -67,14 +70,15 @@ extension LegacyPool {
     return list
   }
 
-  /// `bgp-advertisements`, or in 0.1 and 0.2 `advertisements`.
+  /// Reads `bgp-advertisements`, which was called `advertisements` in versions 0.1 and 0.2.
   private static func readAdvertisements(
     _ mapping: inout LegacyMapping
   ) throws(LegacyProblem) -> [LegacyAdvertisement] {
     if mapping.contains("advertisements") && mapping.contains("bgp-advertisements") {
       throw mapping.problem(
         .conflictingKeys, "advertisements",
-        "advertisements is the older name of bgp-advertisements: write all of them there")
+        "both 'bgp-advertisements' and its former name 'advertisements' are set: move all entries to 'bgp-advertisements'"
+      )
     }
     var entries: [LegacyAdvertisement] = []
     for key in ["advertisements", "bgp-advertisements"] {
@@ -86,8 +90,8 @@ extension LegacyPool {
     return entries
   }
 
-  /// The first and last address of the network whose ARP requests 0.3 and 0.4 answered: the one given, or the /24
-  /// around the first CIDR. All CIDRs had to lie inside.
+  /// Returns the first and last address of the network for which versions 0.3 and 0.4 answered ARP requests. This is
+  /// `arp-network`, or otherwise the /24 that contains the first CIDR. All CIDRs had to be inside that network.
   private static func reservedAddresses(
     of arpNetwork: String?, around addresses: [String], in mapping: LegacyMapping
   ) throws(LegacyProblem) -> [IPAddress] {
@@ -100,14 +104,14 @@ extension LegacyPool {
       }
     }
     for text in addresses {
-      // Validation reports texts that are no CIDR.
+      // Invalid CIDRs are reported later, by validation.
       guard let block = CIDRBlock(text), block.family == .ipv4 else { continue }
       let around = network ?? CIDRBlock(block.first, prefixLength: 24)
       network = around
       if let around, !around.contains(block) {
         throw mapping.problem(
           .invalidValue, "cidr",
-          "\(block) is not inside the ARP network \(around): set arp-network to a network that holds all of them"
+          "\(block) is outside the ARP network \(around): set arp-network to a network that contains all of the pool's addresses"
         )
       }
     }

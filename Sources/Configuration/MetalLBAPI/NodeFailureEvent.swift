@@ -1,11 +1,11 @@
-/// The event on a Service whose Pods on a dead node are no endpoints any more, with `nodeFailure: fast`.
+/// The event recorded on a Service when `nodeFailure: Fast` removes the Pods of a dead node from its endpoints.
 package enum NodeFailureEvent {
-  package static let reason = "nodeFailure"
+  package static let reason = EventReason.nodeFailure.rawValue
 
   /// - Parameter pods: at least one.
   package static func message(node: String, pods: [String]) -> String {
     let names = pods.sorted().prefix(5).joined(separator: ", ")
     let more = pods.count > 5 ? " and \(pods.count - 5) more" : ""
-    return "\(node) is dead: new connections avoid \(names)\(more)"
+    return "node \(node) has failed: new connections are no longer sent to \(names)\(more)"
   }
 }

@@ -3,36 +3,36 @@ package import KubernetesAPI
 import MetalLBAPI
 package import NetworkAddresses
 
-/// The wishes of a Service, read once from its spec, labels and annotations.
+/// What a Service requests, parsed from its spec, labels and annotations.
 package struct ServiceIntent: Sendable, Hashable {
-  /// Why the families that a Service wants are unclear.
+  /// The reason why a Service's address families cannot be determined.
   package enum FamilyFault: Error, Sendable, Hashable {
     case noClusterIP
-    /// `None`, text that is no address, two of one family, or more than two.
+    /// The cluster IPs are `None` or malformed, two are in the same family, or there are more than two.
     case unusableClusterIPs([String])
-    /// `RequireDualStack` with fewer than two cluster addresses.
+    /// The policy is `RequireDualStack`, but there are fewer than two cluster IPs.
     case notDualStack
   }
 
-  /// Why the requested addresses cannot be read.
+  /// The reason why an address request is invalid.
   package enum RequestFault: Error, Sendable, Hashable {
     case bothFieldAndAnnotation
     case notAnAddress(String)
     case tooManyAddresses([String])
     case sameFamily(IPAddress, IPAddress)
-    /// The annotation for several addresses.
+    /// The address count annotation has an invalid value.
     case notACount(String)
     case severalAndShared
     case severalAndRequested
   }
 
-  /// The largest number of addresses of each family that a Service may have.
+  /// The maximum number of addresses per family for one Service.
   static let mostAddresses = 16
 
   let annotations: ServiceAnnotations
   var families: Result<FamilyDemand, FamilyFault>
   var requestedAddresses: Result<[IPAddress], RequestFault>
-  /// Without requested addresses.
+  /// The base request, which ``request(_:addresses:)`` completes with families and requested addresses.
   private var request: ServiceRequest
 
   init(_ service: Service) {
@@ -59,7 +59,8 @@ package struct ServiceIntent: Sendable, Hashable {
     request.count = (try? Self.count(annotations)) ?? Self.mostAddresses
   }
 
-  /// The number of addresses of each family that the Service may keep. With an unreadable number, all its addresses.
+  /// The number of addresses per family that the Service may keep. If the count annotation is invalid, this is the
+  /// maximum, so that no address is lost.
   var limit: Int { request.count }
 
   private static func count(_ annotations: ServiceAnnotations) throws(RequestFault) -> Int {
@@ -84,7 +85,8 @@ package struct ServiceIntent: Sendable, Hashable {
     return request
   }
 
-  /// The families follow from the cluster addresses. In a cluster with one family, `PreferDualStack` means that family.
+  /// Derives the families from the cluster IPs. In a single-stack cluster, `PreferDualStack` means that cluster's
+  /// family.
   private static func families(of spec: Service.Spec) throws(FamilyFault) -> FamilyDemand {
     var texts = (spec.clusterIPs ?? []).filter { !$0.isEmpty }
     if texts.isEmpty, let single = spec.clusterIP, !single.isEmpty { texts = [single] }
@@ -138,8 +140,8 @@ package struct ServiceIntent: Sendable, Hashable {
     return addresses
   }
 
-  /// Services with `externalTrafficPolicy: Local` may share an address only if they have the same Pods, because the
-  /// Pods decide which nodes may get the traffic.
+  /// Returns the backend part of the sharing identity. Services with `externalTrafficPolicy: Local` may share an
+  /// address only if they select the same Pods, because the Pods determine which nodes can receive traffic.
   private static func backend(of spec: Service.Spec) -> String {
     guard spec.externalTrafficPolicy == "Local" else { return "" }
     return (spec.selector ?? [:]).sorted { $0.key < $1.key }
@@ -154,7 +156,7 @@ extension ServiceKey {
 }
 
 extension ServicePort {
-  /// The API server has checked both.
+  /// Converts a port. The API server has already validated its protocol and number.
   fileprivate init(_ port: Service.Port) {
     self.init(
       port.protocol.flatMap(Transport.init(rawValue:)) ?? .tcp, UInt16(clamping: port.port))
@@ -162,7 +164,7 @@ extension ServicePort {
 }
 
 extension FamilyDemand {
-  /// Whether one address is enough for now and a second is wanted.
+  /// Whether the Service prefers two families but can run with one.
   var prefersDual: Bool {
     switch self {
     case .preferDual: true
@@ -181,11 +183,11 @@ extension Substring {
 extension ServiceIntent.FamilyFault: CustomStringConvertible {
   package var description: String {
     switch self {
-    case .noClusterIP: "the service has no cluster IP"
+    case .noClusterIP: "the Service has no cluster IP"
     case .unusableClusterIPs(let texts):
-      "the cluster IPs \(texts) are neither one address nor two of different families"
+      "the cluster IPs \(texts) are invalid: expected one address, or one IPv4 and one IPv6 address"
     case .notDualStack:
-      "ipFamilyPolicy is RequireDualStack, and the service has fewer than two cluster IPs"
+      "ipFamilyPolicy is RequireDualStack, but the Service has fewer than two cluster IPs"
     }
   }
 }
@@ -194,18 +196,18 @@ extension ServiceIntent.RequestFault: CustomStringConvertible {
   package var description: String {
     switch self {
     case .bothFieldAndAnnotation:
-      "both spec.loadBalancerIP and the annotation \(ServiceAnnotation.loadBalancerIPs.key) ask for an address: remove one of them"
-    case .notAnAddress(let text): "\"\(text)\" is not an IP address\(text.strayCharacterHint)"
+      "spec.loadBalancerIP and the annotation \(ServiceAnnotation.loadBalancerIPs.key) are mutually exclusive: remove one of them"
+    case .notAnAddress(let text): "\"\(text)\" is not a valid IP address\(text.strayCharacterHint)"
     case .tooManyAddresses(let texts):
-      "\(texts.count) addresses are asked for: a service has one, or two of different families"
+      "\(texts.count) addresses were requested: request one address, or one IPv4 and one IPv6 address"
     case .sameFamily(let first, let second):
-      "\(first) and \(second) are of the same family: a service has one address of each"
+      "\(first) and \(second) are in the same IP family: request at most one address per family"
     case .notACount(let text):
-      "the annotation \(ServiceAnnotation.addressCount.key) is \"\(text)\": write a number from 1 to \(ServiceIntent.mostAddresses)"
+      "the annotation \(ServiceAnnotation.addressCount.key) has the invalid value \"\(text)\": must be a number between 1 and \(ServiceIntent.mostAddresses)"
     case .severalAndShared:
-      "a service with several addresses cannot share them: remove the annotation \(ServiceAnnotation.addressCount.key) or \(ServiceAnnotation.allowSharedIP.key)"
+      "a Service with multiple addresses cannot share them: remove either the annotation \(ServiceAnnotation.addressCount.key) or \(ServiceAnnotation.allowSharedIP.key)"
     case .severalAndRequested:
-      "a service gets either certain addresses or several: remove the annotation \(ServiceAnnotation.addressCount.key), or the request for addresses"
+      "a Service cannot request both specific addresses and an address count: remove either the annotation \(ServiceAnnotation.addressCount.key) or the requested addresses"
     }
   }
 }

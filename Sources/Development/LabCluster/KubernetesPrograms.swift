@@ -1,6 +1,6 @@
 package import NetworkLab
 
-/// The programs of Kubernetes, all in one folder, as `hack/kubernetes` brings them.
+/// The Kubernetes binaries in a single directory, as installed by `hack/kubernetes`.
 package struct KubernetesPrograms: Sendable, Hashable {
   package let folder: String
 
@@ -10,7 +10,7 @@ package struct KubernetesPrograms: Sendable, Hashable {
     "portmap",
   ]
 
-  /// The programs that nodes call beside them.
+  /// The other tools that nodes run.
   package static let tools = [
     RequiredTool(name: "iptables", package: "iptables"),
     RequiredTool(name: "conntrack", package: "conntrack"),
@@ -19,34 +19,35 @@ package struct KubernetesPrograms: Sendable, Hashable {
     RequiredTool(name: "sha256sum", package: "coreutils"),
   ]
 
-  /// A program of Kubernetes that a folder lacks.
+  /// An error that lists the Kubernetes binaries that are missing from a directory.
   package struct Missing: Error, Sendable, Hashable, CustomStringConvertible {
     package var names: [String]
     package var folder: String
 
     package var description: String {
-      "\(folder) lacks \(names.joined(separator: ", ")): run hack/kubernetes, which brings the programs of Kubernetes and "
-        + "prints their folder for --kubernetes"
+      "Kubernetes binaries not found in \(folder): \(names.joined(separator: ", ")). "
+        + "Run hack/kubernetes to download them, or set --kubernetes to the directory that contains them."
     }
   }
 
-  /// - Parameter folder: nil takes `.build/kubernetes/bin` of the checkout that this program was built in.
+  /// - Parameter folder: The directory, or nil for `.build/kubernetes/bin` in the checkout in which this binary was
+  ///   built.
   package init(folder: String?) throws(Missing) {
     let folder = folder ?? Self.defaultFolder
     let missing = LabRequirements.missingTools(
       Self.names.map { RequiredTool(name: $0, package: "") }, path: [folder])
     guard missing.isEmpty else { throw Missing(names: missing.map(\.name), folder: folder) }
-    self.folder = folder
+    self.folder = (try? LabFiles.resolve(folder)) ?? folder
   }
 
-  /// The program is `.build/PLATFORM/debug/metallb`, tests are beside it.
+  /// The lab and the tests are built in `.build/PLATFORM/CONFIGURATION`.
   private static var defaultFolder: String {
     let program = LabFiles.target(ofLink: "/proc/self/exe") ?? ""
     let build = program.split(separator: "/").dropLast(3).map { "/\($0)" }.joined()
     return "\(build)/kubernetes/bin"
   }
 
-  func path(_ name: String) -> String { "\(folder)/\(name)" }
+  package func path(_ name: String) -> String { "\(folder)/\(name)" }
 
   var environment: [String: String] {
     ["PATH": ([folder] + LabRequirements.searchPath).joined(separator: ":"), "HOME": "/root"]

@@ -1,16 +1,19 @@
 internal import KubernetesAPI
-internal import NetworkLab
+package import NetworkLab
 
-/// Container images that are made of programs of this machine with their shared libraries, as an OCI archive that
-/// `ctr images import` takes.
+/// Container images built from this machine's binaries and their shared libraries, as an OCI archive for `ctr images
+/// import`.
 package struct ProgramArchive: Sendable {
-  /// Files of images. A layer lies over those before it.
+  /// A set of files in an image.
+  ///
+  /// The first layer of an archive is the base of all its images. The other layers omit the shared libraries that it contains.
   package struct Layer: Sendable, Hashable {
-    /// Programs and other files of this machine, by their absolute paths in the image. Shared libraries come with them.
+    /// Binaries and other files from this machine, keyed by their absolute path in the image. Their shared libraries
+    /// are included.
     package var files: [String: String]
     /// Symbolic links by path.
     package var links: [String: String] = [:]
-    /// Small text files by path, which may be run.
+    /// Small executable text files, keyed by path.
     package var texts: [String: String] = [:]
     package var folders: [String] = []
 
@@ -18,16 +21,16 @@ package struct ProgramArchive: Sendable {
   }
 
   package struct Image: Sendable, Hashable {
-    /// With a tag.
+    /// The image name, including a tag.
     package var name: String
     package var entrypoint: [String]
-    /// The number of layers that it has, from the first on.
-    package var layers: Int
+    /// The index of the layer that the image adds to the base layer, if any.
+    package var topLayer: Int?
 
-    package init(name: String, entrypoint: [String], layers: Int = 1) {
+    package init(name: String, entrypoint: [String], topLayer: Int? = nil) {
       self.name = name
       self.entrypoint = entrypoint
-      self.layers = layers
+      self.topLayer = topLayer
     }
   }
 
@@ -39,17 +42,30 @@ package struct ProgramArchive: Sendable {
     self.images = images
   }
 
-  /// Makes the archive. The folder must not exist; it holds what the archive is made of.
-  package func write(to archive: String, folder: String) async throws {
+  /// Writes the archive.
+  ///
+  /// Hashing and unpacking large files on every node would take most of the lab's startup time. The archive therefore contains
+  /// symbolic links in their place, which ``NodeScript`` replaces with hard links after the import.
+  ///
+  /// - Parameters:
+  ///   - folder: A temporary directory, which must not exist yet.
+  ///   - sharedFiles: The directory for the large files. It must be on the same file system as the nodes' disks.
+  ///   - namespace: Where to run the commands that copy files, so that they are killed when the lab is removed.
+  package func write(
+    to archive: String, folder: String, sharedFiles: String, in namespace: LabNamespace
+  ) async throws {
     let blobs = "\(folder)/layout/blobs/sha256"
     try LabFiles.makeDirectory(blobs)
     var layers: [Blob] = []
     for (index, layer) in self.layers.enumerated() {
-      layers.append(try await write(layer, folder: "\(folder)/\(index)", blobs: blobs))
+      layers.append(
+        try await write(
+          layer, folder: "\(folder)/\(index)", blobs: blobs, sharedFiles: sharedFiles, in: namespace
+        ))
     }
     var manifests: [JSONValue] = []
     for image in images {
-      let layers = layers.prefix(image.layers)
+      let layers = [layers[0]] + (image.topLayer.map { [layers[$0]] } ?? [])
       let config = try await store(
         [
           "architecture": .string(Self.architecture), "os": "linux",
@@ -74,7 +90,7 @@ package struct ProgramArchive: Sendable {
     let index: JSONValue = ["schemaVersion": 2, "manifests": .array(manifests)]
     try LabFiles.write(index.jsonText, to: "\(folder)/layout/index.json")
     try LabFiles.write(#"{"imageLayoutVersion": "1.0.0"}"#, to: "\(folder)/layout/oci-layout")
-    try await Tool.run(["tar", "-C", "\(folder)/layout", "-cf", archive, "."])
+    try await namespace.run(["tar", "-C", "\(folder)/layout", "-cf", archive, "."])
     try LabFiles.remove(folder)
   }
 
@@ -87,17 +103,18 @@ package struct ProgramArchive: Sendable {
     }
   }
 
-  /// Copies files with what `ldd` names. Reads lines of path and source, with a tab between them.
+  /// Copies files and the libraries that `ldd` lists for them. Each input line contains a path and a source, separated
+  /// by a tab.
   private static let script = #"""
     set -eu
-    root=$1/root layer=$1/layer
+    root=$1/root layer=$1/layer base=$1/../0/root
     umask 022
     mkdir -p "$root/lib/program" "$root/tmp" "$root/etc/ssl/certs"
     chmod 1777 "$root/tmp"
     cp /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/" 2>/dev/null || true
     while IFS="$(printf '\t')" read -r path source; do
       mkdir -p "$root$(dirname "$path")"
-      # Without debug information it is a fraction, and every node unpacks it.
+      # Debug information can make up most of an executable.
       strip -g -o "$root$path" "$source" 2>/dev/null || cp "$source" "$root$path"
       chmod "$(stat -L -c %a "$source")" "$root$path"
       { ldd "$source" 2>/dev/null || true; } | grep -oE '/[^ ]+' || true
@@ -105,15 +122,25 @@ package struct ProgramArchive: Sendable {
     sort -u "$1/libraries" | while read -r library; do
       case $library in
       */ld-linux*) mkdir -p "$root$(dirname "$library")"; cp -L "$library" "$root$library" ;;
-      *) [ ! -f "$library" ] || cp -L "$library" "$root/lib/program/" ;;
+      *) [ ! -f "$library" ] || [ -e "$base/lib/program/${library##*/}" ] || cp -L "$library" "$root/lib/program/" ;;
       esac
+    done
+    mkdir -p "$2"
+    find "$root" -type f -size +1M | while read -r file; do
+      shared=$(mktemp "$2/XXXXXXXX")
+      mv -f "$file" "$shared"
+      ln -s "$shared" "$file"
     done
     tar -C "$root" --owner=0 --group=0 --numeric-owner -cf "$layer" .
     stat -c %s "$layer"
     sha256sum "$layer"
     """#
 
-  private func write(_ layer: Layer, folder: String, blobs: String) async throws -> Blob {
+  private func write(
+    _ layer: Layer, folder: String, blobs: String, sharedFiles: String, in namespace: LabNamespace
+  )
+    async throws -> Blob
+  {
     let root = "\(folder)/root"
     func makeParent(of path: String) throws {
       try LabFiles.makeDirectory(root + path.prefix(upTo: path.lastIndex(of: "/") ?? path.endIndex))
@@ -128,8 +155,10 @@ package struct ProgramArchive: Sendable {
       try LabFiles.link(root + path, to: target)
     }
     try LabFiles.makeDirectory(root)
-    let output = try await Tool.run(
-      ["sh", "-c", Self.script, "sh", folder],
+    let output = try await namespace.run(
+      [
+        "sh", "-c", Self.script, "sh", folder, sharedFiles,
+      ],
       input: layer.files.sorted { $0.key < $1.key }.map { "\($0.key)\t\($0.value)\n" }.joined())
     return try await move("\(folder)/layer", output: output, to: blobs)
   }
@@ -141,11 +170,12 @@ package struct ProgramArchive: Sendable {
     return try await move(file, output: output, to: blobs)
   }
 
-  /// - Parameter output: the size of the file, and a line of `sha256sum`.
+  /// - Parameter output: The size of the file, followed by a line of `sha256sum` output.
   private func move(_ file: String, output: String, to blobs: String) async throws -> Blob {
     let words = output.split(whereSeparator: \.isWhitespace)
     guard words.count > 1, let size = Int(words[0]) else {
-      throw LabError.commandFailed(command: "sha256sum", status: "no digest", message: output)
+      throw LabError.commandFailed(
+        command: "sha256sum", status: "unexpected output", message: output)
     }
     try await Tool.run(["mv", file, "\(blobs)/\(words[1])"])
     return Blob(digest: "sha256:\(words[1])", size: size)

@@ -4,7 +4,7 @@ internal import LabCluster
 internal import NetworkLab
 
 extension LabSession {
-  /// The first facts to read when a journey fails: Pods, warnings, the end of each log.
+  /// Returns diagnostics for a failed scenario: the Pods, the warnings, and the end of each log.
   package func diagnosis() async -> String {
     var lines: [String] = []
     let pods = (try? await client.list(Pod.self).items) ?? []
@@ -13,7 +13,7 @@ extension LabSession {
         "\(status.name) restarts=\(status.restartCount) \(status.state?.jsonText ?? "")"
       }
       lines.append(
-        "pod \(pod.namespacedName) on \(pod.spec?.nodeName ?? "no node") "
+        "pod \(pod.namespacedName) on \(pod.spec?.nodeName ?? "<none>") "
           + "\(pod.status?.phase ?? "?") ready=\(pod.isReady) \(states.joined(separator: "; "))")
     }
     let events = (try? await client.list(Event.self).items) ?? []
@@ -28,7 +28,7 @@ extension LabSession {
           "/api/v1/namespaces/\(pod.metadata.namespace ?? "")/pods/\(pod.metadata.name)/log"
           + "?tailLines=15&container=\(status.name)"
         lines.append("--- \(pod.namespacedName) \(status.name)")
-        lines.append((try? await client.timeout(.seconds(5)).text(path)) ?? "no log")
+        lines.append((try? await client.timeout(.seconds(5)).text(path)) ?? "no logs available")
       }
     }
     let nodes = (try? await client.list(Node.self).items) ?? []

@@ -6,16 +6,16 @@ internal import NetworkAddresses
 internal import NetworkLab
 private import Synchronization
 
-/// Has another program speak BGP on all nodes, one after the other, while a client fetches and the router's link is watched.
+/// Switches the BGP backend on one node after another, while a client sends requests and the router's link is captured.
 extension Journey {
-  /// - Returns: the figures of the way to FRR and of the way back.
+  /// - Returns: The results of switching to FRR and of switching back.
   func switchBackends(
     _ address: IPAddress, _ router: LabRouter
   ) async throws -> [RouterFigures.Switch] {
     var switches: [RouterFigures.Switch] = []
     for backend in ["frr", "native"] {
       switches.append(
-        try await timeline.step("switch to \(backend)") {
+        try await timeline.step("switch backend to \(backend)") {
           let figures = try await change(to: backend, address, router)
           return (figures, .init(figures.text, figures.figures))
         })
@@ -45,7 +45,7 @@ extension Journey {
         let sessions = CapturedSessions(in: capture.frames, with: router.configuration.address)
         guard sessions.doubled.isEmpty, sessions.counts.count == session.topology.nodes.count else {
           throw JourneyError.failed(
-            "\(sessions.counts.count) nodes began sessions, and these had two at once: "
+            "expected one BGP session at a time from each node, but \(sessions.counts.count) nodes connected; nodes with overlapping sessions: "
               + sessions.doubled.sorted().map(\.description).joined(separator: ", "))
         }
         return RouterFigures.Switch(
@@ -55,7 +55,7 @@ extension Journey {
     }
   }
 
-  /// Returns when all speakers are those of the backend.
+  /// Sets the backend and waits until all speakers use it.
   private func setBackend(_ backend: String) async throws {
     let metalLB = objects.metalLB.metadata
     let changed = try await client.patch(
@@ -69,12 +69,12 @@ extension Journey {
     }
     _ = try await client.wait(
       for: MetalLB.self, metalLB.name, namespace: metalLB.namespace,
-      until: "is available with \(backend)"
+      until: "become available with the \(backend) backend"
     ) { holds("Available", "True", $0) && holds("Progressing", "False", $0) }
   }
 }
 
-/// Looks at the router's route to an address again and again.
+/// Polls the router's route to an address.
 private final class RouteWatch: Sendable {
   /// The longest time without any next hop.
   var longestAbsence: Duration { state.withLock { $0 } }

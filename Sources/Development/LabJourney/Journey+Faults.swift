@@ -5,11 +5,11 @@ internal import MetalLBAPI
 internal import NetworkAddresses
 internal import NetworkLab
 
-/// Has things go wrong on the network that no speaker may end by, and for which no Service may lose its address.
+/// Injects network faults that must not make any speaker exit or any Service lose its address.
 extension Journey {
-  /// Whether everything went on is judged this long after a fault has ended.
+  /// How long to wait after a fault has ended before checking that everything still works.
   private static let recoveryTime = Duration.seconds(5)
-  /// Gossip's, on all nodes.
+  /// The gossip port on all nodes.
   private static let gossipPort = 7946
 
   func endure(
@@ -41,12 +41,13 @@ extension Journey {
       group.cancelAll()
       let now = try speakerProcesses()
       for (node, process) in speakers where now[node] != process {
-        throw JourneyError.failed("the speaker on \(node) ended")
+        throw JourneyError.failed("the speaker on \(node) exited")
       }
       for (name, before) in services {
         let after = try await addresses()[name]
         guard after == before else {
-          throw JourneyError.failed("\(name) had \(before) and has \(after ?? "no address")")
+          throw JourneyError.failed(
+            "the address of Service \(name) changed from \(before) to \(after ?? "<none>")")
         }
       }
       try await requireOneOwner(of: address)
@@ -56,7 +57,7 @@ extension Journey {
 
   // MARK: Faults
 
-  /// The kernel of a node refuses what its speaker sends to others, as a firewall does.
+  /// Makes a node's kernel reject the packets that its speaker sends to other speakers, like a firewall.
   private func refuseGossip(of node: String, _ body: () async throws -> Void) async throws {
     guard let namespace = session.network.nodes[node] else { return }
     try await namespace.nft(
@@ -73,7 +74,7 @@ extension Journey {
     try await namespace.nft("delete table inet lab-refusal\n")
   }
 
-  /// The speaker of a node begins anew with an IPv6 address, and again with its old one.
+  /// Restarts a node's speaker with an IPv6 address, and afterwards with its original address.
   private func gossipAtIPv6(_ node: String, _ body: () async throws -> Void) async throws {
     guard let namespace = session.network.nodes[node], let ip = IPAddress("fd4c:4200::6") else {
       return
@@ -89,7 +90,8 @@ extension Journey {
     try await namespace.removeAddress(LabAddress(ip, prefixLength: 64), from: "eth0")
   }
 
-  /// A Service gets an address that is only announced on an interface which no node has. Then all get it.
+  /// Assigns a Service an address that is announced only on an interface that no node has, and then adds that interface
+  /// to all nodes.
   private func appearLate() async throws {
     let late = objects.lateObjects
     _ = try await client.create(late.pool)
@@ -102,7 +104,7 @@ extension Journey {
     }
     _ = try await client.wait(
       for: Service.self, service.metadata.name, namespace: service.metadata.namespace,
-      until: "has an address"
+      until: "get an address"
     ) { $0?.status?.loadBalancer?.ingress?.first?.ip != nil }
     let given = try await address()
     try await withThrowingTaskGroup(of: Void.self) { group in
@@ -118,7 +120,7 @@ extension Journey {
     let kept = try await address()
     guard let given, kept == given else {
       throw JourneyError.failed(
-        "the Service had \(given ?? "no address") and has \(kept ?? "none") since the interface appeared"
+        "the address of the Service changed from \(given ?? "<none>") to \(kept ?? "<none>") when the interface appeared"
       )
     }
     _ = try await host.fetchUntilSuccess(given)
@@ -131,13 +133,14 @@ extension Journey {
     }
   }
 
-  // MARK: What must stay
+  // MARK: Invariants
 
   private func requireOneOwner(of address: String) async throws {
     let repliers = try await host.resolve(address)
     guard repliers.count == 1 else {
       throw JourneyError.failed(
-        "\(address) is answered for by \(repliers.map(\.description).sorted())")
+        "expected ARP replies for \(address) from one host, but received them from \(repliers.map(\.description).sorted())"
+      )
     }
   }
 

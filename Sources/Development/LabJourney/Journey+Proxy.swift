@@ -3,16 +3,21 @@ internal import LabCluster
 internal import NetworkAddresses
 internal import NetworkLab
 
-/// Has kube-proxy work otherwise in the running cluster, and then does again what a client takes part in.
+/// Changes the kube-proxy mode in the running cluster, and then repeats the steps that involve a client.
 extension Journey {
   func switchProxies(_ address: String) async throws {
     let mode = session.proxyMode.other
-    try await timeline.step("kube-proxy to \(mode.rawValue)") {
+    try await timeline.step("switch kube-proxy mode") {
       let begin = ContinuousClock.now
       try await session.cluster.setProxyMode(mode)
       for node in session.topology.nodes { try await awaitProxy(of: node.name, mode) }
       let took = ContinuousClock.now - begin
-      return ((), .init("on all nodes after \(took.secondsText), without a rule of the other mode"))
+      return (
+        (),
+        .init(
+          "all nodes use only \(mode.rawValue) rules after \(took.secondsText)",
+          ["proxyMode": .string(mode.rawValue)])
+      )
     }
     var again = JourneySummary()
     let owner = try await reach(address, since: nil, &again)
@@ -20,7 +25,7 @@ extension Journey {
     try await bringBack(owner, address)
   }
 
-  /// Returns once the proxy of a node says that it uses the mode, and its kernel has the rules of that mode alone.
+  /// Waits until a node's proxy reports that it uses the mode, and the node's kernel has only that mode's rules.
   private func awaitProxy(of node: String, _ mode: ProxyMode) async throws {
     guard let namespace = session.network.nodes[node] else { return }
     let end = ContinuousClock.now + .stepTimeout
@@ -36,8 +41,8 @@ extension Journey {
       }
       guard ContinuousClock.now < end else {
         throw JourneyError.timedOut(
-          what: "kube-proxy of \(node) uses \(mode.rawValue)", after: .stepTimeout,
-          last: "it says \"\(answer)\"")
+          what: "kube-proxy on \(node) to switch to \(mode.rawValue) mode", after: .stepTimeout,
+          last: "it reports mode \"\(answer)\"")
       }
       try await Task.sleep(for: .milliseconds(200))
     }

@@ -5,14 +5,14 @@ internal import MetalLBAPI
 internal import NetworkAddresses
 internal import NetworkLab
 
-/// Announces a Service to a router and takes nodes away. The router's kernel routes and the client's answers decide whether a
-/// step has worked.
+/// Announces a Service to a router and removes nodes. Each step is verified with the router's kernel routes and the
+/// responses that the client receives.
 extension Journey {
   private var routed: RoutedObjects {
     RoutedObjects(namespace: objects.operatorNamespace, topology: session.topology)
   }
 
-  /// The steps that need a router. All nodes are back afterwards; the objects stay.
+  /// Runs the steps that need a router. Afterwards all nodes are running again, and the objects are kept.
   func useRouter(_ router: LabRouter) async throws -> RouterFigures {
     let (address, routesAfter) = try await announce(to: router)
     try await shareConnections(address)
@@ -34,7 +34,7 @@ extension Journey {
   }
 
   func announce(to router: LabRouter) async throws -> (IPAddress, Duration) {
-    try await timeline.step("announce to a \(router.software.title) router") {
+    try await timeline.step("advertise to \(router.software.title)") {
       let objects = routed
       _ = try await create(objects.profile)
       _ = try await create(objects.peer)
@@ -43,7 +43,7 @@ extension Journey {
       let service = try await client.create(objects.service(like: self.objects.service))
       let (object, assigned) = try await client.wait(
         for: Service.self, service.metadata.name, namespace: service.metadata.namespace,
-        until: "has an address"
+        until: "get an address"
       ) { $0?.status?.loadBalancer?.ingress?.first?.ip != nil }
       guard let text = object?.status?.loadBalancer?.ingress?.first?.ip,
         let address = IPAddress(text)
@@ -55,13 +55,14 @@ extension Journey {
       return (
         (address, took),
         .init(
-          "\(address) has \(session.topology.nodes.count) next hops \(took.secondsText) after it was given",
+          "the route to \(address) has \(session.topology.nodes.count) next hops \(took.secondsText) after the address was assigned",
           ["address": .string(text), "routesSeconds": .double(took.inMilliseconds)])
       )
     }
   }
 
-  /// Returns once nodes and router watch each other, which begins seconds after their BGP sessions.
+  /// Waits until the BFD sessions between the nodes and the router are up, which happens seconds after the BGP
+  /// sessions.
   private func awaitBFD() async throws {
     let end = ContinuousClock.now + .stepTimeout
     while true {
@@ -72,30 +73,33 @@ extension Journey {
       if watched == session.topology.nodes.count { return }
       guard ContinuousClock.now < end else {
         throw JourneyError.timedOut(
-          what: "all nodes have BFD sessions", after: .stepTimeout, last: "\(watched) have one")
+          what: "BFD sessions to come up on all nodes", after: .stepTimeout,
+          last: "sessions that are up: \(watched)")
       }
       try await Task.sleep(for: .milliseconds(100))
     }
   }
 
-  /// Fetches until every node has answered.
+  /// Sends requests until every node has responded.
   private func shareConnections(_ address: IPAddress) async throws {
-    try await timeline.step("fetch it over ECMP") {
+    try await timeline.step("send requests over ECMP") {
       var answers: [String: Int] = [:]
       let end = ContinuousClock.now + .stepTimeout
       while answers.count < session.topology.nodes.count {
         guard ContinuousClock.now < end else {
           throw JourneyError.timedOut(
-            what: "every node answers the client", after: .stepTimeout,
-            last: "only \(answers.keys.sorted().joined(separator: ", ")) did")
+            what: "a response from every node", after: .stepTimeout,
+            last: "nodes that responded: \(answers.keys.sorted())")
         }
-        if let answer = try await host.fetch("\(address)") { answers[answer.node, default: 0] += 1 }
+        if let answer = try await host.fetch("\(address)") {
+          answers[answer.node ?? "unknown", default: 0] += 1
+        }
       }
       let counts = answers.sorted { $0.key < $1.key }
       return (
         (),
         .init(
-          counts.map { "\($0.key) answered \($0.value)" }.joined(separator: ", "),
+          "responses: " + counts.map { "\($0.value) from \($0.key)" }.joined(separator: ", "),
           [
             "answers": .object(
               JSONObject(counts.map { ($0.key, .integer(Int64($0.value))) }))
@@ -104,7 +108,7 @@ extension Journey {
     }
   }
 
-  /// Takes one node away while the client fetches without a pause.
+  /// Removes one node while the client sends requests continuously.
   private func lose(
     _ node: String, of address: IPAddress, _ router: LabRouter, by cause: String,
     _ leave: @escaping @Sendable (String) async throws -> Void,
@@ -121,7 +125,7 @@ extension Journey {
         let begin = ContinuousClock.now
         try await leave(node)
         let gone = try await awaitNextHops(of: address, router, nodes: all.filter { $0 != node })
-        // For connections that were already on their way to the node.
+        // Allow for connections that were already in flight to the node.
         try await Task.sleep(for: .seconds(1))
         try await load.answers()
         let lastLoss = load.lastLoss.map { max(.zero, $0 - begin) } ?? .zero
@@ -131,17 +135,17 @@ extension Journey {
       }
       return (loss, .init(loss.text, loss.figures))
     }
-    try await timeline.step("bring \(node) back") {
+    try await timeline.step("restore \(node)") {
       let begin = ContinuousClock.now
       try await restore(node)
       let back = try await awaitNextHops(
         of: address, router, nodes: session.topology.nodes.map(\.name))
-      return ((), .init("a next hop again after \((back - begin).secondsText)"))
+      return ((), .init("next hop restored after \((back - begin).secondsText)"))
     }
     return loss
   }
 
-  /// As `kubectl cordon` does.
+  /// Cordons or uncordons a node, like `kubectl cordon`.
   private func cordon(_ node: String, _ isCordoned: Bool) async throws {
     _ = try await client.patch(
       Node.self, node, .merge(["spec": ["unschedulable": isCordoned ? true : nil]]))
@@ -159,20 +163,25 @@ extension Journey {
       if present == wanted { return .now }
       guard ContinuousClock.now < end else {
         throw JourneyError.timedOut(
-          what: "the router sends packets for \(address) to \(nodes.joined(separator: ", "))",
+          what: nodes.isEmpty
+            ? "the route to \(address) to be withdrawn"
+            : "a route to \(address) through \(nodes.joined(separator: ", "))",
           after: .stepTimeout,
-          last: present.isEmpty ? "it has no route" : "it sends them to \(present.sorted())")
+          last: present.isEmpty
+            ? "the router has no route" : "the next hops are \(present.sorted())")
       }
       try await Task.sleep(for: .milliseconds(20))
     }
   }
 
-  /// Waits until the router has no route after the uninstallation.
+  /// Waits until the router has removed the route after MetalLB was uninstalled.
   func forget(_ address: IPAddress, _ router: LabRouter) async throws {
-    try await timeline.step("look at the router") {
+    try await timeline.step("check the router") {
       let begin = ContinuousClock.now
       let gone = try await awaitNextHops(of: address, router, nodes: [])
-      return ((), .init("no route to \(address) is left after \((gone - begin).secondsText)"))
+      return (
+        (), .init("the route to \(address) was withdrawn after \((gone - begin).secondsText)")
+      )
     }
   }
 }

@@ -7,21 +7,21 @@ internal import NetworkAddresses
 internal import NetworkLab
 internal import OperatorRendering
 
-/// The way of a user through MetalLB, from the manifest to the uninstallation, on a cluster that
-/// runs: each step is done as a user does it, and measured from outside.
+/// An end-to-end scenario that follows a user from applying the manifest to uninstalling MetalLB on a running cluster.
+/// Each step is performed as a user would perform it, and is measured externally.
 ///
-/// What counts as having worked is what the client sees: its packets, its kernel's neighbours, its
-/// answers. Nothing here asks MetalLB whether it is content, except where a user would.
+/// Success is determined by what the client observes: its packets, its neighbor table and its responses. MetalLB's own
+/// status is consulted only where a user would consult it.
 package struct Journey: Sendable {
   let session: LabSession
   let timeline: Timeline
-  /// The installation as YAML, as it is shipped.
+  /// The installation manifest as it is shipped, in YAML.
   let manifest: String
   let objects: JourneyObjects
   let host: ClientHost
   let changes: Set<Change>
 
-  /// What a journey may change in the running cluster.
+  /// A setting that a scenario may change in the running cluster.
   package enum Change: Sendable {
     /// The BGP backend, to FRR and back.
     case backend
@@ -45,14 +45,14 @@ package struct Journey: Sendable {
 
   var client: APIClient { session.client }
 
-  /// Walks the whole way. Throws where a step does not hold.
+  /// Runs the whole scenario. Throws if a step fails.
   package func walk() async throws -> JourneySummary {
     var summary = JourneySummary()
     try await awaitNodes()
     try await installOperator()
-    let before = try await timeline.step("look around") {
+    let before = try await timeline.step("list existing objects") {
       let census = try await ObjectCensus.take(client, label: Inventory.label, owner: nil)
-      return (census, .init("\(census.entries.count) objects before MetalLB"))
+      return (census, .init("\(census.entries.count) objects exist before MetalLB is deployed"))
     }
     let metalLB = try await createMetalLB(&summary)
     try await addPool()
@@ -74,7 +74,7 @@ package struct Journey: Sendable {
   // MARK: Installation
 
   func awaitNodes() async throws {
-    try await timeline.step("nodes") {
+    try await timeline.step("wait for the nodes") {
       try await session.waitUntilReady()
       let names = session.topology.nodes.map { "\($0.name) \($0.address.address)" }
       return ((), .init("ready: \(names.joined(separator: ", "))"))
@@ -94,27 +94,30 @@ package struct Journey: Sendable {
         }
       }
       guard !deployments.isEmpty else {
-        throw JourneyError.failed("the manifest has no Deployment")
+        throw JourneyError.failed("the manifest does not contain a Deployment")
       }
       for name in deployments {
         _ = try await client.wait(
-          for: Deployment.self, name, namespace: objects.operatorNamespace, until: "is available"
+          for: Deployment.self, name, namespace: objects.operatorNamespace,
+          until: "become available"
         ) { ($0?.status?.availableReplicas ?? 0) > 0 }
       }
       let figures: JSONObject = ["documents": .integer(Int64(documents.count))]
       let names = deployments.joined(separator: ", ")
-      return ((), .init("\(documents.count) objects applied, available: \(names)", figures))
+      return (
+        (), .init("\(documents.count) objects applied; available Deployments: \(names)", figures)
+      )
     }
   }
 
-  /// Finds out how the API names the kind of a document, as kubectl does.
+  /// Looks up the API resource for a document's kind, as kubectl does.
   private func kind(of document: JSONValue) async throws -> ResourceKind {
     let apiVersion = document["apiVersion"]?.stringValue ?? ""
     let root = apiVersion.contains("/") ? "/apis/" : "/api/"
     let kinds = ObjectCensus.kinds(inDiscovery: try await client.json(root + apiVersion))
     let name = document["kind"]?.stringValue ?? ""
     guard let kind = kinds.first(where: { $0.kind == name }) else {
-      throw JourneyError.failed("the API server does not know \(apiVersion) \(name)")
+      throw JourneyError.failed("the API server does not serve kind \(name) in \(apiVersion)")
     }
     return kind
   }
@@ -123,7 +126,7 @@ package struct Journey: Sendable {
     let group = definition[path: ["spec", "group"]]?.stringValue ?? ""
     let plural = definition[path: ["spec", "names", "plural"]]?.stringValue ?? ""
     _ = try await client.wait(
-      for: DefinitionConditions.self, "\(plural).\(group)", until: "is established"
+      for: DefinitionConditions.self, "\(plural).\(group)", until: "be established"
     ) { object in
       (object?.status?.conditions ?? []).contains {
         $0["type"]?.stringValue == "Established" && $0["status"]?.stringValue == "True"
@@ -131,8 +134,8 @@ package struct Journey: Sendable {
     }
   }
 
-  /// Creates an object that a webhook judges. Its Pod may have become ready a moment ago, and its Service may not lead
-  /// there yet.
+  /// Creates an object that a webhook validates. The webhook's Pod may have only just become ready, so its Service may
+  /// not forward to it yet.
   func create<R: KubernetesResource>(_ object: R) async throws -> R {
     let end = ContinuousClock.now + .seconds(60)
     while true {
@@ -146,12 +149,12 @@ package struct Journey: Sendable {
   }
 
   func createMetalLB(_ summary: inout JourneySummary) async throws -> MetalLB {
-    let (created, took) = try await timeline.step("create the MetalLB object") {
+    let (created, took) = try await timeline.step("create MetalLB resource") {
       let begin = ContinuousClock.now
       let created = try await create(objects.metalLB)
       let (_, moment) = try await client.wait(
         for: MetalLB.self, created.metadata.name, namespace: created.metadata.namespace,
-        until: "is available"
+        until: "become available"
       ) {
         $0?.status?.conditions?.contains { $0.type == "Available" && $0.status == "True" } == true
       }
@@ -172,25 +175,25 @@ package struct Journey: Sendable {
   // MARK: Configuration and use
 
   func addPool() async throws {
-    try await timeline.step("add an AddressPool") {
+    try await timeline.step("create an AddressPool") {
       let pool = try await create(objects.addressPool)
       _ = try await client.wait(
         for: AddressPool.self, pool.metadata.name, namespace: pool.metadata.namespace,
-        until: "is accepted"
+        until: "be accepted"
       ) {
         $0?.status?.conditions?.contains { $0.type == "Accepted" && $0.status == "True" } == true
       }
-      return ((), .init("\(pool.metadata.name): \(objects.addresses), layer 2, accepted"))
+      return ((), .init("pool \(pool.metadata.name) accepted: \(objects.addresses) (layer 2)"))
     }
   }
 
   func startEcho() async throws {
-    try await timeline.step("start an echo Deployment") {
+    try await timeline.step("deploy the echo server") {
       _ = try await client.create(objects.userNamespace)
       let deployment = try await client.create(objects.deployment)
       _ = try await client.wait(
         for: Deployment.self, deployment.metadata.name, namespace: JourneyObjects.namespace,
-        until: "is available"
+        until: "become available"
       ) { $0?.status?.availableReplicas == objects.replicas }
       return ((), .init("\(objects.replicas) Pods are ready"))
     }
@@ -199,21 +202,21 @@ package struct Journey: Sendable {
   func expose(
     _ summary: inout JourneySummary
   ) async throws -> (address: String, assigned: ContinuousClock.Instant) {
-    let (address, begin, assigned) = try await timeline.step("expose it as a Service") {
+    let (address, begin, assigned) = try await timeline.step("create a Service") {
       let begin = ContinuousClock.now
       let service = try await client.create(objects.service)
       let (object, moment) = try await client.wait(
         for: Service.self, service.metadata.name, namespace: JourneyObjects.namespace,
-        until: "has an address"
+        until: "get an address"
       ) { $0?.status?.loadBalancer?.ingress?.first?.ip != nil }
       guard let address = object?.status?.loadBalancer?.ingress?.first?.ip,
         let parsed = IPAddress(address), objects.addresses.contains(parsed)
-      else { throw JourneyError.failed("the Service got an address from outside of the pool") }
+      else { throw JourneyError.failed("the Service was assigned an address outside the pool") }
       let took = moment - begin
       return (
         (address, begin, moment),
         .init(
-          "\(address) after \(took.secondsText)",
+          "\(address) assigned after \(took.secondsText)",
           ["address": .string(address), "addressSeconds": .double(took.inMilliseconds)])
       )
     }
@@ -222,34 +225,34 @@ package struct Journey: Sendable {
     return (address, assigned)
   }
 
-  /// Fetches, and checks which hosts claim the address.
+  /// Sends a request, and checks which hosts claim the address.
   ///
-  /// - Parameter assigned: when the Service got its address; nil measures from now on.
+  /// - Parameter assigned: The time at which the Service got its address, or nil to measure from now.
   func reach(
     _ address: String, since assigned: ContinuousClock.Instant?, _ summary: inout JourneySummary
   ) async throws -> String {
-    let (owner, took) = try await timeline.step("fetch it from the client") {
+    let (owner, took) = try await timeline.step("send a request") {
       try await host.watchingARP { capture -> ((String, Duration), Timeline.Outcome) in
         let begin = ContinuousClock.now
         let (answer, moment, _) = try await host.fetchUntilSuccess(address)
         let owner = try await self.owner(of: address)
         let took = moment - (assigned ?? begin)
-        var text = "\"\(answer)\" after \(took.secondsText)"
+        var text = "response after \(took.secondsText): \(answer)"
         var figures: JSONObject = [
           "owner": .string(owner.node), "reachableSeconds": .double(took.inMilliseconds),
         ]
-        text += "\nARP: \(address) is at \(owner.hardware), \(owner.node)"
+        text += "\nARP: \(address) is at \(owner.hardware) (\(owner.node))"
         if let exchange = ARPExchange(capture.frames, address: address) {
-          text += ", answered in \(exchange.duration.millisecondsText)"
+          text += ", reply in \(exchange.duration.millisecondsText)"
           figures["arpMilliseconds"] = .double((exchange.duration.inSeconds * 1e5).rounded() / 100)
         }
         let repliers = try await host.resolve(address)
         guard repliers == [owner.hardware] else {
           throw JourneyError.failed(
-            "\(repliers.count) hosts answer for \(address): "
+            "expected ARP replies for \(address) only from \(owner.hardware), but received \(repliers.count): "
               + repliers.map(\.description).sorted().joined(separator: ", "))
         }
-        return ((owner.node, took), .init(text + ", and by nobody else", figures))
+        return ((owner.node, took), .init(text + ", no other host replied", figures))
       }
     }
     summary.ownerBefore = owner
@@ -260,12 +263,14 @@ package struct Journey: Sendable {
   func owner(of address: String) async throws -> (node: String, hardware: MACAddress) {
     guard let hardware = try await host.neighbor(address),
       let node = try await session.network.node(owning: hardware)
-    else { throw JourneyError.failed("the client does not know which node has \(address)") }
+    else {
+      throw JourneyError.failed("the client's neighbor table does not map \(address) to a node")
+    }
     return (node, hardware)
   }
 }
 
-/// Of a CustomResourceDefinition no more than how far it is.
+/// A CustomResourceDefinition, reduced to its status conditions.
 private struct DefinitionConditions: KubernetesResource {
   static let resource = CustomResourceDefinitions.resource
 

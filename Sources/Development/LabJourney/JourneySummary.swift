@@ -1,51 +1,51 @@
 package import KubernetesAPI
 
-/// The figures of a journey.
+/// The results of a scenario.
 package struct JourneySummary: Sendable, Hashable {
   package var address: String?
   package var ownerBefore: String?
   package var ownerAfter: String?
-  /// From the creation of the MetalLB object until it is Available.
+  /// The time from the creation of the MetalLB object until it is Available.
   package var timeToAvailable: Duration?
-  /// From the creation of the Service until it has an address.
+  /// The time from the creation of the Service until it has an address.
   package var timeToAddress: Duration?
-  /// From then until the client gets its first answer.
+  /// The time from address assignment until the client gets its first response.
   package var timeToReachable: Duration?
-  /// From the crash of the owner until the client gets an answer again.
+  /// The time from the crash of the owner until the client gets a response again.
   package var failoverTime: Duration?
-  /// Only with a router.
+  /// The router results, or nil if the lab has no router.
   package var router: RouterFigures?
   /// Resident memory of the operator, in bytes.
   package var operatorMemory: Int?
-  /// After the MetalLB object was deleted.
+  /// The number of objects that remain after the MetalLB object was deleted.
   package var objectsLeft: Int?
 
   package init() {}
 
-  /// One line for each figure, aligned.
+  /// The results, one per line, aligned.
   package var text: String {
     func text(_ duration: Duration?) -> String { duration?.secondsText ?? "-" }
     let routed = router.map {
       [
-        ("lost by a crash, BGP", "\($0.crash.losses.text) of \($0.crash.attempts)"),
-        ("lost by a drain, BGP", "\($0.drain.losses.text) of \($0.drain.attempts)"),
+        ("BGP node crash", $0.crash.losses.text(of: $0.crash.attempts)),
+        ("BGP node drain", $0.drain.losses.text(of: $0.drain.attempts)),
       ]
         + $0.switches.map {
-          ("lost by a switch to \($0.backend)", "\($0.losses.text) of \($0.attempts)")
+          ("Switch to \($0.backend) backend", $0.losses.text(of: $0.attempts))
         }
     }
     return TimelineText.table(
       [
-        ("address", address ?? "-"),
-        ("owner before", ownerBefore ?? "-"),
-        ("owner after", ownerAfter ?? "-"),
-        ("time to available", text(timeToAvailable)),
-        ("time to address", text(timeToAddress)),
-        ("time to reachable", text(timeToReachable)),
-        ("failover time", text(failoverTime)),
+        ("Service address", address ?? "-"),
+        ("Node before failover", ownerBefore ?? "-"),
+        ("Node after failover", ownerAfter ?? "-"),
+        ("Time to deploy MetalLB", text(timeToAvailable)),
+        ("Time to assign address", text(timeToAddress)),
+        ("Time to first response", text(timeToReachable)),
+        ("Failover time", text(failoverTime)),
       ] + (routed ?? []) + [
-        ("operator memory", operatorMemory.map(ProgramMemory.text) ?? "-"),
-        ("objects left", objectsLeft.map(String.init) ?? "-"),
+        ("Operator memory", operatorMemory.map(ProgramMemory.text) ?? "-"),
+        ("Objects remaining", objectsLeft.map(String.init) ?? "-"),
       ])
   }
 

@@ -1,22 +1,22 @@
 internal import KubernetesAPI
 internal import NetworkLab
 
-/// The memory of all processes of one program.
+/// The memory usage of all processes that run one binary.
 struct ProgramMemory: Sendable, Hashable {
-  /// As containers call it: `/speaker`.
+  /// The path of the binary inside the container, for example `/speaker`.
   var program: String
-  /// One for each process, the smallest first.
+  /// The usage of each process, in ascending order.
   var processes: [Amount]
 
   /// In bytes.
   struct Amount: Sendable, Hashable {
-    /// All that is in memory; what is mapped from the program's file counts for each process, and exists once.
+    /// The resident memory. Pages mapped from the binary are shared, but are counted for each process.
     var resident: Int
-    /// The memory that belongs to the process alone.
+    /// The memory that is private to the process.
     var own: Int
   }
 
-  /// The processes of all Pods by the programs that they run.
+  /// Measures the processes in all Pods, grouped by binary.
   static func measure(in session: LabSession) -> [ProgramMemory] {
     let usage = ProcessUsage.measure(in: session)
     return ProcessUsage.programs.map { program in
@@ -30,9 +30,9 @@ struct ProgramMemory: Sendable, Hashable {
   /// Megabytes: `42 MB`.
   static func text(_ bytes: Int) -> String { "\((bytes + 500_000) / 1_000_000) MB" }
 
-  /// `/speaker 24 MB (8 MB its own), 25 MB (9 MB its own)`
+  /// `/speaker 24 MB (8 MB private), 25 MB (9 MB private)`
   var text: String {
-    let amounts = processes.map { "\(Self.text($0.resident)) (\(Self.text($0.own)) its own)" }
+    let amounts = processes.map { "\(Self.text($0.resident)) (\(Self.text($0.own)) private)" }
     return "\(program) \(amounts.joined(separator: ", "))"
   }
 }
@@ -51,9 +51,9 @@ extension ProgramMemory.Amount {
 }
 
 extension Journey {
-  /// Looks at the memory of everything that was installed.
+  /// Measures the memory usage of all installed components.
   func weigh(_ summary: inout JourneySummary) async throws {
-    summary.operatorMemory = try await timeline.step("weigh it") {
+    summary.operatorMemory = try await timeline.step("measure resident memory") {
       let programs = ProgramMemory.measure(in: session)
       func figures(_ bytes: (ProgramMemory.Amount) -> Int) -> JSONValue {
         .object(
@@ -65,7 +65,7 @@ extension Journey {
       return (
         programs.first?.processes.first?.resident,
         .init(
-          programs.map(\.text).joined(separator: "; ") + " resident",
+          programs.map(\.text).joined(separator: "\n"),
           ["residentBytes": figures(\.resident), "ownBytes": figures(\.own)])
       )
     }

@@ -1,18 +1,20 @@
+private import Glibc
+
 /// An error while a lab is built or used.
 package enum LabError: Error, Sendable, Equatable {
-  /// This process may not make network namespaces. `missing` names the capabilities.
+  /// This process may not create network namespaces. `missing` lists the missing capabilities.
   case notPrivileged(missing: [String])
-  /// Tools that are not on the PATH, each with the Debian package that holds it.
+  /// Tools that are not on the PATH, each with the Debian package that provides it.
   case missingTools([RequiredTool])
-  /// A tool ended with a failure.
+  /// A tool failed.
   case commandFailed(command: String, status: String, message: String)
-  /// A name that the kernel or a file system would not take.
+  /// A name that the kernel or a file system would reject.
   case invalidName(String)
   /// A file of the lab could not be read or written; `code` is an errno.
   case fileFailed(path: String, operation: String, code: Int32)
-  /// A capture was asked for something that the packet stream does not hold.
+  /// The packet stream of a capture is malformed.
   case malformedCapture(String)
-  /// Nothing of what was awaited happened in time.
+  /// A wait timed out.
   case timedOut(String)
 }
 
@@ -20,21 +22,20 @@ extension LabError: CustomStringConvertible {
   package var description: String {
     switch self {
     case .notPrivileged(let missing):
-      "a lab makes network namespaces, which takes \(missing.joined(separator: " and ")): "
-        + "run it as root"
+      "the lab requires \(missing.joined(separator: " and ")) to create network namespaces: run it as root"
     case .missingTools(let tools):
-      "missing \(tools.map(\.name).joined(separator: ", ")): "
-        + "install \(Set(tools.map(\.package)).sorted().joined(separator: " ")) with apt-get"
+      "required commands not found: \(tools.map(\.name).joined(separator: ", ")). "
+        + "To install them, run: apt-get install \(Set(tools.map(\.package)).sorted().joined(separator: " "))"
     case .commandFailed(let command, let status, let message):
       "\(command) failed (\(status))\(message.isEmpty ? "" : ": \(message)")"
     case .invalidName(let name):
-      "\"\(name)\" is no name for a namespace or an interface"
+      "\"\(name)\" is not a valid namespace or interface name"
     case .fileFailed(let path, let operation, let code):
-      "could not \(operation) \(path): errno \(code)"
+      "could not \(operation) \(path): \(String(cString: strerror(code)))"
     case .malformedCapture(let reason):
-      "unreadable capture: \(reason)"
+      "invalid packet capture: \(reason)"
     case .timedOut(let what):
-      "timed out: \(what)"
+      "timed out waiting for \(what)"
     }
   }
 }

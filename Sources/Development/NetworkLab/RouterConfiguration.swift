@@ -1,7 +1,7 @@
 package import NetworkAddresses
 
-/// The BGP settings of a router, whichever software it runs. It accepts all routes of its neighbours, and its kernel gets
-/// several next hops for one prefix.
+/// The BGP settings of a router, independent of its software. The router accepts all routes from its neighbors and
+/// installs ECMP routes in the kernel.
 package struct RouterConfiguration: Sendable, Hashable {
   package struct Neighbor: Sendable, Hashable {
     package var address: IPAddress
@@ -13,13 +13,13 @@ package struct RouterConfiguration: Sendable, Hashable {
     }
   }
 
-  /// Also its router ID.
+  /// The router's address, which is also its router ID.
   package var address: IPv4Address
   package var asn: UInt32
   package var neighbors: [Neighbor]
-  /// Prefixes that it announces itself.
+  /// The prefixes that the router originates.
   package var networks: [CIDRBlock]
-  /// Whether it watches its neighbours with BFD.
+  /// Whether the router monitors its neighbors with BFD.
   package var usesBFD: Bool
 
   package init(
@@ -33,7 +33,7 @@ package struct RouterConfiguration: Sendable, Hashable {
     self.usesBFD = usesBFD
   }
 
-  /// The next hops of one prefix: the most that BIRD takes. FRR uses all unless a line limits them.
+  /// The maximum number of next hops per prefix that BIRD accepts. FRR uses all next hops unless configured otherwise.
   static let nextHops = 255
 
   package func text(for software: RouterSoftware) -> String {
@@ -45,13 +45,13 @@ package struct RouterConfiguration: Sendable, Hashable {
 
   // MARK: FRR
 
-  /// The file of bgpd.
+  /// The configuration file for bgpd.
   private var frrText: String {
     var lines = [
       "log stdout informational", "!", "router bgp \(asn)", " bgp router-id \(address)",
-      " ! Without a policy, FRR takes nothing from another AS (RFC 8212).",
+      " ! By default, FRR accepts eBGP routes only with an import policy (RFC 8212).",
       " no bgp ebgp-requires-policy",
-      " ! Nodes in different AS share the traffic, too.",
+      " ! Use ECMP even if the nodes have different ASNs.",
       " bgp bestpath as-path multipath-relax",
     ]
     if !networks.isEmpty { lines.append(" no bgp network import-check") }
@@ -73,13 +73,14 @@ package struct RouterConfiguration: Sendable, Hashable {
   private var birdText: String {
     var lines = [
       "log stderr all;", "router id \(address);", "", "protocol device {}",
-      "# Without it, routes of neighbours in our own AS or behind another router are unreachable.",
+      "# Required to resolve the next hops of iBGP and multihop neighbors.",
       "protocol direct { ipv4; ipv6; }", "",
     ]
     for family in AddressFamily.allCases {
       lines += [
         "protocol kernel {", "  \(Self.name(of: family)) { export where source = RTS_BGP; };",
-        "  # All nodes share the traffic.", "  merge paths yes limit \(Self.nextHops);", "}",
+        "  # Spread traffic across all nodes (ECMP).", "  merge paths yes limit \(Self.nextHops);",
+        "}",
       ]
       let own = networks.filter { $0.family == family }
       if !own.isEmpty {
@@ -91,7 +92,7 @@ package struct RouterConfiguration: Sendable, Hashable {
     if usesBFD { lines.append("protocol bfd {}") }
     lines += [
       "", "template bgp node {", "  local as \(asn);",
-      "  # By default, a node that was dead is refused for a minute, and longer each time.",
+      "  # Let a node reconnect quickly after a crash. The default delay is at least a minute.",
       "  error wait time 1, 5;",
     ]
     if usesBFD { lines.append("  bfd on;") }

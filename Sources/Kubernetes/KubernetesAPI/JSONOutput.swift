@@ -1,5 +1,5 @@
 extension JSONValue: Encodable {
-  /// Renders a typed value as JSON: absent optionals are left out, members keep declaration order.
+  /// Encodes a typed value as JSON. `nil` optionals are omitted, and members are in declaration order.
   package init(encoding value: some Encodable) throws {
     self = try JSONText(parsing: JSONOutput.bytes(of: value)).value
   }
@@ -7,7 +7,10 @@ extension JSONValue: Encodable {
   package func encode(to encoder: any Encoder) throws {
     guard let output = encoder as? JSONOutput else {
       throw EncodingError.invalidValue(
-        self, .init(codingPath: encoder.codingPath, debugDescription: "JSONValue encodes to JSON"))
+        self,
+        .init(
+          codingPath: encoder.codingPath, debugDescription: "JSONValue can only be encoded as JSON")
+      )
     }
     write(to: &output.bytes)
   }
@@ -80,7 +83,7 @@ extension JSONOutput: SingleValueEncodingContainer {
     closing = nil
     defer { closing = outer }
     if Value.self == [String: String].self, let strings = value as? [String: String] {
-      // Dictionaries have no order of their own; sorted ones print the same every time.
+      // Sort the keys so that the output is deterministic.
       open("{", "}")
       for (name, text) in strings.sorted(by: { $0.key < $1.key }) { next(name).encode(text) }
     } else {
@@ -93,7 +96,8 @@ extension JSONOutput: SingleValueEncodingContainer {
   private func encodeInteger(_ value: some FixedWidthInteger) throws {
     guard let integer = Int64(exactly: value) else {
       throw EncodingError.invalidValue(
-        value, .init(codingPath: [], debugDescription: "\(value) exceeds 64 signed bits"))
+        value,
+        .init(codingPath: [], debugDescription: "\(value) does not fit in a signed 64-bit integer"))
     }
     JSONValue.integer(integer).write(to: &bytes)
   }
@@ -136,5 +140,5 @@ private struct JSONUnkeyedEncoding: UnkeyedEncodingContainer {
 }
 
 private func refuseNesting() -> Never {
-  preconditionFailure("no Kubernetes type nests containers or encoders by hand")
+  preconditionFailure("manually nested containers and encoders are not supported")
 }

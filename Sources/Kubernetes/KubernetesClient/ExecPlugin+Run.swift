@@ -1,12 +1,12 @@
 internal import KubernetesAPI
 internal import Subprocess
 
-/// The `status` of an `ExecCredential`, which an exec plug-in prints.
+/// The `status` of the `ExecCredential` that an exec plugin prints.
 struct ExecCredential: Sendable {
   var token: SecretBytes?
   var clientCertificate: SecretBytes?
   var clientKey: SecretBytes?
-  /// `nil` means valid until the server refuses it.
+  /// The expiration time, or `nil` if the credential is valid until the server rejects it.
   var expiration: Timestamp?
 }
 
@@ -14,10 +14,10 @@ typealias ExecPluginRunner =
   @Sendable (ExecPlugin, ClientConfiguration) async throws -> ExecCredential
 
 extension ExecPlugin {
-  /// A plug-in that prints more than this is broken.
+  /// The maximum output size in bytes. A plugin that prints more is broken.
   private static let outputLimit = 1024 * 1024
 
-  /// Runs the program and reads its output. Standard error is discarded, as it may have secrets.
+  /// Runs the plugin and parses its output. Standard error is discarded because it may contain secrets.
   @Sendable
   static func run(
     _ plugin: ExecPlugin, for configuration: ClientConfiguration
@@ -30,29 +30,29 @@ extension ExecPlugin {
     let output: String
     do {
       let result = try await Subprocess.run(
-        // env(1) accepts paths as well as names in PATH, and ends with 127 when it finds neither.
+        // env(1) accepts both paths and names in PATH, and exits with 127 if it cannot find the command.
         .name("env"), arguments: Arguments([plugin.command] + plugin.arguments),
         environment: .inherit.updating(variables),
         output: .string(limit: outputLimit), error: .discarded)
       guard result.terminationStatus.isSuccess else {
         switch result.terminationStatus {
-        case .exited(let code): throw plugin.failure("it ended with status \(code)")
-        case .signaled(let signal): throw plugin.failure("signal \(signal) ended it")
+        case .exited(let code): throw plugin.failure("exited with status \(code)")
+        case .signaled(let signal): throw plugin.failure("terminated by signal \(signal)")
         }
       }
       output = result.standardOutput
     } catch let error as SubprocessError {
-      throw plugin.failure("it did not run: \(error)")
+      throw plugin.failure("failed to start: \(error)")
     }
     return try plugin.parse(output)
   }
 
   func failure(_ reason: String) -> KubernetesError {
     let hint = installHint.map { "\n\($0)" } ?? ""
-    return KubernetesError(.credentials, detail: "exec plug-in \(command): \(reason)\(hint)")
+    return KubernetesError(.credentials, detail: "exec plugin \(command): \(reason)\(hint)")
   }
 
-  /// The `ExecCredential` that describes the request for the plug-in.
+  /// Returns the `ExecCredential` that is passed to the plugin as input.
   func execInfo(_ configuration: ClientConfiguration) throws -> JSONValue {
     var spec: JSONValue = ["interactive": false]
     if providesClusterInfo {
@@ -69,10 +69,12 @@ extension ExecPlugin {
 
   func parse(_ output: String) throws -> ExecCredential {
     // No part of the output may appear in an error: it holds the credentials.
-    guard let value = try? JSONValue(parsing: output) else { throw failure("it printed no JSON") }
+    guard let value = try? JSONValue(parsing: output) else {
+      throw failure("the output is not valid JSON")
+    }
     guard value["kind"]?.stringValue == "ExecCredential",
       value["apiVersion"]?.stringValue == apiVersion
-    else { throw failure("it printed no ExecCredential of \(apiVersion)") }
+    else { throw failure("the output is not an ExecCredential with apiVersion \(apiVersion)") }
     let status = value["status"]
     var credential = ExecCredential()
     credential.token = status?["token"]?.stringValue.map { SecretBytes($0) }
@@ -82,10 +84,10 @@ extension ExecPlugin {
     credential.clientKey = status?["clientKeyData"]?.stringValue.map { SecretBytes($0) }
     credential.expiration = status?["expirationTimestamp"]?.stringValue.flatMap { Timestamp($0) }
     if (credential.clientCertificate == nil) != (credential.clientKey == nil) {
-      throw failure("it gave a certificate without its key, or a key without its certificate")
+      throw failure("the output must contain both a client certificate and its key")
     }
     if credential.token == nil, credential.clientCertificate == nil {
-      throw failure("it gave neither a token nor a certificate")
+      throw failure("the output contains neither a token nor a certificate")
     }
     return credential
   }

@@ -2,7 +2,7 @@ internal import ErrorText
 internal import KubernetesAPI
 internal import KubernetesYAML
 
-/// A kubeconfig file, `v1` of kind `Config`, as far as this client supports it.
+/// The subset of the kubeconfig format (`v1`, kind `Config`) that this client supports.
 struct Kubeconfig: Decodable, Sendable {
   var currentContext: String?
   var contexts: [Named<Context>]?
@@ -18,7 +18,7 @@ struct Kubeconfig: Decodable, Sendable {
   struct Named<Value: Decodable & Sendable>: Decodable, Sendable {
     var name: String
     var value: Value?
-    /// The folder of the file that the entry came from: relative paths start there.
+    /// The directory of the file that defines the entry. Relative paths are resolved against it.
     var folder = ""
 
     init(from decoder: any Decoder) throws {
@@ -94,7 +94,7 @@ struct Kubeconfig: Decodable, Sendable {
 
   init() {}
 
-  /// Reads one file. `path` is for messages and gives relative paths their base.
+  /// Parses a kubeconfig file. `path` is used in error messages and to resolve relative paths.
   init(parsing bytes: [UInt8], path: String) throws(ConfigurationError) {
     do {
       let documents = try JSONValue.documents(yaml: String(decoding: bytes, as: UTF8.self))
@@ -108,7 +108,7 @@ struct Kubeconfig: Decodable, Sendable {
     for index in (users ?? []).indices { users?[index].folder = folder }
   }
 
-  /// kubectl's rule for a list of files: the first value of each field counts.
+  /// Merges another file as kubectl does: the first definition of each entry wins.
   mutating func merge(_ other: Kubeconfig) {
     if (currentContext ?? "").isEmpty { currentContext = other.currentContext }
     contexts = Self.joined(contexts, other.contexts)
@@ -125,12 +125,12 @@ struct Kubeconfig: Decodable, Sendable {
 }
 
 extension ClientConfiguration {
-  /// The configuration of one context.
+  /// Loads the configuration of one kubeconfig context.
   ///
   /// - Parameters:
-  ///   - path: the file; `nil` reads the files listed in `KUBECONFIG` (separated by colons, missing
-  ///     ones skipped), else `~/.kube/config`.
-  ///   - context: `nil` takes the current one.
+  ///   - path: The kubeconfig file. If `nil`, the colon-separated files in `KUBECONFIG` are merged, skipping missing
+  ///     files. If that variable is unset, `~/.kube/config` is used.
+  ///   - context: The context name, or `nil` for the current context.
   package static func kubeconfig(
     path: String? = nil, context: String? = nil,
     environment: [String: String] = processEnvironment()
@@ -148,8 +148,8 @@ extension ClientConfiguration {
     return try merged.configuration(context: context)
   }
 
-  /// The configuration of one context of a kubeconfig that is already in memory. Relative paths in
-  /// it start at the working folder.
+  /// Loads the configuration of one context from kubeconfig text. Relative paths are resolved against the working
+  /// directory.
   package static func kubeconfig(
     text: String, context: String? = nil
   ) throws(ConfigurationError) -> ClientConfiguration {
@@ -167,11 +167,11 @@ extension Kubeconfig {
       let cluster = named.value
     else { throw .missingCluster(name: context.cluster ?? "") }
     guard let server = cluster.server, !server.isEmpty else {
-      throw .malformed(path: "cluster \"\(named.name)\"", reason: "it names no server")
+      throw .malformed(path: "cluster \"\(named.name)\"", reason: "no server is specified")
     }
     guard (cluster.proxyURL ?? "").isEmpty else {
       throw .unsupported(
-        field: "proxy-url", fix: "connect to the API server directly and remove it")
+        field: "proxy-url", fix: "remove the field and connect to the API server directly")
     }
     return ClientConfiguration(
       server: server.hasSuffix("/") ? String(server.dropLast()) : server,
@@ -195,12 +195,12 @@ extension Kubeconfig {
     guard let user = named.value else { return .none }
     if !(user.username ?? "").isEmpty {
       throw .unsupported(
-        field: "username and password",
-        fix: "API servers dropped them in 1.19; use a token or a certificate")
+        field: "basic authentication (username and password)",
+        fix: "use a token or a client certificate")
     }
     if user.authProvider != nil {
       throw .unsupported(
-        field: "auth-provider", fix: "kubectl dropped them in 1.26; use an exec plug-in")
+        field: "auth-provider", fix: "use an exec plugin instead")
     }
     if let exec = user.exec { return .exec(try Self.plugin(exec, folder: named.folder)) }
     if let file = user.tokenFile, !file.isEmpty {
@@ -219,7 +219,7 @@ extension Kubeconfig {
       return .clientCertificate(certificate: certificate, key: key)
     case (nil, _), (_, nil):
       throw .malformed(
-        path: "user \"\(name)\"", reason: "client-certificate and client-key belong together")
+        path: "user \"\(name)\"", reason: "client-certificate and client-key must be set together")
     }
   }
 
@@ -236,10 +236,10 @@ extension Kubeconfig {
     }
     if exec.interactiveMode == "Always" {
       throw .unsupported(
-        field: "an exec plug-in that asks on a terminal",
-        fix: "use one whose interactiveMode is IfAvailable or Never")
+        field: "an interactive exec plugin",
+        fix: "use a plugin with interactiveMode IfAvailable or Never")
     }
-    // A command with a slash is a path, relative to the kubeconfig; without one PATH is searched.
+    // A command that contains a slash is a path relative to the kubeconfig. Any other command is looked up in PATH.
     return ExecPlugin(
       apiVersion: version,
       command: exec.command.contains("/") ? absolute(exec.command, folder: folder) : exec.command,
@@ -254,7 +254,7 @@ extension Kubeconfig {
   ) throws(ConfigurationError) -> ClientConfiguration.Source? {
     if let data, !data.isEmpty {
       guard let bytes = decodeBase64(data) else {
-        throw .malformed(path: field, reason: "it is not base64")
+        throw .malformed(path: field, reason: "the value is not valid base64")
       }
       return .data(SecretBytes(bytes))
     }

@@ -9,7 +9,7 @@ import MetalLBAPI
 import OperatorRendering
 import Timekeeping
 
-/// Renders all AddressPools into the ConfigMap `config`, and reports in the status of each whether it is there.
+/// Renders all AddressPools into the ConfigMap `config`, and reports in each pool's status whether it was included.
 struct AddressPoolReconciler: Sendable {
   let metalLBs: MetalLBObjects
   let addressPools: Informer<AddressPool>
@@ -29,7 +29,7 @@ struct AddressPoolReconciler: Sendable {
     let own = pools.filter { $0.metadata.namespace == namespace && !$0.isBeingDeleted }
     let configMap = objects.object(configKey) ?? configMaps.store[configKey.name]
     let chartsConfigMap = configMap == nil ? configMaps.store.values.chartsConfigMap : nil
-    // Without the passwords in Secrets.
+    // Secrets are not read, so the passwords in them are not compared.
     var sources = ConfigurationSources(addressPools: own)
     currentObjects.fill(&sources)
     let ownership =
@@ -57,8 +57,10 @@ struct AddressPoolReconciler: Sendable {
     )
   }
 
-  /// Without a MetalLB object, the ConfigMap is not needed. With one, it stays after the deletion of the last pool, as
-  /// an empty document: controller and speakers take a missing ConfigMap for a mistake that will be repaired.
+  /// Writes or deletes the ConfigMap.
+  ///
+  /// Without a MetalLB resource, the ConfigMap is not needed. With one, it remains as an empty document after the last
+  /// pool is deleted, because the controller and the speakers treat a missing ConfigMap as a temporary mistake.
   private func write(
     _ document: LegacyDocument, isEmpty: Bool, _ configMap: LiveObject?
   ) async throws {
@@ -70,7 +72,7 @@ struct AddressPoolReconciler: Sendable {
     }
   }
 
-  /// The verdict on one pool, for its status.
+  /// The result for one pool, as reported in its status.
   fileprivate struct Answer {
     var isAccepted: Bool
     var reason: String
@@ -95,7 +97,7 @@ struct AddressPoolReconciler: Sendable {
     if !answer.isAccepted {
       recorder.record(.warning, reason: answer.reason, answer.message, on: pool)
       logger.warning(
-        "AddressPool is not used as it stands",
+        "AddressPool was not accepted",
         metadata: [
           "pool": "\(pool.namespacedName)", "reason": "\(answer.reason)",
           "message": "\(answer.message)",
@@ -105,7 +107,7 @@ struct AddressPoolReconciler: Sendable {
     }
   }
 
-  /// Pools of other namespaces have no effect.
+  /// Reports that a pool in another namespace has no effect.
   private func refuse(_ pool: AddressPool) async throws {
     let reason = AddressPoolReason.incorrectNamespace.rawValue
     // The namespace may have an operator of its own, whose status must not be overwritten.
@@ -114,8 +116,8 @@ struct AddressPoolReconciler: Sendable {
       Answer(
         isAccepted: false, reason: reason,
         message: """
-          AddressPools count in namespace \(namespace) only, where the operator runs: \
-          create it there
+          this AddressPool is ignored because it is not in the operator's namespace; create it \
+          in namespace \(namespace)
           """), on: pool)
   }
 }
@@ -131,35 +133,40 @@ extension AddressPoolReconciler.Answer {
       self.init(
         isAccepted: false, reason: AddressPoolReason.configMapNotOwned.rawValue,
         message: """
-          \(configMap) was written by a user and is left alone: delete it, or annotate it with \
-          \(LegacyConfigMap.adoptAnnotation): "true" to have it taken over
+          \(configMap) is not managed by the operator, so AddressPools have no effect; delete \
+          the ConfigMap, or annotate it with \(LegacyConfigMap.adoptAnnotation)=true to let the \
+          operator adopt it
           """)
     case .charts(let name):
       self.init(
         isAccepted: false, reason: AddressPoolReason.configMapNotOwned.rawValue,
         message: """
-          ConfigMap \(name) of a Helm chart configures MetalLB: apply what metallb convert \
-          --from-cluster prints, then delete it
+          the configuration comes from ConfigMap \(name), which a Helm chart created, so AddressPools have no \
+          effect; apply the output of "metallb convert --from-cluster", then delete the \
+          ConfigMap
           """)
     case .adoptionPending(let missing):
       self.init(
         isAccepted: false, reason: AddressPoolReason.configMapNotOwned.rawValue,
         message: """
-          \(configMap) was not written by the operator and cannot be taken over yet: no object \
-          replaces its entries for \(missing.joined(separator: ", "))
+          the operator cannot adopt \(configMap) yet; create equivalent custom resources for \
+          these entries: \(missing.joined(separator: ", "))
           """)
     case .operators, .adopted:
       if let fault = verdict.fault {
         let consequence =
-          verdict.entry == nil ? "the pool is left out" : "its last valid version stays in use"
+          verdict.entry == nil ? "the pool is ignored" : "the last valid version remains in use"
         self.init(
           isAccepted: false, reason: fault.reason.rawValue, message: "\(fault) (\(consequence))")
       } else {
         self.init(
           isAccepted: true, reason: AddressPoolReason.accepted.rawValue,
           message: isUsed
-            ? "in \(configMap)"
-            : "used as soon as there is a MetalLB object named \(MetalLB.singletonName)")
+            ? "the pool was added to \(configMap)"
+            : """
+            the pool is valid and takes effect when a MetalLB resource named \
+            \(MetalLB.singletonName) is created
+            """)
       }
     }
   }

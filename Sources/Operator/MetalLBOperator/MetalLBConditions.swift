@@ -24,11 +24,11 @@ struct MetalLBConditions: Sendable, Hashable {
   }
 
   var workloads: Workloads
-  /// Makes the object degraded.
+  /// The problem that sets the `Degraded` condition, if any.
   var problem: Problem?
   var platform = PlatformVerdict.supported
 
-  /// The conditions in their fixed order. A transition time stays while its status does.
+  /// Returns the conditions in a fixed order. A condition keeps its transition time while its status is unchanged.
   func conditions(
     generation: Int64?, previous: [Condition], now: Timestamp
   ) -> [Condition] {
@@ -68,16 +68,19 @@ struct MetalLBConditions: Sendable, Hashable {
 }
 
 extension MetalLBConditions.Problem {
-  /// Without speakers, no address is announced.
+  /// The problem that no node can run a speaker, so no address is announced.
   static func withoutNodes(_ spec: MetalLB.Spec) -> Self {
     let labels = (spec.nodeSelector ?? [:]).map { "\($0.key)=\($0.value)" }.sorted()
     let cause =
       labels.isEmpty
-      ? "each has a taint, or another system than Linux: add the taint to spec.speakerTolerations"
-      : """
-      none has all labels of spec.nodeSelector (\(labels.joined(separator: ", "))), or taints keep them off: label a \
-      node, or change the selector
+      ? """
+      every node is tainted or does not run Linux; add a toleration to spec.speakerTolerations
       """
-    return Self(reason: .noNodeSelected, message: "no node runs a speaker: \(cause)")
+      : """
+      no node matches spec.nodeSelector (\(labels.joined(separator: ", "))), or all matching \
+      nodes are tainted; label a node, change the selector, or add a toleration to \
+      spec.speakerTolerations
+      """
+    return Self(reason: .noNodeSelected, message: "speakers cannot be scheduled: \(cause)")
   }
 }

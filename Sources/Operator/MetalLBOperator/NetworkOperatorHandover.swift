@@ -3,13 +3,13 @@ import KubernetesClient
 import Logging
 import OperatorRendering
 
-/// Makes OpenShift's network operator run frr-k8s, if it is responsible for that.
+/// Asks OpenShift's Cluster Network Operator to run frr-k8s, when that operator is responsible for it.
 struct NetworkOperatorHandover: Sendable {
   let openShift: OpenShiftSettings
   let client: APIClient
   let logger: Logger
 
-  /// - Returns: the reason for waiting.
+  /// - Returns: The reason to keep waiting, or nil if frr-k8s has been requested.
   func ask(minimum: SemanticVersion?) async throws -> MetalLBConditions.Problem? {
     switch openShift.capability(minimum: minimum) {
     case .tooOld(let text), .unknown(let text):
@@ -20,13 +20,16 @@ struct NetworkOperatorHandover: Sendable {
     case .missing:
       return .init(
         reason: .waitingForNetworkOperator,
-        message: "there is no Network \(NetworkOperator.networkName) to ask for FRR")
+        message: """
+          cannot enable frr-k8s in the Cluster Network Operator: Network \
+          \(NetworkOperator.networkName) (operator.openshift.io) was not found
+          """)
     case .asked: return nil
     case .unasked(let patch):
       _ = try await client.patch(
         NetworkOperator.networkResource, NetworkOperator.networkName, .merge(patch),
         options: WriteOptions(fieldManager: FieldManager.objects))
-      logger.info("asked the network operator for FRR")
+      logger.info("enabled frr-k8s in the Cluster Network Operator")
       return nil
     }
   }

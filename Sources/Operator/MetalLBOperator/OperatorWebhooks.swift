@@ -8,20 +8,20 @@ package import WebhookServer
 
 /// Validates `MetalLB` and `AddressPool` objects before they are stored.
 ///
-/// Objects that the reconcilers report in a status only cause a warning: a MetalLB object with another name, objects in
-/// another namespace, a backend that this version lacks. Changes outside of the specification are allowed, so that an
-/// object that is older than the rules can still be labelled and deleted.
+/// Problems that the reconcilers report in a status cause only a warning: a MetalLB resource with another name, an
+/// object in another namespace, or a backend that this version does not support. Changes outside the spec are always
+/// allowed, so that an object that predates these rules can still be labeled and deleted.
 package struct OperatorWebhooks: Sendable {
   private let client: APIClient
   private let environment: OperatorEnvironment
 
   package init(client: APIClient, environment: OperatorEnvironment) {
-    // API servers wait for ten seconds.
+    // The API server times out after ten seconds.
     self.client = client.timeout(.seconds(5))
     self.environment = environment
   }
 
-  /// By path.
+  /// The handlers, keyed by URL path.
   package var handlers: [String: WebhookHandler] {
     [
       ValidatingWebhookName.metalLB.path: .admission { request in
@@ -46,10 +46,15 @@ package struct OperatorWebhooks: Sendable {
     var warnings: [String] = []
     if metalLB.metadata.namespace != environment.namespace {
       warnings.append(
-        "nothing is installed for a MetalLB object outside of namespace \(environment.namespace)")
+        """
+        this MetalLB resource will be ignored: metadata.namespace must be \
+        \(environment.namespace)
+        """)
     } else if metalLB.metadata.name != MetalLB.singletonName {
       warnings.append(
-        "nothing is installed for a MetalLB object whose name is not \(MetalLB.singletonName)")
+        """
+        this MetalLB resource will be ignored: metadata.name must be \(MetalLB.singletonName)
+        """)
     }
     return .allowed(warnings: warnings)
   }
@@ -67,16 +72,19 @@ package struct OperatorWebhooks: Sendable {
         counts ? client.list(IPAddressPool.self, namespace: environment.namespace).items : []
       (pools, ipAddressPools) = try await (allPools, otherPools)
     } catch {
-      return .failed("cannot read the other pools: \(error.plainText)")
+      return .failed("failed to list existing pools: \(error.plainText)")
     }
     if request.operation == .create,
       let other = pools.first(where: { $0.metadata.name == name.name && $0.namespacedName != name })
     {
       return .denied(
-        "AddressPool \(name.name) already exists in namespace \(other.namespacedName.namespace)")
+        """
+        AddressPool \(name.name) already exists in namespace \
+        \(other.namespacedName.namespace); AddressPool names must be unique across namespaces
+        """)
     }
     var candidate = pool
-    // The candidate has the last rank, so existing objects win every conflict.
+    // Rank the candidate last, so that existing objects win every conflict.
     candidate.metadata.creationTimestamp = nil
     let others = pools.filter {
       $0.metadata.namespace == name.namespace && $0.namespacedName != name
@@ -89,7 +97,9 @@ package struct OperatorWebhooks: Sendable {
     var warnings = AddressPoolAdmission.doubts(about: pool)
     if !counts {
       warnings.append(
-        "AddressPools count in namespace \(environment.namespace) only, where the operator runs")
+        """
+        this AddressPool will be ignored: metadata.namespace must be \(environment.namespace)
+        """)
     }
     return .allowed(warnings: warnings)
   }

@@ -1,14 +1,14 @@
 import KubernetesAPI
 
-/// Whether the workloads run in their latest version.
+/// Whether the latest version of the workloads has been rolled out.
 enum Readiness: Sendable, Hashable {
   case ready
-  /// The missing part, for users.
+  /// The rollout is in progress. The value is a user-facing description of what is missing.
   case waiting(String)
   /// Everything is ready, but there is no node for a DaemonSet.
   case withoutNodes
 
-  /// Whether everything runs in its latest version, on all matching nodes.
+  /// Whether the latest version of every workload runs on all matching nodes.
   var isSettled: Bool {
     switch self {
     case .ready, .withoutNodes: true
@@ -22,7 +22,7 @@ enum Readiness: Sendable, Hashable {
     case daemonSet(String, DaemonSet?)
   }
 
-  /// All of them have to be ready.
+  /// Combines the readiness of the workloads, all of which must be ready.
   init(_ workloads: [Workload]) {
     let waiting = workloads.compactMap(\.awaited)
     self =
@@ -33,7 +33,7 @@ enum Readiness: Sendable, Hashable {
 }
 
 extension Readiness.Workload {
-  /// The missing part of a workload, for users. Nil once it is ready.
+  /// A user-facing description of what the workload is waiting for, or nil once it is ready.
   fileprivate var awaited: String? {
     let (what, reason) =
       switch self {
@@ -49,7 +49,7 @@ extension Readiness.Workload {
   }
 
   private static let absent = " does not exist yet"
-  private static let outdated = ": its newest version is not acted upon yet"
+  private static let outdated = ": waiting for the spec update to be observed"
 
   private static func reason(_ deployment: Deployment?) -> String? {
     guard let deployment else { return absent }
@@ -59,7 +59,7 @@ extension Readiness.Workload {
     let wanted = deployment.spec?.replicas ?? 1
     let (ready, updated) = (status.readyReplicas ?? 0, status.updatedReplicas ?? 0)
     if ready == wanted, updated == wanted { return nil }
-    return ": of \(wanted) Pods \(ready) ready, \(updated) of the newest version"
+    return ": \(ready)/\(wanted) Pods ready, \(updated) up to date"
   }
 
   private static func reason(_ daemonSet: DaemonSet?) -> String? {
@@ -73,8 +73,8 @@ extension Readiness.Workload {
       return nil
     }
     return """
-      : of \(wanted) Pods \(status.currentNumberScheduled) scheduled, \(status.numberReady) ready, \
-      \(updated) of the newest version
+      : \(status.numberReady)/\(wanted) Pods ready, \(updated) up to date, \
+      \(status.currentNumberScheduled) scheduled
       """
   }
 }

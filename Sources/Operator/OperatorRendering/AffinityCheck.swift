@@ -1,14 +1,14 @@
 import KubernetesAPI
 
-/// The rules of `core/v1 Affinity` that the schema of a MetalLB object lacks, and without which the API server would
-/// refuse the workloads: weights, operators, and topology keys.
+/// Checks the `core/v1 Affinity` rules that the MetalLB schema does not enforce: weights, operators and topology keys.
+/// The API server would reject workloads that violate them.
 enum AffinityCheck {
   private static let preferred = "preferredDuringSchedulingIgnoredDuringExecution"
   private static let required = "requiredDuringSchedulingIgnoredDuringExecution"
   private static let labelOperators = ["In", "NotIn", "Exists", "DoesNotExist"]
   private static let nodeOperators = labelOperators + ["Gt", "Lt"]
 
-  /// - Parameter field: `spec.speakerConfig.affinity`
+  /// - Parameter field: The path of the field, such as `spec.speakerConfig.affinity`.
   static func problems(_ affinity: JSONValue?, field: String) -> [MetalLBProblem] {
     let node = Place(affinity, field)["nodeAffinity"]
     let pods = ["podAffinity", "podAntiAffinity"].map { Place(affinity, field)[$0] }
@@ -45,8 +45,8 @@ enum AffinityCheck {
   private static func weight(_ term: Place) -> [MetalLBProblem] {
     let weight = term["weight"].value?.integerValue
     if let weight, 1...100 ~= weight { return [] }
-    let text = weight.map(String.init) ?? "not set"
-    return [term["weight"].problem("is \(text): write a number from 1 to 100")]
+    let detail = weight.map { ", got \($0)" } ?? ""
+    return [term["weight"].problem("must be a number from 1 to 100\(detail)")]
   }
 
   private static func nodeTerm(_ term: Place) -> [MetalLBProblem] {
@@ -58,7 +58,7 @@ enum AffinityCheck {
     guard term.value != nil else { return [] }
     let topology = term["topologyKey"]
     let isMissing = topology.value?.stringValue?.isEmpty ?? true
-    return (isMissing ? [topology.problem("is empty: write a label of nodes")] : [])
+    return (isMissing ? [topology.problem("must be set to a node label key")] : [])
       + ["labelSelector", "namespaceSelector"].flatMap {
         operators(term[$0]["matchExpressions"], labelOperators)
       }
@@ -72,7 +72,7 @@ enum AffinityCheck {
       let text = place.value?.stringValue ?? ""
       if allowed.contains(text) { return nil }
       return place.problem(
-        "\"\(text)\" is no operator: write one of \(allowed.joined(separator: ", "))")
+        "unsupported operator \"\(text)\"; must be one of \(allowed.joined(separator: ", "))")
     }
   }
 }

@@ -16,7 +16,7 @@ enum FRRStartup {
       ])
   }
 
-  /// The daemons in FRR's own list that do not run, each with the address for its terminal.
+  /// The FRR daemons that are disabled, each with its VTY address.
   private static let unused = [
     ("ospfd", "127.0.0.1"), ("ospf6d", "::1"), ("ripd", "127.0.0.1"), ("ripngd", "::1"),
     ("isisd", "127.0.0.1"), ("pimd", "127.0.0.1"), ("ldpd", "127.0.0.1"), ("nhrpd", "127.0.0.1"),
@@ -29,7 +29,7 @@ enum FRRStartup {
   private static func daemons(keepsRoutes: Bool) -> String {
     let zebra = keepsRoutes ? " -K 120" : ""
     let running = """
-      # Sessions need bgpd, their supervision bfdd; zebra, staticd and watchfrr always run.
+      # MetalLB needs bgpd for BGP and bfdd for BFD. FRR always starts zebra, staticd and watchfrr.
       bgpd=yes
       bfdd=yes
 
@@ -50,7 +50,7 @@ enum FRRStartup {
   }
 
   private static let configuration = """
-    ! Replaced as soon as there is something to configure.
+    ! Initial configuration. The reloader replaces it with the generated configuration.
     frr version 8.0
     frr defaults traditional
     hostname Router

@@ -2,9 +2,9 @@ import KubernetesAPI
 package import MetalLBAPI
 import NetworkAddresses
 
-/// One fault of a MetalLB object that prevents rendering, with the field to change.
+/// An error in a MetalLB resource that prevents rendering, with the field to change.
 package struct MetalLBProblem: Error, Hashable, CustomStringConvertible {
-  /// `spec.speakerTolerations[0].tolerationSeconds`
+  /// The path of the field, such as `spec.speakerTolerations[0].tolerationSeconds`.
   package var field: String
   package var message: String
 
@@ -14,7 +14,7 @@ package struct MetalLBProblem: Error, Hashable, CustomStringConvertible {
 /// The rules of a MetalLB object that its schema cannot express. They are checked on admission, and again before each
 /// rendering, because an object may be older than its webhook.
 package enum MetalLBValidation {
-  /// All faults, in the order of the fields.
+  /// Returns all errors, in field order.
   package static func problems(
     in spec: MetalLB.Spec, environment: OperatorEnvironment
   ) -> [MetalLBProblem] {
@@ -27,7 +27,8 @@ package enum MetalLBValidation {
       + collectorProblems(spec)
   }
 
-  /// core/v1 Toleration: only `NoExecute` evicts Pods, so only then a delay has a meaning.
+  /// Checks tolerations. In `core/v1`, only `NoExecute` evicts Pods, so `tolerationSeconds` is meaningless for other
+  /// effects.
   private static func tolerationProblems(
     _ tolerations: [Toleration]?, field: String
   ) -> [MetalLBProblem] {
@@ -37,7 +38,9 @@ package enum MetalLBValidation {
       else { return nil }
       return MetalLBProblem(
         field: "\(field)[\(index)].tolerationSeconds",
-        message: "needs the effect NoExecute, which is \"\(toleration.effect ?? "")\"")
+        message:
+          "can be set only when the toleration's effect is NoExecute, but the effect is \"\(toleration.effect ?? "")\""
+      )
     }
   }
 
@@ -47,7 +50,7 @@ package enum MetalLBValidation {
     return [
       MetalLBProblem(
         field: "spec.speakerGratuitousARPInterval",
-        message: "\"\(text)\" is not a duration: write 60s or 1m30s, or 0 for never")
+        message: "invalid duration \"\(text)\"; use a value such as 60s or 1m30s, or 0 to disable")
     ]
   }
 
@@ -59,7 +62,8 @@ package enum MetalLBValidation {
       let names = BGPBackend.allCases.map(\.rawValue).joined(separator: ", ")
       return [
         MetalLBProblem(
-          field: "spec.bgpBackend", message: "\"\(name)\" is not a backend: write one of \(names)")
+          field: "spec.bgpBackend",
+          message: "unsupported backend \"\(name)\"; must be one of \(names)")
       ]
     }
     guard backend == .frrK8sExternal,
@@ -68,7 +72,10 @@ package enum MetalLBValidation {
     return [
       MetalLBProblem(
         field: "spec.frrk8sConfig.namespace",
-        message: "is needed with the backend frr-k8s-external: write where frr-k8s runs")
+        message: """
+          required when spec.bgpBackend is frr-k8s-external; set it to the namespace in which \
+          frr-k8s runs
+          """)
     ]
   }
 
@@ -79,13 +86,13 @@ package enum MetalLBValidation {
       problems.append(
         MetalLBProblem(
           field: "spec.extensions.bmpCollector.address",
-          message: "\"\(collector.address)\" is not an IP address: names are not looked up"))
+          message: "\"\(collector.address)\" is not an IP address; hostnames are not supported"))
     }
     if collector.port == 0 {
       problems.append(
         MetalLBProblem(
           field: "spec.extensions.bmpCollector.port",
-          message: "is 0: write a number from 1 to 65535"))
+          message: "must be a number from 1 to 65535, got 0"))
     }
     return problems
   }

@@ -1,9 +1,9 @@
 package import KubernetesAPI
 
-/// OpenShift's cluster network operator, which runs frr-k8s on request, if it is new enough, with the backend
-/// `frr-k8s-external` and `DEPLOY_FRRK8S_FROM_CNO`.
+/// OpenShift's Cluster Network Operator. Sufficiently recent versions run frr-k8s on request, which is used with the
+/// `frr-k8s-external` backend and `DEPLOY_FRRK8S_FROM_CNO`.
 package enum NetworkOperator {
-  /// The kind that has its running version.
+  /// The kind that reports the network operator's running version.
   package static let resource = ResourceKind(
     group: "config.openshift.io", version: "v1", kind: "ClusterOperator",
     plural: "clusteroperators", isNamespaced: false)
@@ -16,7 +16,7 @@ package enum NetworkOperator {
 
   package enum Capability: Sendable, Hashable {
     case capable
-    /// The text is for users. An update of the cluster resolves it.
+    /// The network operator is too old, so the cluster must be upgraded. The value is a user-facing message.
     case tooOld(String)
     case unknown(String)
   }
@@ -30,15 +30,15 @@ package enum NetworkOperator {
     guard let minimum else { return .capable }
     let versions = object?[path: ["status", "versions"]]?.arrayValue ?? []
     guard let text = versions.first(where: { $0["name"] == "operator" })?["version"]?.stringValue
-    else { return .unknown("ClusterOperator \(objectName) does not say its version") }
+    else { return .unknown("ClusterOperator \(objectName) does not report a version") }
     guard let version = SemanticVersion(text) else {
-      return .unknown("ClusterOperator \(objectName) has the version \"\(text)\", which is none")
+      return .unknown("ClusterOperator \(objectName) reports an invalid version \"\(text)\"")
     }
     guard version < minimum else { return .capable }
     return .tooOld(
       """
-      the cluster network operator has version \(version) and runs frr-k8s from \(minimum): update \
-      the cluster, or set spec.bgpBackend to another backend
+      Cluster Network Operator \(version) cannot deploy frr-k8s, which requires version \
+      \(minimum) or later; upgrade the cluster, or choose a different spec.bgpBackend
       """)
   }
 

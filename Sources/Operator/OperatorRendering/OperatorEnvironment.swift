@@ -11,21 +11,27 @@ package struct OperatorEnvironment: Sendable, Hashable {
   package var monitors: Monitors
   /// Whether there are alerting rules for Prometheus.
   package var hasPrometheusRules: Bool
+  /// The URL of the runbooks page. Each alert links to its own section of that page.
+  package var runbooksURL = Self.defaultRunbooksURL
   /// Whether the controller gets a NetworkPolicy.
   package var hasNetworkPolicies: Bool
-  /// A port of the API server for network policies, beside those that are found.
+  /// An API server port to allow in network policies, in addition to the discovered ports.
   package var apiServerPort: Int?
   /// The port of the API server in the environment of Pods.
   package var servicePort: Int?
-  /// Whether speakers announce from Nodes, too, that are excluded from external load balancers by label.
+  /// Whether speakers also announce from Nodes that are labeled as excluded from external load balancers.
   package var ignoresExclusionLabel: Bool
   package var tls: TLSOptions
-  /// The namespace of a frr-k8s that is not ours.
+  /// The namespace of a separately installed frr-k8s.
   package var externalFRRK8sNamespace: String?
   /// Whether OpenShift's network operator runs frr-k8s.
   package var usesFRRK8sOfNetworkOperator: Bool
-  /// The oldest network operator that can.
+  /// The oldest version of the network operator that can run frr-k8s.
   package var minimumNetworkOperatorVersion: SemanticVersion?
+
+  /// A placeholder, like the default `--url` of `hack/release`. Release images set `RUNBOOKS_URL` to the real page.
+  package static let defaultRunbooksURL =
+    "https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md"
 
   /// FRR's image in upstream's charts.
   package static let defaultFRRImage = "quay.io/frrouting/frr:10.5.3"
@@ -36,7 +42,7 @@ package struct OperatorEnvironment: Sendable, Hashable {
     /// The image of FRR; by default that of upstream's charts.
     package var frr: ImageReference?
     package var frrK8s: ImageReference?
-    /// Whether controller and speakers are upstream's, if the environment says so.
+    /// Whether the controller and speaker images are upstream's, if the environment specifies this explicitly.
     package var saidToBeUpstreams: Bool?
 
     package init(
@@ -49,8 +55,8 @@ package struct OperatorEnvironment: Sendable, Hashable {
       self.frrK8s = frrK8s
     }
 
-    /// Whether controller and speakers are upstream's. By default, their names decide: upstream has two images,
-    /// `…/controller` and `…/speaker`, and ours is one.
+    /// Whether the controller and speaker images are upstream's. By default, this is inferred from their names:
+    /// upstream has two images, `…/controller` and `…/speaker`, whereas this project has one.
     package var areUpstreams: Bool {
       isUpstreams(controller, ComponentName.controller)
         && isUpstreams(speaker, ComponentName.speaker)
@@ -75,7 +81,7 @@ package struct OperatorEnvironment: Sendable, Hashable {
     package var memberlist = 7946
     package var metrics = 9120
     package var frrMetrics = 9121
-    /// Health of controller and speaker.
+    /// The health check port of the controller and the speaker.
     package var liveness = 17472
     package var frrK8sMetrics = 9140
     package var frrK8sFRRMetrics = 9141
@@ -94,7 +100,7 @@ package struct OperatorEnvironment: Sendable, Hashable {
     case pods
   }
 
-  /// The processes get them as flags; an empty value leaves out the flag.
+  /// TLS settings, which are passed to the processes as flags. A flag is omitted if its value is empty.
   package struct TLSOptions: Sendable, Hashable {
     /// IANA names, separated by commas.
     package var cipherSuites = ""
@@ -119,7 +125,7 @@ package struct OperatorEnvironment: Sendable, Hashable {
   }
 }
 
-/// All faults of the environment, so that a user can fix them with one restart.
+/// All errors in the environment, reported together so that a user can fix them with a single restart.
 package struct OperatorEnvironmentError: Error, Hashable, CustomStringConvertible {
   package enum Problem: Error, Hashable {
     case missing(String)
@@ -130,7 +136,7 @@ package struct OperatorEnvironmentError: Error, Hashable, CustomStringConvertibl
     case notACipherSuite(String)
     case notAVersion(name: String, value: String)
     case notASwitch(name: String, value: String)
-    /// Two settings that exclude each other.
+    /// Two settings are mutually exclusive.
     case contradiction(String, String)
     /// Two listeners of one host on the same port.
     case samePort(String, String, Int)
@@ -149,23 +155,26 @@ extension OperatorEnvironmentError.Problem: CustomStringConvertible {
     case .missing(let name):
       "environment variable \(name) is not set"
     case .notAPort(let name, let value):
-      "\(name)=\"\(value)\" is not a port: write a number from 1 to 65535"
+      "\(name)=\"\(value)\" is not a valid port; use a number from 1 to 65535"
     case .notAnImage(let name, let value, let error):
-      "\(name)=\"\(value)\" is not an image: \(error)"
+      "\(name)=\"\(value)\" is not a valid image reference: \(error)"
     case .notATLSVersion(let value):
-      "TLS_MIN_VERSION=\"\(value)\" is not a version: write VersionTLS10 to VersionTLS13"
+      "TLS_MIN_VERSION=\"\(value)\" is not a TLS version; use VersionTLS10 to VersionTLS13"
     case .notACurveList(let value):
-      "TLS_CURVE_PREFERENCES=\"\(value)\" is not a list of distinct numbers of known curves"
+      """
+      TLS_CURVE_PREFERENCES="\(value)" is invalid; use a comma-separated list of supported \
+      IANA group numbers without duplicates, such as 29,23
+      """
     case .notACipherSuite(let value):
-      "TLS_CIPHER_SUITES: \"\(value)\" is not a known cipher suite: write IANA names"
+      "TLS_CIPHER_SUITES contains the unknown cipher suite \"\(value)\"; use IANA names"
     case .notAVersion(let name, let value):
       "\(name)=\"\(value)\" is not a semantic version"
     case .notASwitch(let name, let value):
-      "\(name)=\"\(value)\" says neither yes nor no: write true or false"
+      "\(name)=\"\(value)\" is not a boolean; use true or false"
     case .contradiction(let first, let second):
-      "\(first) and \(second) exclude each other: unset one"
+      "\(first) and \(second) are mutually exclusive; unset one of them"
     case .samePort(let first, let second, let port):
-      "\(first) and \(second) are both \(port): listeners of one host need different ports"
+      "\(first) and \(second) are both \(port); listeners on the same host need different ports"
     }
   }
 }

@@ -6,17 +6,19 @@ package import NetworkAddresses
 package struct EligibleService: Sendable, Hashable {
   package var facts: ServiceFacts
   package var pool: ConfiguredPool
-  /// The addresses that belong to the pool, in the order of the status; at least one. Entries of other controllers, with
-  /// host names or addresses of no pool, are left alone.
+  /// The addresses that belong to the pool, in the order of the status. Never empty. Entries from other controllers,
+  /// such as hostnames or addresses outside all pools, are ignored.
   package var addresses: [IPAddress]
-  /// The first of ``addresses``: it decides for all of them.
+  /// The first of ``addresses``, which determines the election result for all of them.
   package var first: IPAddress
   /// Entries of the status that belong to no pool.
   package var ignoredEntries: [String] = []
 
+  /// Checks that a Service is eligible, and throws the reason if it is not.
+  ///
   /// - Parameters:
-  ///   - service: nil when the Service is gone.
-  ///   - loadBalancerClass: the class of Services to handle; nil for those without a class.
+  ///   - service: The Service, or nil if it was deleted.
+  ///   - loadBalancerClass: The class of Services to handle, or nil for Services without a class.
   package init(
     _ service: ServiceFacts?, loadBalancerClass: String?, configuration: ValidatedConfiguration
   ) throws(Ineligibility) {
@@ -55,22 +57,24 @@ package enum Ineligibility: Error, Hashable {
   case noIPAllocated
   /// No entry of the status is an IP address.
   case invalidIP
-  /// No pool contains any of the addresses, or several pools contain them.
+  /// None of the addresses belongs to a pool, or the addresses belong to different pools.
   case ipNotAllowed
 }
 
 extension Ineligibility: CustomStringConvertible {
   package var row: ReasonRow {
     switch self {
-    case .serviceDeleted: ReasonRow("serviceDeleted", "it is gone", weight: .wanted)
+    case .serviceDeleted: ReasonRow("serviceDeleted", "the Service was deleted", weight: .wanted)
     case .notLoadBalancer:
-      ReasonRow("notLoadBalancer", "its type is not LoadBalancer any more", weight: .wanted)
+      ReasonRow("notLoadBalancer", "the Service is no longer of type LoadBalancer", weight: .wanted)
     case .otherLoadBalancerClass:
-      ReasonRow("otherLoadBalancerClass", "its class is another one now", weight: .wanted)
-    case .noIPAllocated: ReasonRow("noIPAllocated", "it has no address any more", weight: .wanted)
-    case .invalidIP: ReasonRow("invalidIP", "its status has no IP address")
+      ReasonRow(
+        "otherLoadBalancerClass", "the Service has a different loadBalancerClass", weight: .wanted)
+    case .noIPAllocated:
+      ReasonRow("noIPAllocated", "the Service has no assigned address", weight: .wanted)
+    case .invalidIP: ReasonRow("invalidIP", "the Service status has no valid IP address")
     case .ipNotAllowed:
-      ReasonRow("ipNotAllowed", "no pool has its addresses, or several pools have them")
+      ReasonRow("ipNotAllowed", "the Service's addresses do not belong to exactly one pool")
     }
   }
 

@@ -1,6 +1,6 @@
 package import NetworkAddresses
 
-/// The decision of this node about a Service on layer 2.
+/// This node's decision on whether to announce a Service on layer 2.
 package enum Layer2Decision: Sendable, Hashable {
   case announce(Layer2Announcement)
   case withhold(WithholdReason)
@@ -9,16 +9,16 @@ package enum Layer2Decision: Sendable, Hashable {
 /// The announcement of a Service by this node.
 package struct Layer2Announcement: Sendable, Hashable {
   package var pool: String
-  /// In the order of the Service's status.
+  /// The addresses, in the order of the Service's status.
   package var addresses: [IPAddress]
   package var terms: AnnouncementTerms
-  /// Further addresses of the Service for which this node cannot answer.
+  /// The Service's other addresses, for which this node has no suitable interface.
   package var shortage: InterfaceShortage?
-  /// Entries of the status that belong to no pool: addresses and host names of other controllers.
+  /// Status entries that belong to no pool, such as addresses and hostnames set by other controllers.
   package var ignoredEntries: [String]
-  /// Further addresses of the Service, with the nodes that own them.
+  /// The Service's addresses that other nodes own, with their owners.
   package var elsewhere: [IPAddress: String] = [:]
-  /// The addresses of ``elsewhere`` whose owner is cut off from gossip.
+  /// The addresses in ``elsewhere`` whose owner is partitioned from gossip.
   package var watched: [IPAddress] = []
 
   package init(
@@ -37,19 +37,20 @@ package enum WithholdReason: Error, Hashable {
   case ineligible(Ineligibility)
   /// No endpoint is ready.
   case noUsableEndpoint
-  /// The Service shares addresses, and an advertisement selects Services by label: Services with one address could end
-  /// up on different nodes. Without the selector, `leader` would announce it.
+  /// The Service shares its addresses and an advertisement selects Services by label, so Services with the same address
+  /// could end up on different nodes. Without the selector, `leader` would announce the Service.
   case sharedIPWithServiceSelector(leader: String?)
   /// No advertisement selects the Service and this node. `leader` announces it instead.
   case noMatchingAdvertisement(leader: String?)
-  /// No node may announce it.
+  /// No node is eligible to announce the Service.
   case noCandidate
-  /// One of the addresses belongs to a node that does not announce the Service. No other node may.
+  /// One of the addresses is the own address of a node that does not announce the Service, and no other node may
+  /// announce it.
   case addressOfNode(String)
   case otherNodeLeads(String)
   /// The owners of the addresses are still undecided: not all Services have been read.
   case ownerUnsettled
-  /// This node leads, but kube-proxy has no rules for the Service here yet.
+  /// This node is the leader, but kube-proxy has not programmed rules for the Service on it yet.
   case notServedYet
 }
 
@@ -57,30 +58,33 @@ extension WithholdReason: CustomStringConvertible {
   package var row: ReasonRow {
     switch self {
     case .ineligible(let reason): reason.row
-    case .noUsableEndpoint: ReasonRow("noUsableEndpoint", "no endpoint is ready")
+    case .noUsableEndpoint: ReasonRow("noUsableEndpoint", "the Service has no ready endpoints")
     case .sharedIPWithServiceSelector:
       ReasonRow(
         "sharedIPWithServiceSelector",
-        "it shares its address, and an L2Advertisement selects it by serviceSelectors, so that Services with one address might end up on different nodes: advertise its pool without serviceSelectors"
+        "the Service shares its address, but its L2Advertisement uses serviceSelectors, which could cause two nodes to announce the address: advertise the pool without serviceSelectors"
       )
     case .noMatchingAdvertisement:
       ReasonRow(
-        "noMatchingAdvertisement", "no L2Advertisement selects it on a node that could announce it")
+        "noMatchingAdvertisement",
+        "no L2Advertisement selects both the Service and an eligible node")
     case .noCandidate:
       ReasonRow(
         "noCandidate",
-        "no node that an L2Advertisement selects is alive and available (and has an endpoint, with externalTrafficPolicy Local)"
+        "none of the nodes selected by an L2Advertisement is available (if externalTrafficPolicy is Local, a node also needs a ready endpoint)"
       )
     case .addressOfNode(let node):
       ReasonRow(
         "addressOfNode",
-        "node \"\(node)\" has the address itself and does not announce it, so that no other node may"
+        "the address belongs to node \"\(node)\", which is not announcing it, and no other node can take it over"
       )
-    case .otherNodeLeads(let leader): ReasonRow("notOwner", "node \"\(leader)\" announces it")
+    case .otherNodeLeads(let leader):
+      ReasonRow("notOwner", "node \"\(leader)\" announces the address")
     case .ownerUnsettled:
-      ReasonRow("ownerUnsettled", "which node announces it is decided in a moment")
+      ReasonRow("ownerUnsettled", "the announcing node is still being elected")
     case .notServedYet:
-      ReasonRow("kubeProxyPending", "kube-proxy on the node has no rules for it yet")
+      ReasonRow(
+        "kubeProxyPending", "kube-proxy on the node has not programmed rules for the Service yet")
     }
   }
 

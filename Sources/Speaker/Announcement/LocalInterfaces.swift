@@ -1,16 +1,16 @@
 package import Layer2
 package import NetworkAddresses
 
-/// The interfaces of this node that are not excluded by name, with the families that it can answer for on each.
+/// This node's interfaces, except those excluded by name, with the address families that each supports.
 package struct LocalInterfaces: Sendable, Hashable {
   package enum Ability: Sendable, Hashable {
-    /// Answers for addresses of these families; at least one.
+    /// The interface supports these address families. The set is never empty.
     case answers(Set<AddressFamily>)
-    /// Answers for none.
+    /// The interface supports no address family.
     case unusable(UnusableInterface, master: String?)
   }
 
-  /// By name.
+  /// The abilities, keyed by interface name.
   package var abilities: [String: Ability]
 
   package init(_ abilities: [String: Ability]) {
@@ -63,7 +63,7 @@ package struct LocalInterfaces: Sendable, Hashable {
 
 /// Why one interface does not answer for an address.
 package enum InterfaceObstacle: Sendable, Hashable {
-  /// The node does not have it, or its name is excluded.
+  /// The interface does not exist on the node, or is excluded by name.
   case missing(String)
   case unusable(String, UnusableInterface, master: String?)
   case lacksFamily(String, AddressFamily)
@@ -72,16 +72,16 @@ package enum InterfaceObstacle: Sendable, Hashable {
 extension InterfaceObstacle: CustomStringConvertible {
   package var description: String {
     switch self {
-    case .missing(let name): "it has no interface \(name)"
+    case .missing(let name): "the node has no interface \(name)"
     case .unusable(let name, let reason, let master):
       switch reason {
       case .isDown: "\(name) is down"
-      case .hasMaster: "\(name) is a port of \(master ?? "another interface")"
-      case .hasNoAddressResolution: "\(name) has no address resolution (NOARP)"
-      case .hasNoHardwareAddress: "\(name) has no hardware address"
-      case .answersNoFamily: "\(name) has neither broadcast nor a link-local IPv6 address"
+      case .hasMaster: "\(name) is a member port of \(master ?? "another interface")"
+      case .hasNoAddressResolution: "\(name) has ARP disabled (NOARP)"
+      case .hasNoHardwareAddress: "\(name) has no MAC address"
+      case .answersNoFamily: "\(name) does not support broadcast and has no link-local IPv6 address"
       }
-    case .lacksFamily(let name, .ipv4): "\(name) has no broadcast, which ARP needs"
+    case .lacksFamily(let name, .ipv4): "\(name) does not support broadcast, which ARP requires"
     case .lacksFamily(let name, .ipv6): "\(name) has no link-local IPv6 address"
     }
   }
@@ -90,9 +90,9 @@ extension InterfaceObstacle: CustomStringConvertible {
 /// Addresses for which a node should answer but has no suitable interface.
 package struct InterfaceShortage: Sendable, Hashable {
   package var addresses: [IPAddress]
-  /// Whether the advertisements name interfaces. Others do not count then.
+  /// Whether the advertisements list specific interfaces, in which case other interfaces are ignored.
   package var isNamed: Bool
-  /// By interface, in order.
+  /// The obstacles, sorted by interface name.
   package var obstacles: [InterfaceObstacle]
 
   package init(addresses: [IPAddress], isNamed: Bool, obstacles: [InterfaceObstacle]) {
@@ -105,10 +105,10 @@ package struct InterfaceShortage: Sendable, Hashable {
 extension InterfaceShortage: CustomStringConvertible {
   package var row: ReasonRow { ReasonRow("interfacesMissing", description) }
 
-  /// The number of interfaces to name. A node may have hundreds of bridge ports.
+  /// The maximum number of interfaces to list. A node may have hundreds of bridge ports.
   private static let limit = 4
 
-  /// The reason, as the end of a sentence about the node.
+  /// The reason, phrased to complete a sentence about the node.
   package var description: String {
     let lacking = obstacles.compactMap { obstacle -> AddressFamily? in
       guard case .lacksFamily(_, let family) = obstacle else { return nil }
@@ -118,22 +118,22 @@ extension InterfaceShortage: CustomStringConvertible {
       // Some interface works for the other family.
       return family == .ipv6
         ? "no interface has a link-local IPv6 address"
-        : "no interface has broadcast, which ARP needs"
+        : "no interface supports broadcast, which ARP requires"
     }
     if !isNamed {
       return obstacles.isEmpty
-        ? "it has no interface to announce on" : "no interface can be used: \(list)"
+        ? "the node has no interface to announce on" : "no interface is usable: \(list)"
     }
     let missing = obstacles.compactMap { obstacle -> String? in
       guard case .missing(let name) = obstacle else { return nil }
       return name
     }
     return missing.count == obstacles.count && missing.count > 1
-      ? "it has none of the interfaces \(missing.joined(separator: ", "))" : list
+      ? "the node has none of the interfaces \(missing.joined(separator: ", "))" : list
   }
 
   private var list: String {
     let shown = obstacles.prefix(Self.limit).map(\.description).joined(separator: ", ")
-    return obstacles.count > Self.limit ? "\(shown), and so on" : shown
+    return obstacles.count > Self.limit ? "\(shown), and others" : shown
   }
 }

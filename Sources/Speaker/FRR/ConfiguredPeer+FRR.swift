@@ -2,7 +2,7 @@ import ClusterConfiguration
 import NetworkAddresses
 
 extension ConfiguredPeer {
-  /// The prefix of the names of the neighbour's route maps in FRR: the address or interface, and the VRF.
+  /// The name prefix of the neighbor's route maps in FRR: the address or interface, followed by the VRF.
   var frrIdentifier: String { vrf.isEmpty ? frrName : "\(frrName)-\(vrf)" }
 
   /// The name in `neighbor` lines.
@@ -21,8 +21,8 @@ extension ConfiguredPeer {
     }
   }
 
-  /// The fault of a peer that FRR does not support, though other backends do. With it, FRR would refuse the whole file,
-  /// or misread a line.
+  /// The error if the peer has settings that other backends support but FRR does not. FRR would reject the whole file
+  /// or misinterpret a line.
   var frrFault: ConfigurationFault? { localASNFault ?? profileFault }
 
   private var localASNFault: ConfigurationFault? {
@@ -30,40 +30,44 @@ extension ConfiguredPeer {
     if isInternal {
       return ConfigurationFault(
         .invalidASN, field: "spec.localASN",
-        "the peer has our own AS number, and FRR shows another one to others only: remove it")
+        "the peer is in the local AS, but FRR supports localASN only for eBGP sessions: remove localASN"
+      )
     }
     guard peerASN == .number(localASN) else { return nil }
     return ConfigurationFault(
       .invalidASN, field: "spec.localASN",
-      "FRR does not show the peer its own AS number \(localASN): write another one, or remove it")
+      "FRR does not allow localASN \(localASN) because it is the peer's ASN: use a different value, or remove localASN"
+    )
   }
 
   private var profileFault: ConfigurationFault? {
     guard let name = bfdProfile?.name, name.utf8.count > 63 || !name.isWord else { return nil }
     return ConfigurationFault(
       .invalidBFDProfile, field: "spec.bfdProfile",
-      "FRR does not take \"\(name)\" as the name of a profile: choose one without spaces, of up to 63 characters"
+      "FRR does not accept the profile name \"\(name)\": use at most 63 characters and no spaces"
     )
   }
 
-  /// The fault of a peer that FRR does not support together with others on one node.
+  /// Returns the error if FRR cannot run this peer on the same node as the other peers.
   func frrConflict(with others: [ConfiguredPeer]) -> ConfigurationFault? {
     for other in others where other.vrf == vrf {
       if other.endpoint == endpoint {
         return conflict(
-          "spec.peerAddress", "\(frrName) is the router of \(other.source), too: remove one of them"
+          "spec.peerAddress",
+          "\(other.source) already connects to \(frrName): remove one of the peers"
         )
       }
       if other.myASN != myASN {
         return conflict(
           "spec.myASN",
-          "\(myASN) differs from \(other.myASN) of \(other.source): FRR has one for each node and VRF"
+          "\(myASN) differs from \(other.myASN) in \(other.source), but FRR supports only one ASN per node and VRF: use the same value"
         )
       }
       if let id = routerID, let otherID = other.routerID, id != otherID {
         return conflict(
           "spec.routerID",
-          "\(id) differs from \(otherID) of \(other.source): FRR has one for each node and VRF")
+          "\(id) differs from \(otherID) in \(other.source), but FRR supports only one router ID per node and VRF: use the same value"
+        )
       }
     }
     return nil
@@ -75,7 +79,7 @@ extension ConfiguredPeer {
 }
 
 extension String {
-  /// Whether FRR reads it as one word.
+  /// Whether FRR parses the string as a single token.
   fileprivate var isWord: Bool { !isEmpty && utf8.allSatisfy(\.isInWord) }
 }
 

@@ -1,12 +1,14 @@
 import ControllerRuntime
 import KubernetesAPI
 import Logging
+import MetalLBAPI
 import NetworkAddresses
 
-/// Metrics, events and log lines about the Services that an advertiser announces from this node, in the same words for
-/// every advertiser.
+/// Reports the Services that an advertiser announces from this node in metrics, events and logs, using the same wording
+/// for every advertiser.
 struct AnnouncementNews: Sendable {
-  /// The reason of a withdrawal that another address of the Service replaces, at once or when kube-proxy serves it.
+  /// The withdrawal reason for an address that is replaced by another address of the Service, either immediately or
+  /// once kube-proxy has rules for the new address.
   static let addressChanged = "loadBalancerIPChanged"
 
   let protocolName: String
@@ -31,25 +33,28 @@ struct AnnouncementNews: Sendable {
         LogKey.ips: "\(addresses)", LogKey.protocolName: "\(protocolName)",
       ])
     record(
-      .normal, "nodeAssigned",
-      "announcing from node \"\(node)\" with protocol \"\(protocolName)\"", on: service)
+      .normal, .nodeAssigned,
+      "announcing from \(AnnouncementEvent.source(node: node, protocolName: protocolName))",
+      on: service)
   }
 
-  /// Reports entries of the status that belong to no pool, from other controllers.
+  /// Reports status entries from other controllers that belong to no pool.
   func tellIgnored(
     _ entries: [String], of key: NamespacedName, _ service: KubernetesAPI.Service?
   ) {
     let list = entries.map { "\"\($0)\"" }.joined(separator: ", ")
     logger.warning(
-      "entries of the status are not announced",
+      "not announcing ingress entries that are outside all pools",
       metadata: [LogKey.service: "\(key)", LogKey.entries: "\(list)"])
     record(
-      .warning, "foreignIngress",
-      "node \"\(node)\" does not announce \(list) of status.loadBalancer.ingress: no pool has them",
+      .warning, .foreignIngress,
+      "node \"\(node)\" is not announcing \(list) from status.loadBalancer.ingress: not in any pool",
       on: service)
   }
 
-  /// - Parameter addresses: the addresses that this node announced until now.
+  /// Logs a withdrawal.
+  ///
+  /// - Parameter addresses: The addresses that this node announced until now.
   func noteWithdrawal(_ key: NamespacedName, _ addresses: [IPAddress], reason: String) {
     // A Service that was never announced here matters only for debugging.
     logger.log(
@@ -64,7 +69,7 @@ struct AnnouncementNews: Sendable {
   /// Logs that other nodes take over the Service, which this node still announces for a moment.
   func noteLeaving(_ key: NamespacedName, _ addresses: [IPAddress], reason: String) {
     logger.info(
-      "leaving a service to other nodes",
+      "handing over the Service to other nodes",
       metadata: [
         LogKey.event: "serviceLeaving", LogKey.service: "\(key)", LogKey.reason: "\(reason)",
         LogKey.ips: "\(addresses)", LogKey.protocolName: "\(protocolName)",
@@ -72,9 +77,9 @@ struct AnnouncementNews: Sendable {
   }
 
   func record(
-    _ type: EventType, _ reason: String, _ message: String, on service: KubernetesAPI.Service?
+    _ type: EventType, _ reason: EventReason, _ message: String, on service: KubernetesAPI.Service?
   ) {
     guard let service else { return }
-    recorder.record(type, reason: reason, message, on: service)
+    recorder.record(type, reason: reason.rawValue, message, on: service)
   }
 }

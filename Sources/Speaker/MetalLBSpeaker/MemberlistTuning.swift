@@ -3,13 +3,13 @@ import FoundationEssentials
 import KubernetesAPI
 import Membership
 
-/// Memberlist's parameters from the optional file `config.json` of the ConfigMap `metallb-memberlist-config`, which replaces
-/// the profile entirely.
+/// Reads memberlist parameters from the optional file `config.json` in the ConfigMap `metallb-memberlist-config`, which
+/// overrides the profile.
 ///
-/// It is a JSON object under the names of memberlist's own fields. As upstream reads it: durations are texts such as `500ms`
-/// and none may be missing; a number or truth value that is missing counts as 0 or false.
+/// The file is a JSON object whose keys are memberlist's field names. As in upstream, durations are strings such as
+/// `500ms` and are required, and a missing number or Boolean is treated as 0 or false.
 enum MemberlistTuning {
-  /// A file that cannot be used.
+  /// The error thrown when the file cannot be read or is invalid.
   struct Invalid: Error, CustomStringConvertible {
     var path: String
     var reason: String
@@ -17,7 +17,7 @@ enum MemberlistTuning {
     var description: String { "\(path): \(reason)" }
   }
 
-  /// The parameters to use: of the file if there is one, else of the profile.
+  /// Returns the parameters from the file if it exists, and those of the profile otherwise.
   static func parameters(_ options: GossipOptions) throws(Invalid) -> MemberlistParameters {
     let profile: MemberlistParameters =
       switch (options.profile, options.isWAN) {
@@ -36,13 +36,13 @@ enum MemberlistTuning {
     }
   }
 
-  /// - Parameter base: the parameters for which memberlist has no field.
+  /// - Parameter base: Provides the parameters that have no corresponding memberlist field.
   static func parameters(
     json text: String, base: MemberlistParameters
   ) throws -> MemberlistParameters {
     let object = try JSONValue(parsing: text)
     guard object.objectValue != nil else {
-      throw Invalid(path: "", reason: "is not a JSON object")
+      throw Invalid(path: "", reason: "expected a JSON object")
     }
     let reader = Reader(object: object)
     var parameters = base
@@ -77,7 +77,9 @@ enum MemberlistTuning {
         throw Invalid(path: "", reason: "\(name) must be a duration such as 500ms")
       }
       guard let duration = Duration(goText: text), duration >= .zero else {
-        throw Invalid(path: "", reason: "\(name) is \(text), which is no duration such as 500ms")
+        throw Invalid(
+          path: "",
+          reason: "\(name) has the invalid value \(text): must be a duration such as 500ms")
       }
       return duration
     }
@@ -86,7 +88,7 @@ enum MemberlistTuning {
       guard let value = object[name], !value.isNull else { return 0 }
       // No field has a sensible value outside of this range.
       guard let number = value.integerValue, 0...1_000_000 ~= number else {
-        throw Invalid(path: "", reason: "\(name) is no whole number from 0 to 1000000")
+        throw Invalid(path: "", reason: "\(name) must be an integer between 0 and 1000000")
       }
       return Int(number)
     }
@@ -94,7 +96,7 @@ enum MemberlistTuning {
     func truth(_ name: String) throws(Invalid) -> Bool {
       guard let value = object[name], !value.isNull else { return false }
       guard let truth = value.boolValue else {
-        throw Invalid(path: "", reason: "\(name) is neither true nor false")
+        throw Invalid(path: "", reason: "\(name) must be true or false")
       }
       return truth
     }

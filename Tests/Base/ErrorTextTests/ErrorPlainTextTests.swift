@@ -4,7 +4,7 @@ import NIOCore
 import NIOPosix
 import Testing
 
-/// Errors as they are really thrown, and what people are told.
+/// Real errors, and the descriptions that users see for them.
 @Suite(.timeLimit(.minutes(3))) struct ErrorPlainTextTests {
   struct Mishap: CustomTestStringConvertible {
     var testDescription: String
@@ -58,7 +58,7 @@ import Testing
       _ = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
         .connect(host: "127.0.0.1", port: 1).get()
     },
-    Mishap(testDescription: "a cancelled task", text: "it was cancelled") {
+    Mishap(testDescription: "a cancelled task", text: "the operation was canceled") {
       throw CancellationError()
     },
     Mishap(testDescription: "a case", text: "no such pool") { throw Refusal.noSuchPool },
@@ -68,13 +68,13 @@ import Testing
     Mishap(testDescription: "a case with a cause", text: "wrapped: no such pool") {
       throw Refusal.wrapped(Refusal.noSuchPool)
     },
-    Mishap(testDescription: "no words at all", text: "an error without a description") {
+    Mishap(testDescription: "no words at all", text: "unknown error") {
       throw Nameless()
     },
   ]
 
   @Test(arguments: mishaps)
-  func `An error is told in words, and names no type`(mishap: Mishap) async throws {
+  func `Errors have readable descriptions without type names`(mishap: Mishap) async throws {
     let error = await #expect(throws: (any Error).self) { try await mishap.cause() }
     let text = try #require(error?.plainText)
     #expect(text == mishap.text)

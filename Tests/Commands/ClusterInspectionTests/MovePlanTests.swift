@@ -1,5 +1,6 @@
 import Announcement
 import ClusterConfiguration
+import GoldenFiles
 import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
@@ -7,7 +8,7 @@ import Testing
 
 @testable import ClusterInspection
 
-/// `metallb plan --drain` and `metallb rebalance`. In the shop's cluster, worker-2 announces `shop/web`.
+/// Tests of `metallb plan --drain` and `metallb rebalance`. In `ShopCluster`, worker-2 announces `shop/web`.
 @Suite struct MovePlanTests {
   private func drain(_ node: String, _ shop: ShopCluster) -> DrainPlan {
     DrainPlan(node, services: [shop.service], endpoints: [:], in: shop.cluster)
@@ -16,18 +17,19 @@ import Testing
   private static func balanced(_ triggers: [String]? = nil) -> L2Advertisement {
     ShopCluster.advertisement("gold") {
       $0.extensions = .init()
-      $0.extensions?.ownership = "balanced"
+      $0.extensions?.ownership = "Balanced"
       $0.extensions?.drainOn = triggers
     }
   }
 
-  @Test func `Says where each address of a node goes, and when`() {
+  @Test func `A drain plan shows where and when each address moves`() throws {
     let plan = drain("worker-2", ShopCluster())
     #expect(plan.rows.map(\.service.name) == ["web"])
     #expect(plan.rows.first?.next.count == 1 && plan.rows.first?.next != ["worker-2"])
     #expect(plan.rows.first?.movesOnCordon == false)
     #expect(!plan.isDisruptive)
-    #expect(plan.text.contains("may break") && plan.text.contains("drainOn"))
+    #expect(plan.text.contains("drainOn"))
+    try expectGolden(plan.text, "plan-drain.txt")
     #expect(drain("worker-1", ShopCluster()).rows.isEmpty)
   }
 
@@ -38,7 +40,7 @@ import Testing
     #expect(plan.isDisruptive)
   }
 
-  @Test func `Owners that are remembered go to the node with the fewest`() {
+  @Test func `Addresses with remembered owners move to the node with the fewest addresses`() {
     let plan = drain(
       "worker-2", ShopCluster { $0.l2Advertisements = [Self.balanced(["Cordoned"])] })
     #expect(plan.rows.first?.movesOnCordon == true)
@@ -46,27 +48,30 @@ import Testing
     #expect(!plan.text.contains("drainOn"))
   }
 
-  @Test func `One speaker of upstream brings its order back, and is named`() {
+  @Test func `A single upstream speaker restores the upstream election order and is reported`() {
     let shop = ShopCluster {
       $0.l2Advertisements = [Self.balanced()]
       $0.speakers[2].spec?.containers = [
         Container(name: "speaker", image: "quay.io/metallb/speaker:v0.15.3")
       ]
     }
-    let text = shop.explain().text()
-    #expect(text.contains("; upstream's order, as worker-3 runs upstream's speaker\n"), "\(text)")
+    let owner = shop.explain().checks.first { $0.link == .owner }
+    #expect(shop.cluster.upstreamSpeakers == ["worker-3"])
+    #expect(
+      owner?.message.split(separator: ";").last.map(String.init)?.mentions("worker-3", "upstream")
+        == true)
     let ours = ShopCluster { $0.l2Advertisements = [Self.balanced()] }.explain().text()
     #expect(!ours.contains("upstream"), "\(ours)")
   }
 
-  @Test func `Without owners that are remembered there is nothing to even out`() {
+  @Test func `Without remembered owners there is nothing to rebalance`() {
     let shop = ShopCluster()
     let plan = RebalancePlan(services: [shop.service], endpoints: [:], in: shop.cluster)
-    #expect(plan.moves.isEmpty && plan.text.contains("ownership: balanced"))
+    #expect(plan.moves.isEmpty && plan.text.mentions("spec.extensions.ownership", "Balanced"))
   }
 
-  @Test func `An even share is said before anything moves`() throws {
-    // Two Services on worker-2: the shop writes an object for one of them, the other one is where its own object says.
+  @Test func `The even share is reported before any address moves`() throws {
+    // Two Services are on worker-2. `ShopCluster` provides the status object for one, and this test adds the other.
     let shop = ShopCluster { $0.l2Advertisements = [Self.balanced()] }
     var cluster = shop.cluster
     let second = ShopCluster.service("api", ["192.0.2.9"])
@@ -79,20 +84,16 @@ import Testing
     let plan = RebalancePlan(services: [shop.service, second], endpoints: [:], in: cluster)
     #expect(plan.moves.count == 1)
     #expect(plan.moves.first?.from == "worker-2")
-    #expect(plan.text.hasPrefix("NAMESPACE"))
+    try expectGolden(plan.text, "rebalance.txt")
 
     let survey = ServiceSurvey([shop.service, second], in: cluster)
     let report = StatusReport(cluster, survey: survey, plan: plan)
     let next = try #require(plan.moves.first?.to)
     let shares = Dictionary(uniqueKeysWithValues: report.nodes.map { ($0.name, $0.evenShare) })
     #expect(shares["worker-2"] == 1 && shares[next] == 1)
-    #expect(
-      report.problems.map(\.message) == [
-        "\(next) is back since 4m and owns nothing, worker-2 owns 2 of 2"
-      ])
-    #expect(
-      report.problems.first?.fix == [
-        "kubectl metallb rebalance --yes", "moves 1 address; open connections on them break",
-      ])
+    #expect(report.problems.map(\.reason) == [.unevenShare])
+    #expect(report.problems.first?.message.mentions(next, "worker-2", "2 of 2") == true)
+    #expect(report.problems.first?.fix.last == "kubectl metallb rebalance --yes")
+    try expectGolden(report.allProblemsText(commands: PastedCommands()), "status-uneven.txt")
   }
 }

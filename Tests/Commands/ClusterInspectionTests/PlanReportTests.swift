@@ -1,5 +1,6 @@
 import ClusterConfiguration
 import ClusterInspection
+import GoldenFiles
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
@@ -9,7 +10,7 @@ import ServiceAssignment
 import Testing
 
 struct PlanReportTests {
-  /// A cluster with one pool, which is announced, and one Service with an address of it.
+  /// Runs `body` with a cluster that has one advertised pool, and one Service with an address from it.
   private func withCluster(_ body: (TestCluster) async throws -> Void) async throws {
     try await withTestCluster { cluster in
       try await cluster.installCRDs(
@@ -20,7 +21,7 @@ struct PlanReportTests {
       _ = try await cluster.client.create(pool)
       _ = try await cluster.client.create(
         L2Advertisement(metadata: ObjectMeta(name: "all", namespace: cluster.namespace)))
-      // A class of its own leaves out the Services of other tests.
+      // A unique class excludes the Services of other tests.
       var settings = MetalLB.Spec()
       settings.loadBalancerClass = "test.metallb.io/\(cluster.namespace)"
       _ = try await cluster.client.create(
@@ -68,7 +69,7 @@ struct PlanReportTests {
           """))
   }
 
-  @Test func `A ConfigMap can go when objects say all of it`() async throws {
+  @Test func `A ConfigMap can be deleted once objects cover all of its entries`() async throws {
     try await withCluster { cluster in
       var configMap = ConfigMap(
         metadata: ObjectMeta(name: "config", namespace: cluster.namespace),
@@ -96,11 +97,11 @@ struct PlanReportTests {
           """)
       let late = try await report([.put(silver), deletion], cluster)
       #expect(!late.isDisruptive)
-      #expect(late.text == "No service changes its address.\n")
+      #expect(late.plan.changes.isEmpty && late.warnings.isEmpty)
     }
   }
 
-  @Test func `Manifests and deletions are thought through against a live cluster`() async throws {
+  @Test func `Manifests and deletions are planned against a live cluster`() async throws {
     try await withCluster { cluster in
       let moved = try await report([try manifest("10.1.0.0/24")], cluster)
       #expect(moved.isDisruptive)
@@ -112,7 +113,8 @@ struct PlanReportTests {
 
       let grown = try await report([try manifest("10.0.0.0/23")], cluster)
       #expect(!grown.isDisruptive)
-      #expect(grown.text == "No service changes its address.\n")
+      #expect(grown.plan.changes.isEmpty && grown.warnings.isEmpty)
+      try expectGolden(grown.text, "plan-no-change.txt")
 
       let error = await #expect(throws: ConfigurationChangeError.self) {
         try await report([try metalLB("", name: "other")], cluster)
@@ -126,7 +128,7 @@ struct PlanReportTests {
       #expect(silent.json["changes"]?[0]?["change"] == "NotAnnounced")
       #expect(silent.warnings.count == 1)
 
-      // Of the MetalLB object the class decides who is served; the same one changes nothing.
+      // The class in the MetalLB object determines which Services are served. The same class changes nothing.
       let other = try await report([try metalLB("loadBalancerClass: example.org/other")], cluster)
       #expect(other.json["changes"]?[0]?["change"] == "NotAnnounced")
       #expect(other.text(.plain, isWide: true).contains("NEW POOL"))
@@ -135,7 +137,7 @@ struct PlanReportTests {
       let same = "loadBalancerClass: test.metallb.io/\(cluster.namespace)"
       let calm = try await report([try metalLB("\(same), logLevel: debug")], cluster)
       #expect(!calm.isDisruptive)
-      #expect(calm.text == "No service changes its address.\n")
+      #expect(calm.text == grown.text)
 
       let bad = try await report([try manifest("nonsense")], cluster)
       #expect(bad.problems.count == 1)
@@ -144,8 +146,18 @@ struct PlanReportTests {
     }
   }
 
+  @Test func `The output for a changed pool and a deleted pool matches the golden files`() throws {
+    let shop = ShopCluster()
+    let state = ClusterState(sources: shop.cluster.sources, services: [shop.service])
+    func text(_ change: ConfigurationChange) throws -> String {
+      try PlanReport([change], to: state, namespace: ShopCluster.namespace).text
+    }
+    try expectGolden(text(manifest("198.51.100.0/28")), "plan.txt")
+    try expectGolden(text(.delete(kind: "ipaddresspool", name: "gold")), "plan-delete.txt")
+  }
+
   /// `kustomize build` prints a whole installation, with the empty status that controller-gen writes.
-  @Test func `A manifest may hold objects that configure nothing`() throws {
+  @Test func `A manifest may contain unrelated objects`() throws {
     let changes = try ConfigurationChange.changes(
       manifest: """
         apiVersion: apps/v1
@@ -180,15 +192,15 @@ struct PlanReportTests {
   @Test(arguments: [
     (
       "{apiVersion: metallb.io/v1beta1, kind: IPAdressPool, metadata: {name: a}}",
-      "IPAdressPool does not configure addresses"
+      ConfigurationChangeError.unknownKind("IPAdressPool").description
     ),
     (
       "{apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: a}, spec: {addresses: x}}",
-      "IPAddressPool a: spec.addresses: must be a list, not a string"
+      "IPAddressPool a: spec.addresses: "
     ),
-    ("{metadata: {name: a}}", "an object has no kind"),
+    ("{metadata: {name: a}}", ConfigurationChangeError.missingKind.description),
   ])
-  func `A mistake in a manifest is told by its field`(manifest: String, message: String) throws {
+  func `An error in a manifest names the field`(manifest: String, message: String) throws {
     var sources = ConfigurationSources()
     let error = #expect(throws: ConfigurationChangeError.self) {
       for change in try ConfigurationChange.changes(manifest: manifest) {
@@ -198,7 +210,7 @@ struct PlanReportTests {
     #expect(error?.description.hasPrefix(message) == true)
   }
 
-  @Test func `What cannot be thought through is refused`() throws {
+  @Test func `Changes that cannot be planned are rejected`() throws {
     var sources = ConfigurationSources()
     func error(_ change: ConfigurationChange) -> ConfigurationChangeError? {
       do {
@@ -223,7 +235,7 @@ struct PlanReportTests {
     #expect(sources.communities.map(\.metadata.namespace) == ["m"])
   }
 
-  @Test func `Columns are aligned and rows have no spaces at their end`() {
+  @Test func `Columns are aligned and rows have no trailing spaces`() {
     var table = TextTable(header: ["A", "LONG", "C"])
     table.add(["value", "x", ""])
     #expect(table.text == "A      LONG  C\nvalue  x\n")

@@ -1,11 +1,12 @@
 import ClusterInspection
+import GoldenFiles
 import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
 import Testing
 
 @Suite struct ServiceExplanationTests {
-  @Test func `What works is one screen`() throws {
+  @Test func `The explanation of a working Service fits on one screen`() throws {
     let address = try #require(IPAddress("192.0.2.8"))
     let wire = WireProof(
       silence: nil,
@@ -30,25 +31,22 @@ import Testing
       ], attempts: [.init(address: address, port: 80, outcome: .open(after: .microseconds(1200)))])
     let explanation = ShopCluster().explain(wire)
     #expect(explanation.result == .works)
-    #expect(
-      explanation.text() == """
-        shop/web works at 192.0.2.8
-
-        class       ok  none, and this MetalLB serves services without a class
-        address     ok  192.0.2.8 from pool gold, the first that fits
-        endpoints   ok  2 ready, on worker-1 and worker-2
-        advertised  ok  by L2Advertisement gold, from all nodes
-        nodes       ok  worker-1, worker-2, worker-3 may announce it
-        owner       ok  worker-2 since 3d; next would be worker-3, worker-1
-        interface   ok  eth0 (02:00:5e:00:00:02); 12 frames sent unasked, 431 questions answered
-        answer      ok  worker-3 asked who has 192.0.2.8: worker-2 answered after 0.2 ms, and no other host
-        connection  ok  worker-3 reached port 80 by worker-2 after 0.4 ms
-        from here   ok  port 80 after 1.2 ms
-
-        """)
+    #expect(explanation.checks.allSatisfy { $0.state == .ok })
+    try expectGolden(explanation.text(), "explain-layer2.txt")
   }
 
-  @Test func `Where no port answers, filters of other programs on the owner are named`() {
+  @Test func `A Service that is advertised over BGP has a check for each peer`() throws {
+    let explanation = ShopCluster {
+      $0.useRouter()
+      $0.sessions = ["worker-1", "worker-2", "worker-3"].map {
+        ShopCluster.session("Established", on: $0)
+      }
+    }.explain()
+    #expect(explanation.checks.filter(\.isSession).map(\.state) == [.ok])
+    try expectGolden(explanation.text(), "explain-bgp.txt")
+  }
+
+  @Test func `If no port responds, third-party packet filters on the owner are reported`() throws {
     let owner = answer {
       $0.filters = [
         .init(chain: "ip filter FORWARD"), .init(chain: "inet guard entry", address: "192.0.2.8"),
@@ -63,15 +61,13 @@ import Testing
     let explanation = ShopCluster().explain(
       WireProof(
         silence: nil, answers: ["worker-2": owner, "worker-3": witness], attempts: []))
-    let check = explanation.checks.first { $0.reason == .noReply }
-    #expect(
-      check?.fix == [
-        "on worker-2, the chain ip filter FORWARD drops what none of its rules accepts, as Docker wants it: nft list chain ip filter FORWARD",
-        "on worker-2, the chain inet guard entry has a rule that drops packets to 192.0.2.8: nft list chain inet guard entry",
-      ], "\(explanation.checks)")
+    let fix = try #require(explanation.checks.first { $0.reason == .noReply }).fix
+    try #require(fix.count == 2)
+    #expect(fix[0].hasSuffix("nft list chain ip filter FORWARD") && !fix[0].contains("192.0.2.8"))
+    #expect(fix[1].hasSuffix("nft list chain inet guard entry") && fix[1].contains("192.0.2.8"))
   }
 
-  @Test func `A UDP sender that came before the rules of kube-proxy is named`() {
+  @Test func `A UDP flow that predates the kube-proxy rules is reported`() {
     let owner = answer {
       $0.untranslated = [
         .init(from: "192.0.2.77", fromPort: 5000, to: "192.0.2.8", port: 514),
@@ -81,14 +77,11 @@ import Testing
     let explanation = ShopCluster().explain(
       WireProof(silence: nil, answers: ["worker-2": owner], attempts: []))
     let check = explanation.checks.first { $0.reason == .untranslatedFlow }
-    #expect(
-      check?.message
-        == "worker-2 keeps packets from 192.0.2.77 port 5000 to port 514 from the Pods, and 1 more: the first one came before kube-proxy had rules"
-    )
+    #expect(check?.message.mentions("worker-2", "192.0.2.77", "5000", "514") == true)
     #expect(check?.state == .warning)
   }
 
-  @Test func `Says what ping and closed ports answer`() throws {
+  @Test func `Reports the responses to ping and to closed ports`() throws {
     func check(_ hostRules: String?, _ change: (inout ShopCluster) -> Void = { _ in }) -> Check? {
       var cluster = ShopCluster {
         $0.metalLB = MetalLB(metadata: ObjectMeta(name: "metallb"), spec: MetalLB.Spec())
@@ -98,11 +91,12 @@ import Testing
       return cluster.explain().checks.first { $0.name == "ping" }
     }
     #expect(check(nil)?.message.contains("spec.extensions.hostRules") == true)
-    #expect(check("Enabled")?.message == "answered, and closed ports refuse connections")
+    #expect(check("Enabled")?.state == .ok)
+    #expect(check("Enabled")?.message.contains("spec.extensions.hostRules") == false)
     let restricted = check("Enabled") {
       $0.service.spec?.loadBalancerSourceRanges = ["192.0.2.0/24"]
     }
-    #expect(restricted?.message.contains("for clients in 192.0.2.0/24") == true)
+    #expect(restricted?.message.contains("192.0.2.0/24") == true)
     let withheld = check("Enabled") {
       var state = ConfigurationState(metadata: ObjectMeta(name: "speaker-worker-2"))
       state.status = .init(conditions: [
@@ -113,7 +107,7 @@ import Testing
       $0.states = [state]
     }
     #expect(withheld?.state == .warning)
-    #expect(withheld?.message == "not answered by speaker-worker-2: IPVS")
+    #expect(withheld?.message.mentions("speaker-worker-2", "IPVS") == true)
   }
 
   private func answer(_ change: (inout SpeakerAnswer) -> Void) -> SpeakerAnswer {
@@ -125,7 +119,7 @@ import Testing
   @Test(
     arguments: [("192.0.2.128/25", .notLookedAt), ("192.0.2.0/25", .failed)]
       as [(String, CheckState)])
-  func `A node that the Service does not let in proves nothing`(range: String, state: CheckState) {
+  func `A probe from outside the source ranges is inconclusive`(range: String, state: CheckState) {
     let cluster = ShopCluster {
       $0.service.spec?.loadBalancerSourceRanges = [range]
       $0.nodes[2].status?.addresses = [NodeAddress(type: "InternalIP", address: "192.0.2.3")]
@@ -145,16 +139,28 @@ import Testing
   }
 
   @Test(arguments: ExplainedFault.all)
-  func `Names the broken link and what mends it`(fault: ExplainedFault) {
+  func `Reports the failed check and its fix`(fault: ExplainedFault) throws {
     let explanation = fault.cluster.explain(fault.wire)
-    let text = explanation.text()
-    let lines = text.split(separator: "\n").map(String.init)
     #expect(explanation.result == .broken)
-    for line in fault.lines { #expect(lines.contains(line), "\(line)\n\(text)") }
+    let check = try #require(explanation.checks.first { $0.state == .failed })
+    #expect(check.name == fault.check)
+    #expect(check.reason == fault.reason)
+    let sentences =
+      [check.message] + check.details.flatMap { [$0.subject, $0.text] }
+      + check.fix.filter { !$0.isCommand }
+    for value in fault.mentions { #expect(sentences.contains { $0.contains(value) }, "\(check)") }
+    for command in fault.commands { #expect(check.fix.contains(command), "\(check)") }
+  }
+
+  @Test func `The output for each failure matches the golden file`() throws {
+    let sections = ExplainedFault.all.map {
+      "# \($0.testDescription)\n\($0.cluster.explain($0.wire).text())"
+    }
+    try expectGolden(sections.joined(separator: "\n"), "explain-failures.txt")
   }
 
   @Test(arguments: [nil, "02:00:5e:10:00:01"] as [String?])
-  func `What the link says now counts more than what speakers remember of another host`(
+  func `A current probe takes precedence over a conflict that the speakers recorded earlier`(
     foreign: String?
   ) {
     let cluster = ShopCluster {
@@ -182,7 +188,7 @@ import Testing
     #expect(check?.message.contains("02:00:5e:10:00:01") == true)
   }
 
-  @Test func `A host that answers beside a known node is named, though the owner says nothing`() {
+  @Test func `A conflicting host is reported even if the owner's speaker sends no response`() {
     let witness = answer {
       $0.answer = [
         .init(
@@ -197,42 +203,45 @@ import Testing
   }
 
   @Test
-  func `Without status objects the owner follows from the last event, else from the election`() {
+  func `Without status objects the owner comes from the last event, or else from the election`() {
     var event = Event(metadata: ObjectMeta(name: "e"), involvedObject: ObjectReference())
     event.reason = "nodeAssigned"
     event.message = #"announcing from node "worker-3" with protocol "layer2""#
     event.firstTimestamp = ShopCluster.now.advanced(by: .seconds(-120))
-    func owner(_ change: (inout ShopCluster) -> Void) -> String {
-      ShopCluster {
-        $0.owners = nil
-        change(&$0)
-      }.explain().checks.first { $0.name == "owner" }?.message ?? ""
+    func owners(_ events: [Event]) -> Owners {
+      let shop = ShopCluster { ($0.owners, $0.events) = (nil, events) }
+      let owners = shop.cluster.owners(of: shop.knowledge)
+      let check = shop.explain().checks.first { $0.link == .owner }
+      #expect(check?.message.hasPrefix(owners.nodes.first?.name ?? "-") == true)
+      return owners
     }
-    #expect(owner { $0.events = [event] }.hasPrefix("worker-3 since 2m, by its last event"))
-    #expect(owner { _ in }.hasPrefix("expected worker-"))
+    #expect(owners([event]).evidence == .event)
+    #expect(owners([event]).nodes.map(\.name) == ["worker-3"])
+    #expect(owners([event]).nodes.first?.since == event.firstTimestamp)
+    #expect(owners([]).evidence == .election)
+    #expect(owners([]).nodes.map(\.name) == ["worker-2"])
   }
 
-  @Test func `Two owners are no fault while one takes over from the other`() {
+  @Test func `Two owners are not a failure during a takeover`() {
     let explanation = ShopCluster { $0.owners = [("worker-1", 1), ("worker-3", 0)] }.explain()
     let owner = explanation.checks.first { $0.name == "owner" }
     #expect(owner?.state == .ok)
-    #expect(owner?.message == "worker-3 since 0s, taking over from worker-1")
+    #expect(
+      owner?.message.hasPrefix("worker-3") == true && owner?.message.hasSuffix("worker-1") == true)
     #expect(explanation.isConverging)
   }
 
-  @Test func `Says where the addresses were before, and how long nobody may have had them`() {
-    let text = ShopCluster {
+  @Test func `Reports the previous owner and the maximum downtime`() {
+    let moved = ShopCluster {
       $0.previous = .init(
         node: "worker-1", at: ShopCluster.now.advanced(by: .seconds(-3 * 86_400)), cause: .death,
         gapMilliseconds: 740)
-    }.explain().text()
-    #expect(
-      text.contains(
-        "\nmoved       ok  3d ago from worker-1, which died: at most 0.74 s without owner\n"),
-      "\(text)")
+    }.explain().checks.first { $0.link == .moved }
+    #expect(moved?.state == .ok)
+    #expect(moved?.message.mentions("3d", "worker-1", "0.74 s") == true)
   }
 
-  @Test func `What nobody tried looks right, and what could not be tried is unclear`() throws {
+  @Test func `Without probes the result is looksRight, and unclear if they could not run`() throws {
     #expect(ShopCluster().explain().result == .looksRight)
     #expect(ShopCluster().explain(WireProof(silence: .upstream)).result == .unclear)
     let udp = ShopCluster { $0.service.spec?.ports = [.init(protocol: "UDP", port: 53)] }
@@ -243,7 +252,7 @@ import Testing
       ShopCluster().explain(WireProof(silence: .upstream, attempts: [open])).result == .works)
   }
 
-  @Test func `What could not be read is unclear, whether anything was tried or not`() {
+  @Test func `The result is unclear if objects are unreadable, with or without probes`() {
     let shop = ShopCluster()
     for missing in [Node.resource, Pod.resource, IPAddressPool.resource] {
       var cluster = shop.cluster
@@ -252,16 +261,16 @@ import Testing
       if missing == Pod.resource { cluster.pods = nil }
       let explanation = ServiceExplanation(shop.knowledge, in: cluster)
       #expect(explanation.result == .unclear, "\(explanation.text())")
-      #expect(explanation.text().contains("not readable for you: "))
+      #expect(explanation.text().contains(ReadFailure.forbidden.rawValue))
       cluster.unanswered = [missing]
       let text = ServiceExplanation(shop.knowledge, in: cluster).text()
-      #expect(text.contains("no answer of the API server about "), "\(text)")
-      #expect(!text.contains("for you"), "\(text)")
+      #expect(text.contains(ReadFailure.failed.rawValue), "\(text)")
+      #expect(!text.contains(ReadFailure.forbidden.rawValue), "\(text)")
     }
   }
 
-  /// A session says that a router was told. Nothing else has reached the address.
-  @Test func `A session with a router proves no connection`() throws {
+  /// A session shows only that the route was advertised to a router. Nothing has reached the address.
+  @Test func `A BGP session does not prove connectivity`() throws {
     let address = try #require(IPAddress("192.0.2.8"))
     let cluster = ShopCluster {
       $0.useRouter()
@@ -276,13 +285,14 @@ import Testing
     }
     let silent = explain(.silent)
     #expect(silent.result == .unclear, "\(silent.text())")
-    #expect(silent.text().contains("from here   unknown  port 80: no reply\n"), "\(silent.text())")
-    // This machine may have nothing to do with the network of the address.
+    let local = silent.checks.first { $0.link == .fromHere }
+    #expect(local?.state == .unknown && local?.reason == .notFromHere, "\(silent.text())")
+    // This machine may not be connected to the address's network.
     #expect(explain(.unreachable("no route")).result == .works)
     #expect(cluster.explain(WireProof(silence: .nobody)).result == .works)
   }
 
-  @Test func `Pods that clients from outside do not reach are told`() {
+  @Test func `Pods that external clients cannot reach are reported`() {
     func explain(_ hints: [EndpointSlice.Hints?]) -> ServiceExplanation {
       ShopCluster {
         $0.service.spec?.trafficDistribution = "PreferClose"
@@ -296,31 +306,29 @@ import Testing
     let traffic = explain(zones).checks.first { $0.name == "traffic" }
     #expect(traffic?.state == .warning)
     #expect(
-      traffic?.message
-        == "all clients from outside reach 1 of 2 Pods only, those near worker-2: trafficDistribution: PreferClose"
-    )
+      traffic?.message.mentions("1 of 2", "worker-2", "trafficDistribution: PreferClose") == true)
     #expect(
       traffic?.fix == [
         #"kubectl -n shop patch service web -p '{"spec":{"trafficDistribution":null}}'"#
       ])
     let nodes = ["worker-1", "worker-2"].map { EndpointSlice.Hints(forNodes: [.init(name: $0)]) }
     #expect(explain(nodes).checks.contains { $0.name == "traffic" })
-    // kube-proxy needs hints of all endpoints, and one for its own zone.
+    // kube-proxy requires hints on all endpoints, and at least one hint for its own zone.
     let elsewhere = EndpointSlice.Hints(forZones: [.init(name: "c")])
     for hints in [[nil, nil], [zones[1], nil], [elsewhere, elsewhere]] {
       #expect(!explain(hints).checks.contains { $0.name == "traffic" })
     }
   }
 
-  /// Each line is typed as it stands, or read.
-  @Test func `What mends a fault is a command or a sentence, and fits a terminal`() {
+  /// Each line is either a command that can be typed as it is, or a sentence.
+  @Test func `Every fix step is a command or a sentence and fits a terminal`() {
     let terminal = TerminalStyle(isTerminal: true, hasColor: false, width: 80)
     for fault in ExplainedFault.all {
       let explanation = fault.cluster.explain(fault.wire)
       for line in explanation.checks.flatMap(\.fix) {
         #expect(line.isCommand || !line.contains("kubectl"), "\(line)")
         guard line.isCommand else { continue }
-        // Outside of quotes a shell takes these for its own.
+        // A shell interprets these characters outside quotes.
         let bare = line.split(separator: "'", omittingEmptySubsequences: false).enumerated()
           .filter { $0.offset.isMultiple(of: 2) }.map(\.element).joined()
         #expect(!bare.contains { "()<>;&\"#*?".contains($0) }, "\(line)")
@@ -335,7 +343,7 @@ import Testing
   }
 
   @Test(arguments: ["localhost/metallb:v1.4.0", "quay.io/metallb/speaker:v0.14.9"])
-  func `A session that nobody tells of is unknown, and a connection proves the route`(
+  func `A session without a reported state is unknown, and a connection proves the route`(
     image: String
   ) throws {
     let cluster = ShopCluster {
@@ -352,7 +360,7 @@ import Testing
   }
 
   @Test(arguments: [(2, true), (20, false)])
-  func `A session that has only begun is worth another look`(seconds: Int, isConverging: Bool) {
+  func `A session that has just started is checked again`(seconds: Int, isConverging: Bool) {
     let explanation = ShopCluster {
       $0.useRouter()
       $0.sessions = ["worker-1", "worker-2", "worker-3"].map {
@@ -363,7 +371,7 @@ import Testing
     #expect(explanation.result == .broken)
   }
 
-  @Test func `Machines get the sessions over which routers hear of a Service`() {
+  @Test func `JSON output lists the sessions over which a Service is advertised`() {
     let json = ShopCluster {
       $0.useRouter()
       $0.sessions = [ShopCluster.session("Established", on: "worker-2")]
@@ -374,7 +382,7 @@ import Testing
     #expect(ShopCluster().explain().json["peers"] == [])
   }
 
-  @Test func `The speaker itself says best why it has no session`() {
+  @Test func `The speaker's own error is preferred as the reason why a session is down`() {
     var session = SpeakerAnswer.Session(peer: "router-a", state: "Active")
     session.error = .init(code: 2, subcode: 2, message: "Bad Peer AS")
     let told = answer { $0.peers = [session] }
@@ -386,14 +394,12 @@ import Testing
       }
     }.explain(WireProof(silence: .nobody, answers: ["worker-2": told]))
     let check = explanation.checks.first { $0.isSession }
-    #expect(
-      check?.message
-        == "no session: refused by the router: it expects another AS than 64500 (2/2)")
-    #expect(
-      check?.fix == ["set myASN of BGPPeer router-a, or the neighbour's remote AS on the router"])
+    #expect(check?.reason == .sessionDown)
+    #expect(check?.message.mentions("64500", "2/2") == true)
+    #expect(check?.fix.first?.mentions("spec.myASN", "BGPPeer router-a") == true)
   }
 
-  @Test func `A router that may have the route makes the loss of another one a warning`() {
+  @Test func `A lost session is only a warning if another router may have the route`() {
     let explanation = ShopCluster {
       $0.useRouter()
       $0.peers.append(
@@ -408,7 +414,7 @@ import Testing
     #expect(explanation.result != .broken)
   }
 
-  @Test func `Every reason in JSON is of the closed list`() throws {
+  @Test func `Every reason in JSON output comes from the fixed list`() throws {
     for fault in ExplainedFault.all {
       let json = fault.cluster.explain(fault.wire).json
       for check in json["checks"]?.arrayValue ?? [] {

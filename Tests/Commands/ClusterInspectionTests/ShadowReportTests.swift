@@ -1,4 +1,5 @@
 import Announcement
+import GoldenFiles
 import KubernetesAPI
 import Layer2
 import MetalLBAPI
@@ -8,13 +9,13 @@ import Testing
 
 @testable import ClusterInspection
 
-/// `metallb shadow` beside upstream's MetalLB.
+/// Tests of `metallb shadow` against upstream MetalLB.
 @Suite struct ShadowReportTests {
   private func report(_ shop: ShopCluster) -> ShadowReport {
     ShadowReport([shop.service], endpoints: [:], in: shop.cluster)
   }
 
-  /// Upstream's, with the owner that both elect.
+  /// Returns an upstream cluster whose owner is the node that both implementations elect.
   private func upstream(_ change: (inout ShopCluster) -> Void = { _ in }) throws -> ShopCluster {
     var shop = ShopCluster { $0.make = "quay.io/metallb/controller:v0.15.3" }
     let owner = try #require(
@@ -24,15 +25,13 @@ import Testing
     return shop
   }
 
-  @Test func `Nothing would change where both agree`() throws {
+  @Test func `No changes are reported when both implementations agree`() throws {
     let report = report(try upstream())
     #expect(!report.isDifferent)
-    #expect(
-      report.text(.plain)
-        == "1 of 1 Service would keep the address, and 1 of 1 the node.\n")
+    try expectGolden(report.text(.plain), "shadow.txt")
   }
 
-  @Test func `What was heard on the link is told of Services only`() throws {
+  @Test func `Moves observed on the link are reported only for Service addresses`() throws {
     var report = report(try upstream())
     let (one, other) = (MACAddress(number: 0x0a), MACAddress(number: 0x0b))
     let moves = try ["192.0.2.8", "192.0.2.77"].map { text in
@@ -43,26 +42,21 @@ import Testing
           silence: .seconds(5.2)))
     }
     report.hear(moves)
-    #expect(
-      report.text(.plain).hasSuffix(
-        """
-        node.
-        1970-01-01T00:00:00Z  service shop/web: 192.0.2.8 went from 00:00:00:00:00:0a to 00:00:00:00:00:0b, and clients had asked in vain for 5.20 s
-
-        """))
+    try expectGolden(report.text(.plain), "shadow-listen.txt")
     #expect(report.json["heard"]?[0]?["silenceMilliseconds"] == 5200)
     #expect(report.json["heard"]?[1] == nil)
   }
 
-  @Test func `Another node is named`() throws {
+  @Test func `A different owner is reported`() throws {
     let agreed = try upstream().owners?.first?.node
     let other = agreed == "worker-1" ? "worker-2" : "worker-1"
     let report = report(try upstream { $0.owners = [(other, 3)] })
     #expect(report.moves.map(\.expected) == [agreed])
-    #expect(report.text(.plain).contains("shop/web is on \(other), and \(agreed ?? "") would"))
+    #expect(report.moves.map(\.node) == [other])
+    try expectGolden(report.text(.plain), "shadow-move.txt")
   }
 
-  @Test func `Where no node would announce it, people read a sentence and scripts a word`() throws {
+  @Test func `If no node is eligible, the reason is a sentence in text and a key in JSON`() throws {
     // Its addresses come from two pools.
     let report = report(
       try upstream {
@@ -70,11 +64,11 @@ import Testing
         $0.pools.append(ShopCluster.pool("other", ["198.51.100.0/29"]))
       })
     let reason = try #require(report.moves.first?.reason)
-    #expect(report.text(.plain).contains("no node would announce it: \(reason.sentence)"))
+    #expect(report.text(.plain).contains(reason.sentence))
     #expect(report.json["nodes"]?[0]?["reason"]?.stringValue == "ipNotAllowed")
   }
 
-  @Test func `An address that would go is named, and a pool that would be refused`() throws {
+  @Test func `An address that would be lost and an invalid pool are reported`() throws {
     let report = report(
       try upstream { $0.pools = [ShopCluster.pool("gold", ["192.0.2.0/29"])] })
     #expect(report.addresses.map(\.before) == [["192.0.2.8"]])

@@ -1,6 +1,7 @@
 import Announcement
 import ClusterConfiguration
 import ClusterInspection
+import GoldenFiles
 import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
@@ -15,32 +16,28 @@ import Testing
       knowledge, survey: ServiceSurvey(services ?? [cluster.service], in: knowledge))
   }
 
-  @Test func `What works is told in a few tables`() {
+  @Test func `A healthy installation is summarized in a few tables`() throws {
     let report = report(ShopCluster())
     #expect(report.result == .works)
-    #expect(
-      report.text(commands: PastedCommands()) == """
-        MetalLB 1.4.0 in metallb-system works
-
-        PART        READY  VERSION
-        controller  1/1    1.4.0
-        speaker     3/3    1.4.0
-
-        POOL  USED  FREE  ADVERTISED  ADDRESSES
-        gold  1     15    layer2      192.0.2.0/28
-
-        NODE      SPEAKER  ADDRESSES  SESSIONS
-        worker-1  ready    0          -
-        worker-2  ready    1          -
-        worker-3  ready    0          -
-
-        SERVICES  ANNOUNCED  WAITING  WITHOUT ENDPOINTS  NOT ANNOUNCED
-        1         1          0        0                  0
-
-        """)
+    try expectGolden(report.text(commands: PastedCommands()), "status.txt")
   }
 
-  @Test func `A node without a network may announce nothing, whoever is asked`() throws {
+  @Test(arguments: StatusView.allCases)
+  func `Each view matches its golden file`(view: StatusView) throws {
+    let text = try report(ShopCluster()).page(
+      view, name: nil, namespace: nil, isWide: false, commands: PastedCommands())
+    try expectGolden(text, "status-\(view.rawValue).txt")
+  }
+
+  @Test func `The explanations of a pool and a node match their golden files`() throws {
+    let report = report(ShopCluster())
+    try expectGolden(
+      report.explanation(ofPool: "gold", .plain, PastedCommands()).text, "explain-pool.txt")
+    try expectGolden(
+      report.explanation(ofNode: "worker-2", .plain, PastedCommands()).text, "explain-node.txt")
+  }
+
+  @Test func `A node without a network is ineligible in both status and explain`() throws {
     var cluster = ShopCluster()
     cluster.nodes[0].status?.conditions?.append(
       NodeCondition(type: "NetworkUnavailable", status: "True"))
@@ -48,10 +45,10 @@ import Testing
     #expect(report.nodes.map(\.excludedBy) == ["NetworkUnavailable", nil, nil])
     let explanation = try report.explanation(ofNode: "worker-1", .plain, PastedCommands())
     #expect(explanation.result == .unclear)
-    #expect(explanation.text.contains("why not more: its network is unavailable\n"))
+    #expect(explanation.text.contains(NodeRefusal.networkUnavailable.row.sentence))
   }
 
-  @Test func `Machines get the rows of the tables under the same keys as ever`() {
+  @Test func `JSON output contains the table rows under stable keys`() throws {
     let report = report(ShopCluster())
     let json = report.json(nil)
     #expect(json["parts"]?[1] == ["name": "speaker", "ready": 3, "desired": 3, "version": "1.4.0"])
@@ -74,12 +71,8 @@ import Testing
           "state": "announced", "pool": "gold", "since": "2027-01-12T08:00:00Z",
         ]
       ])
-    #expect(
-      report.text(.services, name: nil, namespace: nil, isWide: true) == """
-        NAMESPACE  SERVICE  ADDRESS    POOL  OWNER     STATE      PORTS   SINCE  ADVERTISEMENT
-        shop       web      192.0.2.8  gold  worker-2  announced  80/TCP  3d     gold
-
-        """)
+    try expectGolden(
+      report.text(.services, name: nil, namespace: nil, isWide: true), "status-services-wide.txt")
   }
 
   /// The same cluster with other workloads.
@@ -94,60 +87,62 @@ import Testing
     return StatusReport(cluster, survey: ServiceSurvey([], in: cluster))
   }
 
-  @Test func `An operator without a MetalLB object is a half installation`() {
+  @Test func `An operator without a MetalLB object is an incomplete installation`() {
     let report = report(deployments: ["operator"])
     #expect(report.result == .broken)
     let problem = report.problems.first
-    #expect(
-      problem?.message
-        == "there is no controller and no speaker: the operator waits for a MetalLB object")
+    #expect(problem?.reason == .partNotReady)
+    #expect(problem?.message.mentions("controller", "speaker", "MetalLB") == true)
     #expect(
       problem?.fix == [
         #"echo '{"apiVersion":"metallb.io/v1beta1","kind":"MetalLB","metadata":{"name":"metallb","namespace":"metallb-system"}}' | kubectl apply -f -"#
       ])
   }
 
-  @Test func `Where the operator has a MetalLB object, that one says what keeps the parts away`() {
+  @Test func `With a MetalLB object, the fix for missing components is to describe that object`() {
     let report = report(deployments: ["operator", "controller"]) {
       $0.metalLB = MetalLB(metadata: ObjectMeta(name: "metallb", namespace: "metallb-system"))
     }
-    #expect(
-      report.problems.first?.message == "there is no speaker: the operator has not made it")
+    #expect(report.problems.first?.reason == .partNotReady)
+    #expect(report.problems.first?.message.contains("speaker") == true)
+    #expect(report.problems.first?.message.contains("controller") == false)
     #expect(
       report.problems.first?.fix == ["kubectl -n metallb-system describe metallb metallb"])
   }
 
-  @Test func `Parts that nobody wants do not run`() {
+  @Test func `A component with zero desired Pods is reported as not running`() {
     let report = report(
       deployments: ["controller"], daemonSets: [ShopCluster.daemonSet(ready: 0, of: 0)])
     #expect(report.result == .broken)
-    #expect(report.problems.first?.message == "no node is to run a speaker")
+    #expect(report.problems.first?.reason == .partNotReady)
+    #expect(report.problems.first?.fix.last == "kubectl -n metallb-system edit daemonset speaker")
   }
 
-  @Test func `Without anything of it MetalLB is not installed, and another one is named`() {
+  @Test func `An empty namespace is reported as not installed, and another one is suggested`() {
     let empty = { (cluster: inout ClusterKnowledge) in cluster.sources = ConfigurationSources() }
     let absent = report(empty)
     #expect(absent.result == .broken)
-    #expect(absent.text(commands: PastedCommands()).hasPrefix("MetalLB is not installed\n"))
+    #expect(absent.problems.map(\.reason) == [.notInstalled])
+    #expect(
+      absent.text(commands: PastedCommands()).hasPrefix("\(absent.problems.first?.message ?? "")\n")
+    )
     let elsewhere = report {
       empty(&$0)
       $0.location.others = ["lab"]
     }
-    #expect(
-      elsewhere.problems.map(\.message) == [
-        "MetalLB is not installed in metallb-system; it runs in lab"
-      ])
+    #expect(elsewhere.problems.map(\.reason) == [.notInstalled])
+    #expect(elsewhere.problems.first?.message.mentions("metallb-system", "lab") == true)
     #expect(
       elsewhere.problems.first?.fix == ["kubectl metallb status --metallb-namespace lab"])
   }
 
-  @Test func `Workloads that may not be read are not missing`() {
+  @Test func `Unreadable workloads are not reported as missing`() {
     let report = report(deployments: ["controller"], daemonSets: nil)
     #expect(report.problems.isEmpty, "\(report.problems)")
     #expect(report.result == .unclear)
   }
 
-  @Test func `Services of which nothing readable says who announces them are unknown`() {
+  @Test func `Services are unknown if no readable object names their announcing nodes`() {
     var cluster = ShopCluster().cluster
     cluster.missing = [IPAddressPool.resource, ServiceL2Status.resource]
     cluster.sources = ConfigurationSources()
@@ -160,11 +155,12 @@ import Testing
     #expect(survey.rows.map { $0.addresses.map(\.description) } == [["192.0.2.8"]])
     let report = StatusReport(cluster, survey: survey)
     #expect(report.result == .unclear)
-    #expect(
-      report.allProblemsText(commands: PastedCommands()) == "no problems in what is readable\n")
+    #expect(report.problems.isEmpty)
+    let complete = self.report(ShopCluster()).allProblemsText(commands: PastedCommands())
+    #expect(report.allProblemsText(commands: PastedCommands()) != complete)
   }
 
-  @Test func `Nothing follows from advertisements and namespaces that may not be read`() {
+  @Test func `No conclusions are drawn from unreadable advertisements and namespaces`() {
     let shop = ShopCluster {
       $0.l2Advertisements = []
       $0.pools = [
@@ -187,16 +183,16 @@ import Testing
     #expect(report.result == .unclear)
   }
 
-  @Test func `An address in quarantine is why a Service waits, and not the controller`() {
+  @Test func `A pending Service is attributed to a quarantined address, not to the controller`() {
     let shop = ShopCluster {
       $0.pools = [ShopCluster.pool("gold", ["192.0.2.8-192.0.2.9"])]
       $0.states = [ExplainedFault.quarantine("192.0.2.9", seconds: 480)]
     }
     let report = report(shop, [shop.service, ShopCluster.service("second", [])])
+    #expect(report.problems.map(\.reason) == [.quarantined])
     #expect(
-      report.problems.map(\.message) == [
-        "service shop/second waits for an address; 192.0.2.9 of pool gold would be free, but 02:00:5e:10:00:01 uses it, so that no service gets it for 8m more"
-      ])
+      report.problems.first?.message.mentions(
+        "shop/second", "192.0.2.9", "gold", "02:00:5e:10:00:01", "8m") == true)
   }
 
   @Test func `Tables fit a terminal, and pipes get whole lines`() {
@@ -209,7 +205,7 @@ import Testing
     #expect(lines.allSatisfy { $0.count <= 80 })
     #expect(lines[2].hasPrefix("          word word"))
     #expect(lines.last == "  fix: x")
-    // Without room for the last column it stands below.
+    // If the last column does not fit, it is shown below the row.
     var wide = TextTable(header: [String(repeating: "N", count: 60), "LAST ERROR"])
     wide.add(["worker-1", words + "end"])
     let below = wide.text(terminal).split(separator: "\n")
@@ -217,7 +213,7 @@ import Testing
     #expect(below[2].hasPrefix("  word word") && below.allSatisfy { $0.count <= 80 })
   }
 
-  @Test func `Strict ARP is missed, whatever the operator saw before`() {
+  @Test func `Missing strict ARP is reported regardless of the operator's earlier result`() {
     let report = report(
       deployments: ["controller"], daemonSets: [ShopCluster.daemonSet(ready: 3, of: 3)]
     ) {
@@ -234,7 +230,7 @@ import Testing
     #expect(report.problems.first?.fix.count == 2)
   }
 
-  @Test func `Speakers that do not see each other are named by the view of nodes`() throws {
+  @Test func `The nodes view reports speakers that do not see each other`() throws {
     let unseen = [
       "worker-1": ["cp-1", "worker-3"], "worker-2": ["cp-1", "worker-3"], "worker-3": [],
     ]
@@ -249,22 +245,17 @@ import Testing
     let report = StatusReport(cluster, survey: survey, answers: answers)
     let text = try report.page(
       .nodes, name: nil, namespace: nil, isWide: false, commands: PastedCommands())
-    #expect(text.hasPrefix("MetalLB 1.4.0 in metallb-system works\n\nNODE "), "\(text)")
-    #expect(
-      text.hasSuffix(
-        """
-
-        PROBLEMS
-        warning   worker-3 does not see worker-1 and worker-2, and they do not see it
-          fix: open port 7946, TCP and UDP, between the nodes
-
-        """), "\(text)")
+    #expect(report.result == .works)
+    #expect(report.problems.map(\.reason) == [.speakersApart])
+    #expect(report.problems.first?.object == "node worker-3")
+    try expectGolden(text, "status-partition.txt")
     let pair = StatusReport(
       cluster, survey: survey, answers: answers.filter { $0.key != "worker-2" })
-    #expect(pair.problems.map(\.message) == ["worker-1 and worker-3 do not see each other"])
+    #expect(pair.problems.map(\.reason) == [.speakersApart])
+    #expect(pair.problems.first?.message.mentions("worker-1", "worker-3") == true)
   }
 
-  @Test func `A speaker that sees few others is named, though it can name only some of them`() {
+  @Test func `A speaker that sees few others is reported even if its list of nodes is partial`() {
     let names = (0..<50).map { "apart-\($0)" }
     let answers = [("worker-1", 1), ("worker-2", 2), ("worker-3", 3)].map { node, members in
       var answer = SpeakerAnswer(id: "1")
@@ -276,13 +267,14 @@ import Testing
     let report = StatusReport(
       cluster, survey: ServiceSurvey([ShopCluster().service], in: cluster),
       answers: Dictionary(uniqueKeysWithValues: answers))
-    #expect(
-      report.problems.map(\.message) == [
-        "worker-1 sees 1 of at least 3 speakers", "worker-2 sees 2 of at least 3 speakers",
-      ])
+    #expect(report.problems.map(\.reason) == [.speakersApart, .speakersApart])
+    #expect(report.problems.map(\.object) == ["node worker-1", "node worker-2"])
+    // Each message contains the number of speakers that the node sees, and the total.
+    let counts = report.problems.map { $0.message.split(separator: " ").compactMap { Int($0) } }
+    #expect(counts == [[1, 3], [2, 3]])
   }
 
-  @Test func `A pool is not broken for advertisements that may not be read`() throws {
+  @Test func `A pool is not reported as broken because advertisements are unreadable`() throws {
     var cluster = ShopCluster { $0.l2Advertisements = [] }.cluster
     for (missing, result) in [
       ([], .broken), ([L2Advertisement.resource], InspectionResult.unclear),
@@ -293,23 +285,16 @@ import Testing
     }
   }
 
-  @Test func `The last lines name what was left out, and who can change that`() {
+  @Test func `The footer lists what was omitted and who can grant access`() throws {
     var unreadable = SourceReader.Unreadable()
     unreadable.otherInstallations = ["lab", "test"]
     unreadable.mayNotAskIn = "metallb-system"
     unreadable.forbidden = ["nodes", "ipaddresspools in metallb-system"]
     unreadable.failed = ["bgppeers in metallb-system: internal error"]
-    #expect(
-      unreadable.text(PastedCommands()) == """
-        no answer: bgppeers in metallb-system: internal error
-        note: MetalLB also runs in lab and test, which this leaves out: kubectl metallb status --metallb-namespace lab
-        you may not ask speakers. An administrator can change that: kubectl -n metallb-system create rolebinding NAME --clusterrole=metallb-tools-probe --user=YOU
-        not readable for you: ipaddresspools in metallb-system, nodes. An administrator can change that: kubectl create clusterrolebinding NAME --clusterrole=metallb-tools-view --user=YOU
-
-        """)
+    try expectGolden(unreadable.text(PastedCommands()), "unreadable.txt")
   }
 
-  @Test func `Commands to paste look at the same installation`() {
+  @Test func `Suggested commands target the same installation`() {
     let commands = PastedCommands(kubeconfig: "lab.yaml", metalLBNamespace: "lab")
     #expect(
       commands.metallb("peers")
@@ -317,24 +302,24 @@ import Testing
     #expect(commands.kubectl("get pods") == "kubectl --kubeconfig lab.yaml get pods")
   }
 
-  @Test func `A name that does not exist is no empty table`() {
+  @Test func `A nonexistent name is an error instead of an empty table`() {
     let report = report(ShopCluster())
     let errors: [(StatusView, String)] = [
-      (.services, "there is no service nope in namespace shop; there is web"),
-      (.pools, "there is no pool nope; there is gold"),
-      (.nodes, "there is no node nope; there is worker-1, worker-2 and worker-3"),
+      (.services, "web"),
+      (.pools, "gold"),
+      (.nodes, "worker-1, worker-2 and worker-3"),
     ]
-    for (view, text) in errors {
+    for (view, available) in errors {
       #expect {
         try report.page(
           view, name: "nope", namespace: "shop", isWide: false, commands: PastedCommands())
       } throws: {
-        "\($0)" == text
+        "\($0)".mentions("nope", available)
       }
     }
   }
 
-  @Test func `A Service that nobody announces is a problem, unless it came a moment ago`() {
+  @Test func `An unannounced Service is a problem unless it was just created`() {
     for (age, result) in [(Duration.seconds(2), InspectionResult.works), (.seconds(20), .broken)] {
       let cluster = ShopCluster()
       let other = ShopCluster.service("other", ["192.0.2.9"], age: age)
@@ -345,7 +330,7 @@ import Testing
   @Test(
     arguments: [(nil, .works), ("Established", .works), ("Active", .broken)]
       as [(String?, InspectionResult)])
-  func `Where nobody writes who announces to routers, the rules and the sessions say it`(
+  func `Without BGP status objects, the announcing nodes are derived from the rules and sessions`(
     state: String?, result: InspectionResult
   ) throws {
     let cluster = ShopCluster {
@@ -368,7 +353,7 @@ import Testing
     #expect(text.contains("worker-1  ready    0          \(cell)\n"), "\(text)")
   }
 
-  @Test func `A full pool is one problem, however many wait, and its holders are listed`() {
+  @Test func `A full pool is reported once for all pending Services, and lists its users`() throws {
     let cluster = ShopCluster { $0.pools = [ShopCluster.pool("gold", ["192.0.2.8/32"])] }
     let report = report(
       cluster,
@@ -376,42 +361,31 @@ import Testing
         cluster.service, ShopCluster.service("second", []), ShopCluster.service("third", []),
       ])
     #expect(report.result == .broken)
-    let text = report.text(commands: PastedCommands())
-    #expect(text.hasPrefix("MetalLB 1.4.0 in metallb-system is broken: 1 problem\n"), "\(text)")
-    #expect(
-      text.contains("failed   pool gold is full, and 2 services wait for an address of it\n"),
-      "\(text)")
+    #expect(report.problems.map(\.reason) == [.poolsFull])
+    try expectGolden(report.text(commands: PastedCommands()), "status-pool-full.txt")
     let pools = report.text(.pools, name: "gold", namespace: nil, isWide: false)
-    #expect(
-      pools == """
-        POOL  ADDRESS    HELD BY   OWNER
-        gold  192.0.2.8  shop/web  worker-2
-        free: none
-
-        """)
+    try expectGolden(pools, "status-pools-full.txt")
   }
 
-  @Test func `A pool with more addresses than can be counted is explained`() throws {
+  @Test func `A pool whose address count overflows is explained`() throws {
     let report = report(ShopCluster { $0.pools[0].spec.addresses += ["2001:db8::/64"] })
     let explanation = try report.explanation(ofPool: "gold", .plain, PastedCommands())
     #expect(explanation.result != .broken)
     #expect(explanation.text.contains("\(Int64.max)"), "\(explanation.text)")
   }
 
-  @Test func `A speaker that does not run is named with its reason`() {
+  @Test func `A speaker that is not running is reported with the reason`() {
     let report = report(
       ShopCluster {
         $0.speakers[2] = ShopCluster.speaker(
           on: "worker-3", isReady: false, waiting: "ErrImagePull")
       })
     #expect(report.result == .broken)
-    #expect(
-      report.problems.map(\.message) == [
-        "speaker on worker-3 is not ready since 4m: ErrImagePull"
-      ])
+    #expect(report.problems.map(\.reason) == [.partNotReady])
+    #expect(report.problems.first?.message.mentions("worker-3", "4m", "ErrImagePull") == true)
   }
 
-  @Test func `What FRR refuses is told once for all nodes`() {
+  @Test func `A configuration that FRR rejects is reported once for all nodes`() {
     let refusal = Condition(
       type: ConfigurationState.refusedByFRR, status: "True", lastTransitionTime: ShopCluster.now,
       reason: "RefusedByFRR", message: "line 7: no such command")
@@ -425,13 +399,12 @@ import Testing
         }
       })
     #expect(report.result == .broken)
+    #expect(report.problems.map(\.reason) == [.refusedByFRR])
     #expect(
-      report.problems.map(\.message) == [
-        "worker-1, worker-2, worker-3 and 2 more: line 7: no such command"
-      ])
+      report.problems.first?.message.mentions("worker-1", "worker-3", refusal.message) == true)
   }
 
-  @Test func `The whole stays below 60 lines, whatever there is to tell`() {
+  @Test func `The overview stays below 60 lines regardless of the number of problems`() {
     let names = (0..<100).map { "worker-\($0)" }
     let cluster = ShopCluster {
       $0.nodes = names.map { ShopCluster.node($0) }
@@ -448,7 +421,7 @@ import Testing
     #expect(text.hasSuffix(" more: kubectl metallb status --problems\n"), "\(text)")
   }
 
-  @Test func `Machines get the same, with reasons of the closed list`() {
+  @Test func `JSON output has the same content, with reasons from the fixed list`() {
     let json = report(
       ShopCluster {
         $0.owners = []

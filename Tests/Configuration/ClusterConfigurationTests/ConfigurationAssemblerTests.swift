@@ -1,3 +1,4 @@
+import GoldenFiles
 import KubernetesAPI
 import LegacyConfiguration
 import MetalLBAPI
@@ -9,21 +10,21 @@ import Testing
 struct ConfigurationAssemblerTests {
   // MARK: Ranking
 
-  @Test func `Of two pools that overlap the older one stays, the younger is left out whole`() {
+  @Test func `When two pools overlap, the older is kept and the newer is excluded entirely`() throws
+  {
     let assessment = assess(
       ConfigurationSources(ipAddressPools: [
         pool("a", ["10.0.1.0/24", "10.0.0.128/25"], created: 2),
         pool("b", ["10.0.0.0/24"], created: 1),
       ]))
     #expect(assessment.poolNames == ["b"])
-    #expect(
-      assessment.problems.map(\.description) == [
-        "IPAddressPool metallb-system/a: spec.addresses[1]: CIDR \"10.0.0.128/25\" in pool \"a\" overlaps with already defined CIDR \"10.0.0.0/24\" of pool \"b\", IPAddressPool metallb-system/b: remove the addresses from one of them (it is left out)"
-      ])
+    #expect(assessment.reasons == [.overlappingAddresses])
+    #expect(assessment.problems.map(\.consequence) == [.excluded])
+    try expectGolden(assessment.problems.map { "\($0)\n" }.joined(), "overlapping-pools.txt")
     #expect(assessment.mayMissAddresses)
   }
 
-  @Test func `Pools of one second are ranked by name`() {
+  @Test func `Pools created in the same second are ranked by name`() {
     let assessment = assess(
       ConfigurationSources(ipAddressPools: [
         pool("b", ["10.0.0.0/24"], created: 1), pool("a", ["10.0.0.0/25"], created: 1),
@@ -42,7 +43,7 @@ struct ConfigurationAssemblerTests {
     #expect(assessment.problems.first?.object.reference.kind == "IPAddressPool")
   }
 
-  @Test func `A name belongs to the source that ranks first`() {
+  @Test func `The highest-ranked source owns a pool name`() {
     let assessment = assess(
       ConfigurationSources(
         ipAddressPools: [pool("a", ["10.0.0.0/24"])],
@@ -56,10 +57,9 @@ struct ConfigurationAssemblerTests {
     #expect(
       assessment.configuration.pool(named: "a")?.ranges
         == [AddressRange("10.1.0.0/24")].compactMap(\.self))
-    #expect(
-      assessment.problems.last?.fault.message
-        == "ConfigMap metallb-system/config, pool \"a\" already exists and says 10.1.0.0/24: say the same here, or change it there first"
-    )
+    let message = assessment.problems.last?.fault.message ?? ""
+    #expect(message.hasPrefix("ConfigMap metallb-system/config, pool \"a\" already exists"))
+    #expect(message.contains("10.1.0.0/24"))
   }
 
   @Test func `AddressPools rank by age above IPAddressPools`() {
@@ -79,9 +79,9 @@ struct ConfigurationAssemblerTests {
     #expect(assessment.problems.map(\.object.reference.name) == ["a", "c"])
   }
 
-  // MARK: One bad object
+  // MARK: Invalid objects
 
-  @Test func `One bad pool leaves the others alone`() {
+  @Test func `An invalid pool does not affect other pools`() {
     let assessment = assess(
       ConfigurationSources(ipAddressPools: [
         pool("a", ["10.0.0.0/24"]), pool("b", ["nonsense"]), pool("c", ["10.0.2.0/24"]),
@@ -91,7 +91,7 @@ struct ConfigurationAssemblerTests {
     #expect(assessment.problems.first?.consequence == .excluded)
   }
 
-  @Test func `A pool that turns bad stays as it was, until it is good again or gone`() {
+  @Test func `A pool that becomes invalid keeps its last version until it is fixed or deleted`() {
     var assembler = ConfigurationAssembler()
     let good = pool("a", ["10.0.0.0/24"])
     let bad = pool("a", ["10.0.0.0/24", "x"])
@@ -108,7 +108,7 @@ struct ConfigurationAssemblerTests {
     #expect(afterwards.problems.map(\.consequence) == [.excluded])
   }
 
-  @Test func `An edit into another pool's addresses is not taken`() {
+  @Test func `An edit that overlaps another pool is not applied`() {
     var assembler = ConfigurationAssembler()
     let other = pool("a", ["10.0.0.0/24"], created: 1)
     _ = assembler.assemble(
@@ -122,7 +122,7 @@ struct ConfigurationAssemblerTests {
     #expect(assessment.problems.map(\.consequence) == [.lastValidVersion])
   }
 
-  @Test func `A pool that is recreated does not inherit from its namesake`() {
+  @Test func `A recreated pool does not inherit the last valid version of its predecessor`() {
     var assembler = ConfigurationAssembler()
     _ = assembler.assemble(ConfigurationSources(ipAddressPools: [pool("a", ["10.0.0.0/24"])]))
     var bad = pool("a", ["x"])
@@ -131,7 +131,7 @@ struct ConfigurationAssemblerTests {
     #expect(assessment.poolNames == [])
   }
 
-  @Test func `A ConfigMap that turns unreadable keeps its pools`() {
+  @Test func `A ConfigMap that becomes unreadable keeps its pools`() {
     var assembler = ConfigurationAssembler()
     let text = "address-pools: [{name: a, protocol: layer2, addresses: [10.0.0.0/24]}]"
     _ = assembler.assemble(ConfigurationSources(legacy: configMap(text)))
@@ -145,7 +145,7 @@ struct ConfigurationAssemblerTests {
     #expect(assembler.assemble(ConfigurationSources(legacy: configMap("{}"))).poolNames == [])
   }
 
-  @Test func `A bad entry of the ConfigMap keeps its last valid version, the others change`() {
+  @Test func `An invalid ConfigMap entry keeps its last valid version while others are updated`() {
     var assembler = ConfigurationAssembler()
     func text(_ b: String) -> String {
       "address-pools:\n- {name: a, protocol: layer2, addresses: [\(b)]}\n- \(b == "x" ? "{name: b}" : "{name: b, protocol: layer2, addresses: [10.9.0.0/24]}")"
@@ -154,14 +154,15 @@ struct ConfigurationAssemblerTests {
     let assessment = assembler.assemble(ConfigurationSources(legacy: configMap(text("x"))))
     #expect(assessment.poolNames == ["a", "b"])
     #expect(assessment.reasons == [.invalidAddress, .invalidDocument])
+    #expect(assessment.problems.map(\.object.entry) == ["pool \"a\"", "pool \"b\""])
     #expect(
-      assessment.problems.map(\.description) == [
-        "ConfigMap metallb-system/config, pool \"a\": addresses[0]: invalid CIDR or range \"x\": \"x\" is not an IP address (its last valid version stays in force)",
-        "ConfigMap metallb-system/config, pool \"b\": line 3, address-pools[1].addresses: the pool has no addresses: add a CIDR such as 192.0.2.0/24 (its last valid version stays in force)",
+      assessment.problems.map(\.fault.field) == [
+        "addresses[0]", "line 3, address-pools[1].addresses",
       ])
+    #expect(assessment.problems.map(\.consequence) == [.lastValidVersion, .lastValidVersion])
   }
 
-  @Test func `A fault outside of the pools does not concern addresses`() {
+  @Test func `An error outside the pools does not indicate missing addresses`() {
     let assessment = assess(
       ConfigurationSources(legacy: configMap("peers: [{my-asn: 1}]")))
     #expect(assessment.reasons == [.invalidDocument])
@@ -171,7 +172,7 @@ struct ConfigurationAssemblerTests {
   // MARK: Advertisements
 
   @Test
-  func `Names and selectors attach, neither means every pool, legacy pools announce themselves`() {
+  func `Advertisements select pools by name, by selector or by default, but never legacy pools`() {
     let assessment = assess(
       ConfigurationSources(
         ipAddressPools: [
@@ -208,7 +209,7 @@ struct ConfigurationAssemblerTests {
     #expect(assessment.warnings == [])
   }
 
-  @Test func `Advertisements that say the same are attached once, unless they carry preferences`() {
+  @Test func `Equal advertisements are attached once, unless they have node preferences`() {
     let preferring: (inout L2Advertisement.Spec) -> Void = {
       $0.preferredNodeSelectors = [.init(weight: 10, preference: LabelSelector())]
     }
@@ -270,7 +271,7 @@ struct ConfigurationAssemblerTests {
   ]
 
   @Test(arguments: badAdvertisements)
-  func `An advertisement that breaks a rule is left out and named`(row: BadAdvertisement) {
+  func `An invalid advertisement is excluded and reported`(row: BadAdvertisement) {
     let assessment = assess(
       ConfigurationSources(
         ipAddressPools: [pool("a", ["10.0.0.0/24"])],
@@ -284,7 +285,7 @@ struct ConfigurationAssemblerTests {
       ])
   }
 
-  @Test func `An advertisement that turns bad stays as it was`() {
+  @Test func `An advertisement that becomes invalid keeps its last version`() {
     var assembler = ConfigurationAssembler()
     let pools = [pool("a", ["10.0.0.0/24"])]
     _ = assembler.assemble(
@@ -299,7 +300,7 @@ struct ConfigurationAssemblerTests {
 
   // MARK: Warnings
 
-  @Test func `Typos and pools that nobody announces are warned about`() {
+  @Test func `Typos and unadvertised pools cause warnings`() {
     let assessment = assess(
       ConfigurationSources(
         ipAddressPools: [pool("a", ["10.0.0.0/24"]), pool("bad", ["x"])],
@@ -315,14 +316,12 @@ struct ConfigurationAssemblerTests {
       assessment.warnings.map(\.reason) == [
         .unknownPool, .selfAnnouncedPool, .noPoolSelected, .poolNotAdvertised,
       ])
-    #expect(
-      assessment.warnings.first?.description
-        == "L2Advertisement metallb-system/names: there is no pool \"b\": correct the name in spec.ipAddressPools, or create the pool"
-    )
+    #expect(assessment.warnings.first?.object.reference.name == "names")
+    #expect(assessment.warnings.first?.message.contains("\"b\"") == true)
     #expect(assessment.warnings.last?.object.reference.name == "a")
   }
 
-  @Test func `Node selectors that match no node are warned about, where nodes are known`() {
+  @Test func `Node selectors that match no node cause a warning if the nodes are known`() {
     let zone = { (name: String) in LabelSelector(matchLabels: ["zone": name]) }
     var sources = ConfigurationSources(
       ipAddressPools: [pool("a", ["10.0.0.0/24"])],
@@ -336,7 +335,7 @@ struct ConfigurationAssemblerTests {
     let warned = assess(sources).warnings
     #expect(warned.map(\.reason) == [.noNodeSelected, .noNodeSelected])
     #expect(warned.map(\.object.reference.name) == ["nowhere", "astray"])
-    // None is known, or none has come yet.
+    // The nodes are unknown, or none has joined yet.
     for nodes in [nil, []] as [[[String: String]]?] {
       sources.nodes = nodes
       #expect(assess(sources).warnings == [])
@@ -345,7 +344,7 @@ struct ConfigurationAssemblerTests {
 }
 
 struct ValidatedConfigurationTests {
-  @Test func `The pool of an address is found, and no pool for what is between`() throws {
+  @Test func `Looking up an address finds its pool, or none for addresses between pools`() throws {
     let configuration = assess(
       ConfigurationSources(ipAddressPools: [
         pool("b", ["10.0.0.10-10.0.0.19", "fd00::/64"]),
@@ -370,10 +369,10 @@ struct ValidatedConfigurationTests {
     #expect(configuration.pool(named: "c") == nil)
   }
 
-  // MARK: Owners
+  // MARK: Ownership
 
   @Test(arguments: [(nil, true), ("Keep", true), ("Move", false)] as [(String?, Bool)])
-  func `Addresses stay during a restart unless told otherwise`(
+  func `Addresses stay on their node during a restart by default`(
     onRestart: String?, stays: Bool
   ) throws {
     let parsed = try ParsedL2Advertisement(
@@ -384,10 +383,26 @@ struct ValidatedConfigurationTests {
     #expect(parsed.staysOnRestart == stays)
   }
 
-  @Test func `Advertisements that disagree about owners are named`() {
+  @Test(arguments: [
+    ("Balanced", true, true), ("balanced", true, false), ("Upstream", false, false),
+    ("upstream", false, false),
+  ])
+  func `Both spellings of ownership are accepted`(
+    value: String, isBalanced: Bool, needsSupport: Bool
+  ) throws {
+    let parsed = try ParsedL2Advertisement(
+      advertisement("a") {
+        $0.extensions = .init()
+        $0.extensions?.ownership = value
+      })
+    #expect(parsed.isBalanced == isBalanced)
+    #expect(parsed.needsCamelCaseSupport == needsSupport)
+  }
+
+  @Test func `Advertisements with different ownership settings are reported`() {
     let balanced = advertisement("b") {
       $0.extensions = .init()
-      $0.extensions?.ownership = "balanced"
+      $0.extensions?.ownership = "Balanced"
     }
     let assessment = assess(
       ConfigurationSources(
@@ -395,7 +410,7 @@ struct ValidatedConfigurationTests {
         l2Advertisements: [advertisement("a"), balanced]))
     #expect(assessment.problems.isEmpty)
     #expect(assessment.warnings.map(\.reason) == [.differentOwnership])
-    #expect(assessment.warnings.first?.message.contains("ownership: upstream counts") == true)
+    #expect(assessment.warnings.first?.message.contains("ownership: Upstream") == true)
     #expect(
       assessment.configuration.pools.first?.l2Advertisements.map(\.isBalanced) == [false, true])
   }
@@ -406,7 +421,7 @@ struct ValidatedConfigurationTests {
     ("https://user:password@cloud.example/", false), ("https:///ip", false),
     ("https://a b/", false),
   ])
-  func `A hook is called over HTTPS alone, and holds no secret`(url: String, isValid: Bool) {
+  func `A hook URL must use HTTPS and must not contain credentials`(url: String, isValid: Bool) {
     let hooked = advertisement("a") {
       $0.extensions = .init()
       $0.extensions?.floatingIPHook = .init(url: url)
@@ -417,7 +432,7 @@ struct ValidatedConfigurationTests {
     #expect(assessment.reasons == (isValid ? [] : [.invalidExtension]))
   }
 
-  @Test func `Addresses that nothing moves are warned of`() {
+  @Test func `Disabling address resolution without a hook causes a warning`() {
     let silent = advertisement("a") {
       $0.extensions = .init()
       $0.extensions?.addressResolution = "Disabled"

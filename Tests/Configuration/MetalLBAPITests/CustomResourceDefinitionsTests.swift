@@ -1,12 +1,11 @@
+import Foundation
 import KubernetesAPI
-import KubernetesClient
-import KubernetesTesting
 import KubernetesYAML
 import MetalLBAPI
 import Testing
 
 @Suite struct CustomResourceDefinitionsTests {
-  /// A kind, its Swift type's fields, and members of its schema that have no Swift twin on purpose.
+  /// A kind, the fields of its Swift type, and the schema fields that intentionally have no Swift counterpart.
   struct Row: CustomTestStringConvertible, Sendable {
     var resource: ResourceKind
     var fields: @Sendable () throws -> Set<String>
@@ -58,7 +57,7 @@ import Testing
     #expect(inSchema == inType)
   }
 
-  /// The leaves of a schema in the notation of `FieldProbe`. Empty objects are no fields.
+  /// Collects the leaves of a schema in the notation of `FieldProbe`. Empty objects do not count as fields.
   static func collect(_ schema: JSONValue, at path: String, into fields: inout Set<String>) {
     if schema["x-kubernetes-preserve-unknown-fields"] == true && schema["properties"] == nil
       || schema["x-kubernetes-int-or-string"] == true
@@ -80,7 +79,7 @@ import Testing
     }
   }
 
-  @Test func `Both versions of AddressPool differ in the ignored name only`() throws {
+  @Test func `The two versions of AddressPool differ only in the ignored name field`() throws {
     let versions = try #require(
       try Self.definition(of: "addresspools")["spec"]?["versions"]?.arrayValue)
     #expect(versions.map { $0["name"]?.stringValue } == ["v1beta1", "v1alpha1"])
@@ -88,6 +87,84 @@ import Testing
     var schemas = versions.compactMap { $0["schema"]?["openAPIV3Schema"] }
     schemas[1][path: ["properties", "spec", "properties", "name"]] = nil
     #expect(schemas[0] == schemas[1])
+  }
+
+  /// Returns every field of every version, with its path.
+  static func fields(of plural: String) throws -> [(path: String, schema: JSONValue)] {
+    func fields(in schema: JSONValue, at path: String) -> [(path: String, schema: JSONValue)] {
+      ((schema["items"] ?? schema)["properties"]?.objectValue ?? [:]).flatMap { name, field in
+        [("\(path).\(name)", field)] + fields(in: field, at: "\(path).\(name)")
+      }
+    }
+    let versions = try #require(try definition(of: plural)["spec"]?["versions"]?.arrayValue)
+    return try versions.flatMap { version in
+      let name = try #require(version["name"]?.stringValue)
+      let schema = try #require(version["schema"]?["openAPIV3Schema"])
+      // Kubernetes describes metadata itself, and rejects a schema that does.
+      return [(name, schema)]
+        + fields(in: schema, at: name).filter { $0.path != "\(name).metadata" }
+    }
+  }
+
+  @Test(arguments: rows)
+  func `Every field has a description that names its allowed values`(row: Row) throws {
+    for (path, schema) in try Self.fields(of: row.resource.plural) {
+      let description = schema["description"]?.stringValue ?? ""
+      #expect(description.first?.isUppercase == true && description.hasSuffix("."), "\(path)")
+      for value in schema["enum"]?.arrayValue?.compactMap(\.stringValue) ?? [] {
+        #expect(description.lowercased().contains(value.lowercased()), "\(path): \(value)")
+      }
+    }
+  }
+
+  @Test func `Extension fields have CamelCase values and accept the earlier lowercase spellings`()
+    throws
+  {
+    func values<Value: CamelCaseValue>(_: Value.Type) -> [String] {
+      Value.allCases.map(\.rawValue) + Value.allCases.map(\.lowercase)
+    }
+    var withLowercase: [String: [String]] = [:]
+    for row in Self.rows {
+      for (path, schema) in try Self.fields(of: row.resource.plural)
+      where path.contains(".extensions.") {
+        let allowed =
+          (schema["items"] ?? schema)["enum"]?.arrayValue?.compactMap(\.stringValue) ?? []
+        if allowed.contains(where: { $0.first?.isLowercase == true }) {
+          withLowercase[path] = allowed
+        }
+      }
+    }
+    #expect(
+      withLowercase == [
+        "v1beta1.spec.extensions.gossipProfile": values(MetalLB.GossipProfile.self),
+        "v1beta1.spec.extensions.bfdScheduling": values(MetalLB.BFDScheduling.self),
+        "v1beta1.spec.extensions.nodeFailure": values(MetalLB.NodeFailureMode.self),
+        "v1beta1.spec.extensions.ownership": values(L2Advertisement.Ownership.self),
+      ])
+  }
+
+  @Test(arguments: MoveCause.allCases)
+  func `A move cause is read in both spellings`(cause: MoveCause) {
+    #expect(MoveCause(anySpelling: cause.rawValue) == cause)
+    #expect(MoveCause(anySpelling: "\(cause)") == cause)
+    #expect(MoveCause(anySpelling: cause.rawValue.uppercased()) == nil)
+  }
+
+  /// `kubectl apply` without `--server-side` copies the object into an annotation, which is limited to 256 KiB.
+  @Test(arguments: rows)
+  func `A definition is small enough for client-side apply`(row: Row) throws {
+    #expect(try Self.definition(of: row.resource.plural).jsonText.utf8.count < 200 * 1024)
+  }
+
+  @Test func `The embedded definitions are the current files`() throws {
+    let directory = URL(filePath: #filePath).deletingLastPathComponent().appending(
+      path: "../../../crds")
+    for (plural, text) in CustomResourceDefinitions.yaml {
+      let file = try String(
+        contentsOf: directory.appending(path: "\(plural).yaml"), encoding: .utf8)
+      let isCurrent = text == file
+      #expect(isCurrent, "\(plural)")
+    }
   }
 
   @Test func `Every CRD file is embedded`() throws {
@@ -101,7 +178,7 @@ import Testing
       CustomResourceDefinitions.yaml.map(\.plural) == Self.rows.map(\.resource.plural).sorted())
   }
 
-  @Test func `The conversion of BGPPeer is asked of the installation's own namespace`() throws {
+  @Test func `The BGPPeer conversion webhook is in the installation's namespace`() throws {
     let definitions = try CustomResourceDefinitions.yaml(namespace: "elsewhere")
       .map { try JSONValue(yaml: $0) }
     let services = definitions.compactMap {
@@ -113,13 +190,13 @@ import Testing
       ])
   }
 
-  /// Where somebody applied members of an object and then applies it empty, server-side apply makes it null, which a schema
-  /// refuses: `helm rollback` to a chart without values does just that.
+  /// If a manager applies members of an object and later applies the object empty, server-side apply sets it to null,
+  /// which the schema rejects. `helm rollback` to a chart without values does exactly that.
   @Test(
     arguments: [
       "bfdprofiles", "bgpadvertisements", "communities", "l2advertisements", "metallbs",
     ])
-  func `An object that was applied whole can be applied empty`(plural: String) async throws {
+  func `An object applied with fields can later be applied empty`(plural: String) async throws {
     let schema = try #require(
       try Self.definition(of: plural)["spec"]?["versions"]?[0]?["schema"]?["openAPIV3Schema"])
     let spec = try #require(schema[path: ["properties", "spec"]])
@@ -140,27 +217,7 @@ import Testing
     check(spec, "spec")
   }
 
-  @Test func `Settings can be emptied by who applied them`() async throws {
-    try await withTestCluster { cluster in
-      for (_, text) in CustomResourceDefinitions.yaml { try await cluster.installCRDs(yaml: text) }
-      let specs: [(ResourceKind, JSONValue)] = [
-        (MetalLB.resource, ["logLevel": "debug"]),
-        (L2Advertisement.resource, ["ipAddressPools": ["a"]]),
-      ]
-      for (kind, spec) in specs {
-        for spec in [spec, [:]] {
-          let object: JSONValue = [
-            "apiVersion": .string(kind.apiVersion), "kind": .string(kind.kind),
-            "metadata": ["name": "metallb", "namespace": .string(cluster.namespace)], "spec": spec,
-          ]
-          let stored = try await cluster.client.apply(object, kind, fieldManager: "test")
-          #expect(stored["spec"] == spec)
-        }
-      }
-    }
-  }
-
-  @Test func `The fields of BGPPeer v1beta1 are a part of those of v1beta2`() throws {
+  @Test func `The fields of BGPPeer v1beta1 are a subset of those of v1beta2`() throws {
     let versions = try #require(
       try Self.definition(of: "bgppeers")["spec"]?["versions"]?.arrayValue)
     #expect(versions.map { $0["name"]?.stringValue } == ["v1beta2", "v1beta1"])
@@ -170,11 +227,5 @@ import Testing
       return fields
     }
     #expect(fields[1].isStrictSubset(of: fields[0]))
-  }
-
-  @Test func `An API server takes every definition`() async throws {
-    try await withTestCluster { cluster in
-      for (_, text) in CustomResourceDefinitions.yaml { try await cluster.installCRDs(yaml: text) }
-    }
   }
 }

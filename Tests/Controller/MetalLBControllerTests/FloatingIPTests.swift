@@ -8,7 +8,7 @@ import Testing
 
 @testable import MetalLBController
 
-/// Remembers calls, and answers them one after the other as it was told; then it accepts.
+/// A fake endpoint that records calls and returns the scripted responses in order, then accepts all further calls.
 private final class RecordedEndpoint: FloatingIPCalling {
   private let state: Mutex<(answers: [FloatingIPAnswer], calls: [FloatingIPCall])>
   private let stream = AsyncStream<FloatingIPCall>.makeStream()
@@ -25,7 +25,7 @@ private final class RecordedEndpoint: FloatingIPCalling {
     }
   }
 
-  /// The next call that was not asked for yet. For one caller.
+  /// Waits for the next unconsumed call that matches `condition`. Only one caller may use this.
   func next(where condition: (FloatingIPCall) -> Bool = { _ in true }) async -> FloatingIPCall? {
     for await call in stream.stream where condition(call) { return call }
     return nil
@@ -69,18 +69,18 @@ private final class RecordedEndpoint: FloatingIPCalling {
       known: entry("b", 5, "Calling", after: "a"), owner: "c",
       expected: .call(entry("c", 1000, "Calling", after: "a"))),
   ])
-  func `Calls until the endpoint knows the present owner`(row: Row) {
+  func `Calls the endpoint until it accepts the current owner`(row: Row) {
     #expect(
       FloatingIPStep(row.known, address: Self.address, owner: row.owner, milliseconds: 1000)
         == row.expected)
   }
 
-  @Test func `An endpoint that knows a higher number gets one above it`() {
+  @Test func `A call that is rejected as outdated is retried with a higher number`() {
     let entry = Self.entry("a", 5, "Calling")
     #expect(entry.after(.outdated(last: 9)).number == 10)
     #expect(entry.after(.outdated(last: nil)).number == 6)
     #expect(FloatingIPEndpoint.answer(409, Array(#"{"number": 9}"#.utf8)) == .outdated(last: 9))
-    #expect(FloatingIPEndpoint.answer(302, []) == .failed("the endpoint answered 302"))
+    #expect(FloatingIPEndpoint.answer(302, []) == .failed(status: 302))
   }
 
   // MARK: The controller
@@ -96,7 +96,7 @@ private final class RecordedEndpoint: FloatingIPCalling {
     return try await harness.client.updateStatus(object)
   }
 
-  @Test func `The endpoint is told of each owner until it accepts, and of the last one last`()
+  @Test func `The endpoint is called for each owner until it accepts, ending with the last owner`()
     async throws
   {
     try await withHarness { harness in
@@ -111,7 +111,7 @@ private final class RecordedEndpoint: FloatingIPCalling {
       try await harness.running(endpoint: endpoint) {
         try await harness.createService("web")
         try await harness.service("web", has: [Self.address])
-        // Another load balancer has the same address elsewhere.
+        // Another load balancer uses the same address on a different network.
         var foreign = try await harness.createService("foreign") {
           $0.spec?.loadBalancerClass = "example.com/other"
         }
@@ -120,7 +120,7 @@ private final class RecordedEndpoint: FloatingIPCalling {
         let first = try await announce("web", from: "node1", harness)
         let refused = await endpoint.next()
         #expect(refused?.node == "node1" && refused?.previousNode == nil)
-        // The same call again.
+        // The same call is retried.
         #expect(await endpoint.next() == refused)
         _ = try await announce("web", from: "node2", harness)
         try await client.delete(first)
@@ -140,7 +140,7 @@ private final class RecordedEndpoint: FloatingIPCalling {
 
   // MARK: The receiver in samples/
 
-  @Test func `The receiver in samples takes calls over HTTPS, and refuses late ones`() async throws
+  @Test func `The sample receiver accepts calls over HTTPS and rejects outdated ones`() async throws
   {
     let folder = FileManager.default.temporaryDirectory.appending(path: "receiver-\(UUID())")
     try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
@@ -167,7 +167,7 @@ private final class RecordedEndpoint: FloatingIPCalling {
     receiver.standardError = FileHandle.nullDevice
     try receiver.run()
     defer {
-      // It may have inherited that SIGTERM is blocked.
+      // Use SIGKILL because the process may have inherited a signal mask that blocks SIGTERM.
       kill(receiver.processIdentifier, SIGKILL)
       receiver.waitUntilExit()
     }
@@ -180,16 +180,16 @@ private final class RecordedEndpoint: FloatingIPCalling {
     var call = FloatingIPCall(
       address: Self.address, node: "a", providerID: "cloud://1", previousNode: nil, number: 5)
     #expect(await endpoint.call(call, target) == .accepted)
-    // The same once more does nothing.
+    // Repeating the call has no effect.
     #expect(await endpoint.call(call, target) == .accepted)
     (call.node, call.previousNode, call.number) = ("b", "a", 6)
     #expect(await endpoint.call(call, target) == .accepted)
     call.number = 4
     #expect(await endpoint.call(call, target) == .outdated(last: 6))
     (call.node, call.number) = ("broken", 7)
-    #expect(await endpoint.call(call, target) == .failed("the endpoint answered 502"))
+    #expect(await endpoint.call(call, target) == .failed(status: 502))
     target.headers = [:]
-    #expect(await endpoint.call(call, target) == .failed("the endpoint answered 401"))
+    #expect(await endpoint.call(call, target) == .failed(status: 401))
     target.authorities = nil
     guard case .failed = await endpoint.call(call, target) else {
       Issue.record("a certificate that nobody knows was trusted")
@@ -208,5 +208,12 @@ private final class RecordedEndpoint: FloatingIPCalling {
     try process.run()
     process.waitUntilExit()
     try #require(process.terminationStatus == 0)
+  }
+}
+
+extension FloatingIPAnswer {
+  /// The result of a call that the endpoint rejects with an HTTP status.
+  fileprivate static func failed(status: Int) -> Self {
+    .failed("the hook endpoint returned HTTP status \(status)")
   }
 }

@@ -8,7 +8,7 @@ struct LabRequirementsTests {
     #expect(LabRequirements.missingCapabilities(inStatus: status).isEmpty)
   }
 
-  @Test func `Missing capabilities are named`() {
+  @Test func `Missing capabilities are reported`() {
     #expect(
       LabRequirements.missingCapabilities(inStatus: "CapEff:\t0000000000001000\n")
         == ["CAP_SYS_ADMIN"])
@@ -17,18 +17,17 @@ struct LabRequirementsTests {
         == ["CAP_NET_ADMIN", "CAP_SYS_ADMIN"])
   }
 
-  @Test func `The refusal says what to do`() {
+  @Test func `Errors name the missing capabilities, commands and packages`() {
     #expect(
-      LabError.notPrivileged(missing: ["CAP_SYS_ADMIN"]).description
-        == "a lab makes network namespaces, which takes CAP_SYS_ADMIN: run it as root")
-    #expect(
-      LabError.missingTools([
-        RequiredTool(name: "ip", package: "iproute2"),
-        RequiredTool(name: "nft", package: "nftables"),
-      ]).description == "missing ip, nft: install iproute2 nftables with apt-get")
+      LabError.notPrivileged(missing: ["CAP_SYS_ADMIN"]).description.contains("CAP_SYS_ADMIN"))
+    let error = LabError.missingTools([
+      RequiredTool(name: "ip", package: "iproute2"), RequiredTool(name: "nft", package: "nftables"),
+    ])
+    #expect(error.description.contains("ip, nft"))
+    #expect(error.description.contains("apt-get install iproute2 nftables"))
   }
 
-  @Test func `Tools are looked for as executable files`() {
+  @Test func `Tools must be executable files`() {
     let sh = RequiredTool(name: "sh", package: "dash")
     let absent = RequiredTool(name: "no-such-program", package: "none")
     #expect(LabRequirements.missingTools([sh, absent], path: ["/none", "/bin"]) == [absent])

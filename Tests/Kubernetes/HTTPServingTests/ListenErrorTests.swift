@@ -3,7 +3,7 @@ import Logging
 import Testing
 
 @Suite(.timeLimit(.minutes(3))) struct ListenErrorTests {
-  @Test func `A port of another process is named`() async throws {
+  @Test func `The error for a port in use includes the port`() async throws {
     let logger = Logger(label: "test")
     try await withService({ onListening in
       HealthEndpoint(
@@ -14,19 +14,18 @@ import Testing
       let second = HealthEndpoint(
         address: .loopback(port: port), readiness: Readiness([]), logger: logger)
       let error = await #expect(throws: ListenError.self) { try await second.run() }
-      #expect(
-        error?.description
-          == "port \(port) is taken by another process: end it, or choose another port")
+      #expect(error?.isTaken == true)
+      #expect(error?.description.contains("port \(port)") == true)
     }
   }
 
-  @Test func `An address of another host is named`() async throws {
+  @Test func `The error for a nonlocal address includes the address`() async throws {
     let endpoint = HealthEndpoint(
-      address: ListenAddress(host: "192.0.2.1", port: 0), readiness: Readiness([]),
+      address: ListenAddress(host: "203.0.113.1", port: 0), readiness: Readiness([]),
       logger: Logger(label: "test"))
     let error = await #expect(throws: ListenError.self) { try await endpoint.run() }
     #expect(
       error?.description
-        == "cannot listen on 192.0.2.1 port 0: cannot assign requested address")
+        == "cannot listen on 203.0.113.1 port 0: cannot assign requested address")
   }
 }

@@ -4,7 +4,7 @@ import KubernetesClient
 import NIOSSL
 import Testing
 
-/// What people are told of errors of HTTP and TLS.
+/// Tests the user-facing descriptions of HTTP and TLS errors.
 @Suite struct ConnectionErrorsTests {
   struct Mishap: CustomTestStringConvertible {
     var testDescription: String
@@ -14,7 +14,7 @@ import Testing
 
   static let mishaps = [
     Mishap(
-      testDescription: "a certificate that is none", text: "no certificate can be read from it"
+      testDescription: "a certificate that is none", text: "cannot load the certificate"
     ) {
       _ = try NIOSSLCertificate.fromPEMBytes(Array("nothing".utf8))
     },
@@ -23,7 +23,7 @@ import Testing
     },
     Mishap(
       testDescription: "a handshake that broke off",
-      text: "the TLS handshake failed: the other side closed the connection"
+      text: "the TLS handshake failed: the peer closed the connection"
     ) {
       throw NIOSSLError.handshakeFailed(.zeroReturn)
     },
@@ -33,7 +33,7 @@ import Testing
   ]
 
   @Test(arguments: mishaps)
-  func `An error is told in words, and names no type`(mishap: Mishap) throws {
+  func `An error is described in plain text without its type name`(mishap: Mishap) throws {
     let error = #expect(throws: (any Error).self) { try mishap.cause() }
     let text = try #require(error?.plainText)
     #expect(text == mishap.text)

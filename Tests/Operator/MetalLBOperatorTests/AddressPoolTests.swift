@@ -5,7 +5,7 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// AddressPools and the ConfigMap that they become.
+/// AddressPools and the ConfigMap that is rendered from them.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct AddressPoolTests {
   @Test func `Pools become the ConfigMap, before or after the MetalLB object`() async throws {
     try await withOperatorFixture { fixture in
@@ -13,7 +13,7 @@ import Testing
         try await fixture.createPool("silver", ["192.0.2.16-192.0.2.31", "2001:db8::/120"])
         let waiting = try await fixture.eventuallyPool(
           "silver", accepted: "True", reason: "Accepted")
-        #expect(waiting.message == "used as soon as there is a MetalLB object named metallb")
+        #expect(waiting.message.contains("MetalLB") && !waiting.message.contains("ConfigMap"))
         try await fixture.createMetalLB()
         try await fixture.eventuallyConfig(
           """
@@ -162,7 +162,7 @@ import Testing
     }
   }
 
-  @Test func `A bad pool is told so, and what worked goes on`() async throws {
+  @Test func `An invalid pool is reported, and working pools are unaffected`() async throws {
     try await withOperatorFixture { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB()
@@ -171,11 +171,11 @@ import Testing
         try await fixture.createPool("silver", ["192.0.2.15", "192.0.2.64/28"])
         let overlap = try await fixture.eventuallyPool(
           "silver", accepted: "False", reason: "OverlappingAddresses")
-        #expect(
-          overlap.message == """
-            spec.addresses[0]: 192.0.2.15 overlaps 192.0.2.0/28 of AddressPool \
-            \(fixture.namespace)/gold: remove the addresses from one of them (the pool is left out)
-            """)
+        #expect(overlap.message.hasPrefix("spec.addresses[0]"))
+        for fact in ["192.0.2.15", "192.0.2.0/28", "AddressPool \(fixture.namespace)/gold"] {
+          #expect(overlap.message.contains(fact))
+        }
+        #expect(!overlap.message.contains("last valid"))
         try await fixture.eventuallyEvent("OverlappingAddresses", about: "silver")
 
         _ = try await fixture.client.patch(
@@ -184,7 +184,7 @@ import Testing
         let invalid = try await fixture.eventuallyPool(
           "gold", accepted: "False", reason: "InvalidAddress")
         #expect(invalid.message.contains("192.0.2.300"))
-        #expect(invalid.message.hasSuffix("(its last valid version stays in use)"))
+        #expect(invalid.message.contains("last valid"))
         try await fixture.eventuallyConfig(
           """
           address-pools:
@@ -194,7 +194,7 @@ import Testing
             - 192.0.2.0/28
 
           """)
-        // Making room lets the other one in.
+        // Shrinking one pool allows the other to be accepted.
         _ = try await fixture.client.patch(
           AddressPool.self, "gold", namespace: fixture.namespace,
           .merge(["spec": ["addresses": ["192.0.2.0/29"]]]))
@@ -223,7 +223,7 @@ import Testing
     }
   }
 
-  @Test(.needsClusterOfItsOwn) func `A cluster without IPAddressPools is fine`() async throws {
+  @Test(.needsClusterOfItsOwn) func `The IPAddressPool CRD is optional`() async throws {
     try await withOperatorFixture(without: "ipaddresspools", isAlone: true) { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB()
@@ -255,7 +255,7 @@ import Testing
     }
   }
 
-  @Test func `A user's ConfigMap is left alone until it may be taken over`() async throws {
+  @Test func `A user's ConfigMap is not modified until it can be adopted`() async throws {
     try await withOperatorFixture { fixture in
       let text = """
         address-pools:
@@ -285,10 +285,10 @@ import Testing
         try await fixture.cluster.eventually(AddressPool.self, "gold", "names what is missing") {
           $0?.status?.conditions?.first?.message.contains("pool \"silver\"") ?? false
         }
-        // A namesake is not enough.
+        // A pool with the same name is not enough.
         try await fixture.createPool("silver", ["192.0.2.32/28"])
         try await fixture.cluster.eventually(AddressPool.self, "silver", "says what differs") {
-          $0?.status?.conditions?.first?.message.contains("says 192.0.2.16/28") ?? false
+          $0?.status?.conditions?.first?.message.contains("192.0.2.16/28") ?? false
         }
         try await fixture.eventuallyConfig(text)
         _ = try await fixture.client.patch(
@@ -313,8 +313,8 @@ import Testing
     }
   }
 
-  /// It has a name of its own, and would no longer be read beside a `config`.
-  @Test func `A Helm chart's ConfigMap is left to configure MetalLB`() async throws {
+  /// The chart's ConfigMap has a different name, and would be ignored if a ConfigMap `config` existed.
+  @Test func `A Helm chart's ConfigMap keeps configuring MetalLB`() async throws {
     try await withOperatorFixture { fixture in
       let name = "release-metallb"
       _ = try await fixture.client.create(
@@ -329,7 +329,8 @@ import Testing
         try await fixture.createPool("gold", ["192.0.2.0/28"])
         let alone = try await fixture.eventuallyPool(
           "gold", accepted: "False", reason: "ConfigMapNotOwned")
-        #expect(alone.message.contains("ConfigMap \(fixture.namespace)/\(name) of a Helm chart"))
+        #expect(alone.message.contains("ConfigMap \(fixture.namespace)/\(name)"))
+        #expect(alone.message.contains("metallb convert --from-cluster"))
         #expect(
           try await fixture.client.list(ConfigMap.self, namespace: fixture.namespace).items
             .allSatisfy { $0.metadata.name != "config" })
@@ -340,7 +341,7 @@ import Testing
     }
   }
 
-  @Test func `A classic operator's ConfigMap with peers is taken over once objects say all of it`()
+  @Test func `A legacy operator's ConfigMap with peers is adopted once objects replace all of it`()
     async throws
   {
     try await withOperatorFixture { fixture in
@@ -377,7 +378,7 @@ import Testing
           receive-interval: 150
 
         """
-      // As the classic operator's last versions wrote it.
+      // Create the ConfigMap as the last versions of the legacy operator did.
       _ = try await fixture.client.create(
         ConfigMap(
           metadata: ObjectMeta(name: "config", namespace: namespace), data: ["config": text]),
@@ -404,10 +405,8 @@ import Testing
           "gold", accepted: "False", reason: "ConfigMapNotOwned")
         #expect(
           pending.message.hasSuffix(
-            """
-            no object replaces its entries for peer 10.9.0.1 (AS 64513), peer 10.9.0.2 (AS 64514), \
-            BFD profile "fast"
-            """), "\(pending.message)")
+            #": peer 10.9.0.1 (AS 64513), peer 10.9.0.2 (AS 64514), BFD profile "fast""#),
+          "\(pending.message)")
         var profile = BFDProfile.Spec()
         profile.receiveInterval = 150
         _ = try await fixture.client.create(
@@ -447,7 +446,7 @@ import Testing
     }
   }
 
-  @Test func `A user's ConfigMap survives the MetalLB object`() async throws {
+  @Test func `A user's ConfigMap survives the deletion of the MetalLB object`() async throws {
     try await withOperatorFixture { fixture in
       _ = try await fixture.client.create(
         ConfigMap(

@@ -7,7 +7,7 @@ import Testing
 
 @testable import MetalLBOperator
 
-/// The life of one MetalLB object.
+/// The lifecycle of a MetalLB resource.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct InstallationTests {
   @Test func `A MetalLB object becomes a running MetalLB`() async throws {
     try await withOperatorFixture { fixture in
@@ -33,7 +33,7 @@ import Testing
         let metalLB = try await fixture.client.get(
           MetalLB.self, "metallb", namespace: fixture.namespace)
         let states = metalLB.status?.conditions?.map { "\($0.type)=\($0.status)" }
-        // In a cluster that tests share, the speakers of others speak against the platform.
+        // In a shared cluster, the speakers of other tests affect the platform condition.
         #expect(
           states?.dropLast() == [
             "Available=True", "Upgradeable=True", "Progressing=False", "Degraded=False",
@@ -49,7 +49,7 @@ import Testing
         try await fixture.installMetalLB()
         try await fixture.patchStatus(DaemonSet.self, "speaker", ["numberReady": 1])
         let progressing = try await fixture.eventuallyCondition("Progressing", "True")
-        #expect(progressing.message.hasPrefix("DaemonSet speaker: of 2 Pods 2 scheduled, 1 ready"))
+        #expect(progressing.message.hasPrefix("DaemonSet speaker: 1/2"))
       }
     }
   }
@@ -58,7 +58,7 @@ import Testing
     "waiting": ["reason": "ImagePullBackOff", "message": "not found"]
   ]
 
-  @Test func `The speakers' next image is awaited where their nodes can have it`() {
+  @Test func `The operator waits for the new speaker image while nodes can still pull it`() {
     let (creating, running): (JSONValue, JSONValue) = (
       ["waiting": ["reason": "ContainerCreating"]], ["running": [:]]
     )
@@ -94,8 +94,9 @@ import Testing
         }
         let degraded = try await fixture.eventuallyCondition(
           "Degraded", "True", reason: "ImageUnavailable")
-        #expect(degraded.message.contains("can pull \(newer)"))
-        #expect(degraded.message.contains("not found. Correct SPEAKER_IMAGE"))
+        #expect(degraded.message.contains(newer))
+        #expect(degraded.message.contains("not found"))
+        #expect(degraded.message.contains("SPEAKER_IMAGE"))
         let speaker = try await fixture.client.get(
           DaemonSet.self, "speaker", namespace: fixture.namespace)
         #expect(speaker.spec?.template.spec.containers?.first?.image == OperatorFixture.image)
@@ -111,7 +112,7 @@ import Testing
     }
   }
 
-  @Test func `Zero speakers are not a running MetalLB`() async throws {
+  @Test func `MetalLB is not available without any speakers`() async throws {
     try await withOperatorFixture { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB { $0.nodeSelector = ["role": "edge"] }
@@ -156,7 +157,7 @@ import Testing
     }
   }
 
-  @Test func `What was left while no operator ran is removed at the start`() async throws {
+  @Test func `Objects left over while no operator ran are deleted at startup`() async throws {
     try await withOperatorFixture { fixture in
       let leftover = ConfigMap(
         metadata: ObjectMeta(
@@ -196,7 +197,7 @@ import Testing
             && template?.metadata.annotations == ["a": "b"]
             && template?.spec.containers?.first?.args?.contains("--log-level=info") ?? false
         }
-        // Removing the knob removes the field.
+        // Removing the setting removes the field.
         _ = try await fixture.client.patch(
           MetalLB.self, "metallb", namespace: fixture.namespace,
           .merge(["spec": ["controllerConfig": nil]]))
@@ -209,7 +210,7 @@ import Testing
     }
   }
 
-  @Test func `An object that cannot be rendered is refused and nothing that runs is touched`()
+  @Test func `An object that cannot be rendered is rejected, and running workloads are unchanged`()
     async throws
   {
     try await withOperatorFixture { fixture in
@@ -222,7 +223,8 @@ import Testing
           .merge(["spec": ["bgpBackend": "bird", "logLevel": "debug"]]))
         let degraded = try await fixture.eventuallyCondition(
           "Degraded", "True", reason: "InvalidSpec")
-        #expect(degraded.message.hasPrefix("spec.bgpBackend: \"bird\" is not a backend"))
+        #expect(degraded.message.hasPrefix("spec.bgpBackend: "))
+        #expect(degraded.message.contains("\"bird\""))
         try await fixture.eventuallyEvent("InvalidSpec", about: "metallb")
         let after = try await fixture.client.get(
           DaemonSet.self, "speaker", namespace: fixture.namespace)
@@ -233,7 +235,7 @@ import Testing
     }
   }
 
-  @Test func `An operator that comes before its CRDs waits for them`() async throws {
+  @Test func `An operator that starts before its CRDs exist waits for them`() async throws {
     try await withOperatorFixture(without: "metallbs") { fixture in
       try await fixture.withOperator {
         let definition = try #require(

@@ -8,7 +8,7 @@ import Testing
     var testDescription: String
     var status: PlatformVerdict.Status
     var reason: MetalLBReason
-    /// Texts that the message has, in this order.
+    /// The strings that the message must contain, in order.
     var texts: [String] = []
     var loadBalancerClass: String?
     var facts: @Sendable (inout PlatformFacts) throws -> Void
@@ -60,7 +60,7 @@ import Testing
     },
     Row(
       testDescription: "too old", status: .unsupported, reason: .kubernetesTooOld,
-      texts: ["Kubernetes 1.25 is older than 1.26", "upgrade the cluster"]
+      texts: ["1.25", "1.26"]
     ) { $0.version = KubernetesVersion(major: 1, minor: 25) },
     Row(testDescription: "own machines", status: .supported, reason: .supported) {
       $0.add(node())
@@ -81,12 +81,12 @@ import Testing
     ) { $0.add(node("openstack:///x")) },
     Row(
       testDescription: "an unlisted cloud", status: .unknown, reason: .cloudUnknown,
-      texts: ["test that another machine gets an answer"]
+      texts: ["ARP"]
     ) { $0.add(node("linode://1")) },
     Row(
       testDescription: "several findings, the worst first", status: .unsupported,
       reason: .cloudUnsupported,
-      texts: ["Azure", "strict ARP", "a provider that is not listed", "OVH"]
+      texts: ["Azure", "strict ARP", "unrecognized provider", "OVH"]
     ) {
       $0.add(node("ovh://1"))
       $0.add(node("linode://1"))
@@ -95,7 +95,7 @@ import Testing
     },
     Row(
       testDescription: "IP failover of OpenShift", status: .unsupported, reason: .ipFailoverPresent,
-      texts: ["Deployment other/ipfailover", "remove IP failover"]
+      texts: ["Deployment other/ipfailover"]
     ) {
       let variable = "OPENSHIFT_HA_VIRTUAL_IPS"
       $0.add(
@@ -137,7 +137,7 @@ import Testing
     },
     Row(
       testDescription: "another MetalLB by its labels", status: .unsupported,
-      reason: .otherMetalLBPresent, texts: ["DaemonSet other/speaker", "remove one"]
+      reason: .otherMetalLBPresent, texts: ["DaemonSet other/speaker"]
     ) {
       let labels = ["app": "metallb", "component": "speaker"]
       $0.add(
@@ -173,7 +173,7 @@ import Testing
     },
     Row(
       testDescription: "IPVS without strict ARP", status: .unsupported, reason: .strictARPRequired,
-      texts: ["set mode to nftables", "strictARP to true"]
+      texts: ["kube-system/kube-proxy", "nftables", "ipvs.strictARP"]
     ) { $0.add(kubeProxy: proxy("mode: ipvs\nipvs:\n  strictARP: false\n")) },
     Row(testDescription: "kube-proxy as it should be", status: .supported, reason: .supported) {
       for text in [
@@ -186,7 +186,7 @@ import Testing
     },
   ]
 
-  @Test(arguments: rows) func `Says whether it works and what to do`(row: Row) throws {
+  @Test(arguments: rows) func `Reports platform support and what to do`(row: Row) throws {
     var facts = PlatformFacts()
     try row.facts(&facts)
     let verdict = PlatformVerdict(facts, loadBalancerClass: row.loadBalancerClass)
@@ -200,7 +200,7 @@ import Testing
     }
   }
 
-  @Test func `Says on which nodes addresses do not behave like a host`() {
+  @Test func `Reports the nodes that have no host rules`() {
     let verdict = PlatformVerdict(
       PlatformFacts(), hostRulesObstacles: ["n1, n2: kube-proxy runs in IPVS mode"])
     #expect(verdict.status == .supported)

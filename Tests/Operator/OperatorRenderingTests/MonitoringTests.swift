@@ -8,7 +8,7 @@ import Testing
 
 @testable import OperatorRendering
 
-/// Alerts and dashboard, judged by the programs that will read them.
+/// Checks the alerts and the dashboard with the tools that consume them.
 @Suite struct MonitoringTests {
   private static let folder = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "Monitoring")
@@ -20,20 +20,26 @@ import Testing
 
   private static func dashboard() throws -> JSONValue { try JSONValue(parsing: Dashboard.text) }
 
-  /// The expressions of all panels, with a time in place of Grafana's variable.
+  /// Returns the expressions of all panels, with a fixed duration in place of Grafana's interval variable.
   private static func expressions() throws -> [String] {
     (try dashboard()["panels"]?.arrayValue ?? []).flatMap { $0["targets"]?.arrayValue ?? [] }
       .compactMap { $0["expr"]?.stringValue?.replacing("$__rate_interval", with: "5m") }
   }
 
-  private static func rules() throws -> JSONValue {
-    let image = try ImageReference("example.org/metallb:v1")
-    let environment = OperatorEnvironment(
-      namespace: "metallb-system", images: .init(controller: image, speaker: image))
+  private static func rules(variables: [String: String] = [:]) throws -> JSONValue {
+    let image = "example.org/metallb:v1"
+    let environment = try OperatorEnvironment(
+      variables: variables.merging([
+        "OPERATOR_NAMESPACE": "metallb-system", "CONTROLLER_IMAGE": image, "SPEAKER_IMAGE": image,
+      ]) { $1 })
     let input = RenderingInput(
       metalLB: MetalLB(metadata: ObjectMeta(name: "metallb")), environment: environment,
       platform: .kubernetes, backend: .native)
     return PrometheusRules.render(input).value["spec"] ?? .null
+  }
+
+  private static func alerts(variables: [String: String] = [:]) throws -> [JSONValue] {
+    try rules(variables: variables)["groups"]?[0]?["rules"]?.arrayValue ?? []
   }
 
   private func run(_ words: [String]) async throws -> (isSuccess: Bool, output: String) {
@@ -54,7 +60,15 @@ import Testing
   @Test(.enabled(if: hasPromtool, "needs promtool, of the Debian package prometheus"))
   func `Alerts fire when they should and not otherwise`() async throws {
     try await withFolder { folder in
-      try Data(try Self.rules().yamlText().utf8).write(to: folder.appending(path: "rules.yaml"))
+      // promtool compares all annotations. The golden file covers their wording, so this test keeps only the summaries,
+      // which show that labels and values are expanded.
+      let alerts = try Self.alerts().map { alert in
+        var alert = alert
+        alert["annotations"] = ["summary": alert[path: ["annotations", "summary"]] ?? .null]
+        return alert
+      }
+      let groups: JSONValue = ["groups": [["name": "metallb.rules", "rules": .array(alerts)]]]
+      try Data(try groups.yamlText().utf8).write(to: folder.appending(path: "rules.yaml"))
       try FileManager.default.copyItem(
         at: Self.folder.appending(path: "alerts.test.yaml"),
         to: folder.appending(path: "alerts.test.yaml"))
@@ -79,8 +93,8 @@ import Testing
     }
   }
 
-  @Test func `Alerts and dashboard name metrics that some process shows`() throws {
-    let alerts = try Self.rules()["groups"]?[0]?["rules"]?.arrayValue ?? []
+  @Test func `Alerts and the dashboard use only metrics that some process exports`() throws {
+    let alerts = try Self.alerts()
     #expect(alerts.count == 17)
     let expressions = try Self.expressions() + alerts.compactMap { $0["expr"]?.stringValue }
     for expression in expressions {
@@ -91,15 +105,30 @@ import Testing
     }
   }
 
-  @Test func `Every alert ends with the command that tells more`() throws {
-    for alert in try Self.rules()["groups"]?[0]?["rules"]?.arrayValue ?? [] {
+  @Test func `Every alert links to its own section of the runbooks`() throws {
+    let page = "docs/operations/runbooks.md"
+    let lines = try String(
+      contentsOf: Self.folder.appending(path: "../../../../\(page)").standardized, encoding: .utf8
+    ).split(separator: "\n")
+    #expect(OperatorEnvironment.defaultRunbooksURL.hasSuffix("/\(page)"))
+    let url = "https://docs.example.org/runbooks/"
+    for alert in try Self.alerts(variables: ["RUNBOOKS_URL": url]) {
+      let name = try #require(alert["alert"]?.stringValue)
+      #expect(
+        alert[path: ["annotations", "runbook_url"]] == .string("\(url)#\(name.lowercased())"))
+      #expect(lines.contains("## \(name)"), "\(page) has no section for \(name)")
+    }
+  }
+
+  @Test func `Every alert description includes a command for more information`() throws {
+    for alert in try Self.alerts() {
       let text = alert[path: ["annotations", "description"]]?.stringValue ?? ""
       #expect(text.contains("kubectl metallb "), "\(text)")
     }
   }
 
   @Test(.enabled(if: python != nil, "needs METALLB_TEST_PYTHON=$(hack/python-packages)"))
-  func `The dashboard fits Grafana's schema, and a misspelt member does not`() async throws {
+  func `The dashboard matches Grafana's schema, and a misspelled field does not`() async throws {
     let python = try #require(Self.python)
     let misspelt = Dashboard.text.replacing("\"targets\"", with: "\"target\"", maxReplacements: 1)
     try await withFolder { folder in

@@ -2,6 +2,7 @@ import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
 import OperatorRendering
+import GoldenFiles
 import Testing
 
 @Suite struct WorkloadsTests {
@@ -72,15 +73,32 @@ import Testing
       configuration.resources = ["limits": ["cpu": "300m"]]
       spec.speakerConfig = configuration
       spec.extensions = MetalLB.Extensions(
-        gossipProfile: "fast", bmpCollector: .init(address: "2001:db8::1", port: 11_019),
-        bfdScheduling: "realtime", nodeFailure: "fast", hostRules: "Enabled")
+        gossipProfile: "Fast", bmpCollector: .init(address: "2001:db8::1", port: 11_019),
+        bfdScheduling: "Realtime", nodeFailure: "Fast", hostRules: "Enabled")
     }
     try expectGolden(try text(input), "every-field.yaml")
   }
 
-  @Test func `Without limits for the right to change Pods, their nodes fail slowly`() throws {
+  @Test(arguments: ["Fast", "Upstream"])
+  func `The spelling of enum values does not change the workloads`(profile: String) throws {
+    let camelCase = try Self.input {
+      $0.extensions = .init(gossipProfile: profile, bfdScheduling: "Realtime", nodeFailure: "Fast")
+    }
+    let lowercase = try Self.input {
+      $0.extensions = .init(
+        gossipProfile: profile.lowercased(), bfdScheduling: "realtime", nodeFailure: "fast")
+    }
+    let rendered = try text(camelCase)
+    #expect(try rendered == text(lowercase))
+    // Older speakers understand only the lowercase spelling.
+    for value in [profile.lowercased(), "realtime", "fast"] {
+      #expect(rendered.contains("value: \(value)\n"))
+    }
+  }
+
+  @Test func `nodeFailure stays disabled if Pod updates cannot be restricted`() throws {
     let plain = try Self.input()
-    var input = try Self.input { $0.extensions = .init(nodeFailure: "fast") }
+    var input = try Self.input { $0.extensions = .init(nodeFailure: "Fast") }
     #expect(NodeFailure.obstacle(plain) == nil)
     #expect(NodeFailure.obstacle(input) == nil)
     let kinds = try Workloads.render(input).map(\.resource.kind)
@@ -90,11 +108,11 @@ import Testing
         "ClusterRoleBinding",
       ])
     input.hasAdmissionPolicies = false
-    #expect(NodeFailure.obstacle(input)?.contains("needs Kubernetes 1.30 or newer") == true)
+    #expect(NodeFailure.obstacle(input)?.contains("Kubernetes 1.30") == true)
     #expect(try Workloads.render(input).map(\.value) == Workloads.render(plain).map(\.value))
     input.hasAdmissionPolicies = true
     input.environment.images.saidToBeUpstreams = true
-    #expect(NodeFailure.obstacle(input)?.contains("upstream's controller") == true)
+    #expect(NodeFailure.obstacle(input)?.contains("upstream") == true)
     #expect(try !Workloads.render(input).contains { $0.resource.kind == "ClusterRoleBinding" })
   }
 
@@ -134,7 +152,7 @@ import Testing
     }
   }
 
-  @Test func `Puts what admits Pods first and the workloads last`() throws {
+  @Test func `Renders admission-related objects first and workloads last`() throws {
     let kinds = try Workloads.render(Self.input(.openshift)).map(\.resource.kind)
     #expect(
       kinds == [

@@ -21,7 +21,7 @@ struct RouterLink: Sendable {
     try await TestNamespace.with(2) { namespaces in
       let link = RouterLink(node: namespaces[0], router: namespaces[1])
       for namespace in namespaces {
-        // Addresses are usable at once.
+        // Disable duplicate address detection, so that addresses are usable immediately.
         try await namespace.run(
           "sysctl", "-qw", "net.ipv6.conf.all.accept_dad=0", "net.ipv6.conf.default.accept_dad=0")
       }
@@ -55,17 +55,17 @@ struct RouterLink: Sendable {
     return settings
   }
 
-  /// Runs a speaker on the node until `body` is over. Its process ends without a word then, unless it ended its sessions.
+  /// Runs a speaker on the node until `body` returns. Any sessions that are still open are then closed as for a
+  /// restart.
   func speak<Result: Sendable>(
     _ peers: [PeerSettings], routes: [RouteAnnouncement] = [], station: MonitoringStation? = nil,
-    hasAllRoutes: Bool = true,
+    hasAllRoutes: Bool = true, log: any LogHandler = SwiftLogNoOpLogHandler(),
     _ body: @Sendable @escaping (BGPDaemon) async throws -> Result
   ) async throws -> Result {
     var configuration = BGPDaemon.Configuration()
     configuration.namespace = node.networkNamespace
     configuration.monitoringStation = station
-    var logger = Logger(label: "bgp") { _ in SwiftLogNoOpLogHandler() }
-    logger.logLevel = .critical
+    let logger = Logger(label: "bgp") { _ in log }
     let speaker = BGPDaemon(
       configuration, metrics: NOOPMetricsHandler.instance, logger: logger)
     speaker.setPeers(peers)
@@ -86,6 +86,27 @@ struct RouterLink: Sendable {
     }
   }
 
+  /// The number of BGP connections that the router has not closed.
+  func routerConnectionCount() async throws -> Int {
+    try await router.run(
+      "ss", "-Htn", "state", "established", "state", "close-wait", "( sport = 179 or dport = 179 )"
+    ).split(separator: "\n").count
+  }
+
+  /// Returns once the router has processed everything that the speaker has sent so far.
+  ///
+  /// Advertises one more route and waits until the router has installed it in its kernel.
+  func flush(_ speaker: BGPDaemon, marker: String) async throws {
+    try await speaker.awaitPeer("all routes to be sent") {
+      $0.announcedPrefixes > 0 && $0.pendingPrefixes == 0
+    }
+    speaker.setRoutes(
+      [try Self.route(marker)], of: RouteSource(namespace: "default", name: "marker"))
+    try await TestProcess.until("a kernel route for \(marker)") {
+      try await !router.ip("route", "show", marker).isEmpty
+    }
+  }
+
   static let service = RouteSource(namespace: "default", name: "web")
 
   static func route(
@@ -96,7 +117,7 @@ struct RouterLink: Sendable {
 }
 
 extension BGPDaemon {
-  /// Waits until the only peer is as wanted.
+  /// Waits until the status of the only peer satisfies a condition.
   func awaitPeer(
     _ what: String, within limit: Duration = .seconds(40),
     _ holds: @Sendable (PeerStatus) -> Bool

@@ -5,19 +5,20 @@ import MetalLBAPI
 package import NetworkAddresses
 import ServiceAssignment
 
-/// Why a Service has its address, or none. This makes the controller's decision again, on a copy of its state.
+/// Explains why a Service has its address, or why it has none, by replaying the controller's decision on a copy of the
+/// controller's state.
 package struct AddressExamination: Sendable {
   private let cluster: ClusterKnowledge
   private let service: Service
   private let decision: ServiceDecision
-  /// Nil while the Service's request cannot be read.
+  /// The Service's address request, or nil if it cannot be parsed.
   private let request: ServiceRequest?
-  /// The answer of each pool to the request, in the order in which pools are tried.
+  /// Each pool's verdict on the request, in the order in which pools are tried.
   private let verdicts: [PoolVerdict]
   /// The status split into entries of our pools and entries that others wrote.
   let view: ServiceStatusView
 
-  /// - Parameter rivals: the other Services; without them all addresses count as free.
+  /// - Parameter rivals: The other Services. If nil, all addresses are treated as free.
   package init(_ service: Service, in cluster: ClusterKnowledge, rivals: [Service]?) {
     self.cluster = cluster
     self.service = service
@@ -35,14 +36,14 @@ package struct AddressExamination: Sendable {
     convergence.adopt([service])
     view = convergence.view(of: service)
     request = convergence.request(of: service)
-    // What the Service has counts as free for it.
+    // The Service's own addresses count as available to it.
     var allocator = convergence.allocator
     allocator.release(ServiceKey(service.namespacedName))
     verdicts = request.map { allocator.verdicts(for: $0) } ?? []
     decision = convergence.converge(service)
   }
 
-  /// The addresses that the Service has from MetalLB; all its addresses if the pools cannot be read.
+  /// The addresses that MetalLB assigned to the Service, or all of its addresses if the pools cannot be read.
   package var addresses: [IPAddress] {
     guard cluster.knowsPools else { return service.ingressIPs.compactMap { IPAddress($0) } }
     guard case .held(let addresses) = view.addresses else { return [] }
@@ -67,14 +68,14 @@ package struct AddressExamination: Sendable {
     }
   }
 
-  /// The time that a controller may take after the Service was created.
+  /// How long the controller may take to assign an address after the Service is created.
   static let assignmentTimeout = Duration.seconds(5)
 
   func check(_ commands: PastedCommands, events: [Event] = []) -> Check {
     addresses.isEmpty ? missing(commands, events) : present(commands)
   }
 
-  // MARK: It has one
+  // MARK: Services with an address
 
   private func present(_ commands: PastedCommands) -> Check {
     let list = addresses.map(\.description).inWords()
@@ -85,7 +86,8 @@ package struct AddressExamination: Sendable {
     guard let pool else {
       return Check(
         .address, .warning, .addressNotInPool,
-        "\(list) is in no pool any more, and stays while a pool is at fault")
+        "no valid pool contains \(list); the Service keeps its assignment as long as any pool is invalid"
+      )
     }
     // The address may be one that the Service is about to lose or to change.
     if case .failed(let failure) = decision.outcome {
@@ -102,53 +104,58 @@ package struct AddressExamination: Sendable {
   /// Why this pool was chosen, if that can still be determined.
   private func origin(_ pool: String) -> String {
     guard let request else { return "" }
-    if !request.requestedAddresses.isEmpty { return ", as the service asks for" }
-    if request.requestedPool != nil { return ", which the service asks for" }
-    return verdicts.first { $0.refusal == nil }?.pool == pool ? ", the first that fits" : ""
+    if !request.requestedAddresses.isEmpty { return " (address requested by the Service)" }
+    if request.requestedPool != nil { return " (pool requested by the Service)" }
+    return verdicts.first { $0.refusal == nil }?.pool == pool ? " (first matching pool)" : ""
   }
 
-  /// The pools that come before the one that the Service got.
+  /// Lists the pools that were tried before the pool that the address came from.
   private func passedOver(before pool: String) -> [Check.Detail] {
     guard request?.requestedAddresses.isEmpty == true else { return [] }
     return verdicts.prefix { $0.pool != pool }.compactMap(\.refusalDetail)
   }
 
-  /// Each pool with its answer to the Service in one word.
+  /// Each pool with a one-word verdict for the Service.
   var poolVerdicts: [(name: String, verdict: String)] {
     verdicts.map { ($0.pool, $0.refusal?.row.word ?? "offers") }
   }
 
-  // MARK: It has none
+  // MARK: Services without an address
 
   private func missing(_ commands: PastedCommands, _ events: [Event]) -> Check {
     guard cluster.knowsPools else {
       return Check(
         .address, .unknown, .unreadable,
-        "it has none; " + cluster.gap("the pools", IPAddressPool.resource))
+        "no address assigned; " + cluster.gap("address pools", IPAddressPool.resource))
     }
     guard cluster.knowsNamespaces else {
       return Check(
         .address, .unknown, .unreadable,
-        "it has none; " + cluster.gap("the namespaces that pools select", Namespace.resource))
+        "no address assigned; " + cluster.gap("namespaces", Namespace.resource))
     }
     let age = age(events)
-    let headline = "it has no address" + (age.map { ", since \($0.ageText)" } ?? "")
+    let headline = "no address assigned" + (age.map { " (pending for \($0.ageText))" } ?? "")
     switch decision.outcome {
     case .ignored, .released, .kept:
       return Check(
-        .address, .failed, .controllerSilent, "the status says \(service.ingressIPs.inWords())",
+        .address, .failed, .controllerSilent,
+        service.ingressIPs.isEmpty
+          ? "the controller has not assigned an address"
+          : "the Service status lists \(service.ingressIPs.inWords()), but no address from a MetalLB pool",
         headline: headline)
     case .assigned(let assignment):
       let offer = assignment.addresses.map(\.description).inWords()
       guard age ?? .zero >= Self.assignmentTimeout else {
-        return Check(.address, .unknown, "none yet; pool \(assignment.pool) has \(offer) for it")
+        return Check(
+          .address, .unknown,
+          "assignment is pending; pool \(assignment.pool) has \(offer) available")
       }
       return Check(
         .address, .failed, .controllerSilent,
-        "pool \(assignment.pool) has \(offer) for it, and the controller has not given it one",
+        "pool \(assignment.pool) has \(offer) available, but the controller has not assigned an address",
         fix: [commands.metallb("status")], headline: headline)
     case .failed(let failure):
-      // Without a request for certain addresses, each pool has a reason of its own.
+      // If no specific addresses were requested, each pool has its own reason for rejecting the Service.
       if case .allocation = failure, request?.requestedAddresses.isEmpty == true, !verdicts.isEmpty
       {
         return noPoolFits(commands, headline)
@@ -171,10 +178,7 @@ package struct AddressExamination: Sendable {
     let full = verdicts.first { $0.refusal?.row.remedy == .addAddresses }
     var fix: [String] = []
     if let full, let source = cluster.configuration.pool(named: full.pool)?.source.reference {
-      fix = [
-        commands.edit(source), "adds addresses; to free one, see which services have them:",
-        commands.metallb("status pools \(full.pool)"),
-      ]
+      fix = commands.fullPoolFix(full.pool, edit: commands.edit(source))
     } else if let manual = verdicts.first(where: { $0.refusal?.row.remedy == .askForPool }) {
       fix = [
         commands.kubectl(
@@ -187,12 +191,13 @@ package struct AddressExamination: Sendable {
       fix = [commands.edit(source)]
     }
     return Check(
-      .address, .failed, full == nil ? .noPoolFits : .poolsFull, "no pool has an address for it",
+      .address, .failed, full == nil ? .noPoolFits : .poolsFull,
+      "no pool has an available address for this Service",
       details: verdicts.compactMap(\.refusalDetail) + quarantines, fix: fix,
       headline: headline)
   }
 
-  /// The addresses that are free, except that other hosts use them.
+  /// The addresses that are unassigned but quarantined because other hosts use them.
   private var quarantines: [Check.Detail] {
     let pools = verdicts.filter { $0.refusal == .onlyQuarantinedLeft }.map(\.pool)
     return cluster.quarantines.filter { address, _ in
@@ -209,12 +214,23 @@ package struct AddressExamination: Sendable {
       annotation?.key ?? (service.spec?.loadBalancerIP == nil ? nil : "spec.loadBalancerIP")
     let edit = commands.kubectl(
       "edit service \(service.metadata.name)", in: service.metadata.namespace)
-    return [edit] + (place.map { ["\($0) says what it asks for"] } ?? [])
+    return (place.map { ["change the address request in \($0):"] } ?? []) + [edit]
   }
 }
 
 extension PastedCommands {
-  /// The object for which the operator installs controller and speakers.
+  /// The steps that make an address available in a full pool.
+  ///
+  /// - Parameter edit: The command that edits the pool.
+  func fullPoolFix(_ pool: String, edit: String) -> [String] {
+    [
+      "add addresses to the pool:", edit,
+      "or release an address from one of the Services that use the pool:",
+      metallb("status pools \(pool)"),
+    ]
+  }
+  /// Returns a command that creates the MetalLB object, from which the operator installs the controller and the
+  /// speakers.
   func metalLBExample(in namespace: String) -> String {
     apply([
       "apiVersion": .string(MetalLB.resource.apiVersion), "kind": "MetalLB",
@@ -229,7 +245,9 @@ extension PastedCommands {
       "metadata": ["name": "first", "namespace": .string(namespace)],
       "spec": ["addresses": ["192.0.2.240-192.0.2.250"]],
     ])
-    return [command, "but with unused addresses of your network"]
+    return [
+      "create a pool, replacing the example range with unused addresses on your network:", command,
+    ]
   }
 
   /// An example of a BGP peer. The user replaces the address and the AS numbers.
@@ -239,12 +257,12 @@ extension PastedCommands {
       "metadata": ["name": "router", "namespace": .string(namespace)],
       "spec": ["myASN": 64_512, "peerASN": 64_513, "peerAddress": "192.0.2.1"],
     ])
-    return [command, "but with the address of your router, and the AS numbers of both sides"]
+    return ["create a BGPPeer, replacing the example address and ASNs with your own:", command]
   }
 }
 
 extension PoolVerdict {
-  /// The line of a pool that has nothing for a Service.
+  /// The detail line for a pool that cannot offer the Service an address.
   fileprivate var refusalDetail: Check.Detail? {
     refusal.map { Check.Detail(pool, $0.row.sentence) }
   }

@@ -3,15 +3,15 @@ import ClusterConfiguration
 import KubernetesAPI
 import MetalLBAPI
 
-/// Whether the addresses are advertised.
+/// Checks whether the addresses are advertised.
 extension ServiceExamination {
   func advertisedCheck() -> Check {
     guard cluster.knowsPools else {
       return Check(
-        .advertised, .unknown, .unreadable, cluster.gap("the pools", IPAddressPool.resource))
+        .advertised, .unknown, .unreadable, cluster.gap("address pools", IPAddressPool.resource))
     }
     guard let pool = address.pool else { return Check(.advertised, .notLookedAt, "") }
-    let headline = "no node announces \(addressList)"
+    let headline = "no node is announcing \(addressList)"
     let advertisements =
       pool.l2Advertisements.map { AnyAdvertisement($0) }
       + pool.bgpAdvertisements.map { AnyAdvertisement($0) }
@@ -27,7 +27,7 @@ extension ServiceExamination {
     guard !suitable.isEmpty else {
       return Check(
         .advertised, .failed, .otherServicesOnly,
-        "\(advertisements.map(\.name).inWords()) \(advertisements.count == 1 ? "selects" : "select") other services of pool \(pool.name)",
+        "\(advertisements.map(\.name).inWords()) \(advertisements.count == 1 ? "selects" : "select") pool \(pool.name), but the serviceSelectors do not match this Service",
         fix: advertisements.prefix(1).map { commands.edit($0.source) }, headline: headline)
     }
     let picky = suitable.first { $0.isLayer2 && $0.hasServiceSelectors }
@@ -45,7 +45,7 @@ extension ServiceExamination {
       .advertised, .ok, "by \(suitable.map(\.name).inWords()), \(scope(of: suitable))")
   }
 
-  /// The nodes that announce, in words.
+  /// Describes the nodes that the advertisements select.
   private func scope(of advertisements: [AnyAdvertisement]) -> String {
     guard let nodes = cluster.nodes, !advertisements.contains(where: { $0.nodeSelectors.isEmpty })
     else { return "from all nodes" }
@@ -67,15 +67,16 @@ extension ServiceExamination {
         fix: [commands.edit(refused.object.reference)], headline: headline)
     }
     let others = cluster.sources.namedPools
-    let list = others.prefix(3).map { "\($0.name) selects pool \($0.pools.inWords()) only" }
+    let list = others.prefix(3).map { "\($0.name) selects only \($0.pools.inWords())" }
     return Check(
       .advertised, .failed, .notAdvertised,
-      "nothing advertises pool \(pool.name)"
+      "no L2Advertisement or BGPAdvertisement selects pool \(pool.name)"
         + (list.isEmpty ? "" : "; \(list.joined(separator: "; "))"),
       fix: [advertisementFix(pool.name, others.first)], headline: headline)
   }
 
-  /// Adds the pool to an advertisement that names pools, or else creates a first advertisement.
+  /// Returns steps that add the pool to an advertisement that lists pools by name, or otherwise create a new
+  /// advertisement.
   private func advertisementFix(
     _ pool: String, _ existing: ConfigurationSources.NamedPools?
   ) -> String {
@@ -122,12 +123,12 @@ private struct AnyAdvertisement {
     selectsNode = { advertisement.selectsNode(labels: $0) }
   }
 
-  /// `L2Advertisement gold`
+  /// The kind and name, for example `L2Advertisement gold`.
   var name: String { "\(source.kind ?? "") \(source.name ?? "")" }
 }
 
 extension ConfigurationSources {
-  /// An advertisement that names its pools.
+  /// An advertisement that lists its pools by name.
   struct NamedPools {
     var kind: String
     var object: String
@@ -135,7 +136,7 @@ extension ConfigurationSources {
     var name: String { "\(kind) \(object)" }
   }
 
-  /// By kind, then by name.
+  /// The advertisements that list pools by name, sorted by kind and then by name.
   fileprivate var namedPools: [NamedPools] {
     let layer2 = l2Advertisements.map {
       NamedPools(

@@ -1,24 +1,27 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// The answers of an announced address to ping and to closed ports.
+/// Checks how an announced address responds to ping and to connections to closed ports.
 extension ServiceExamination {
-  /// Nil without a readable MetalLB object.
+  /// Returns nil if there is no readable MetalLB object.
   func pingCheck() -> Check? {
     guard let metalLB = cluster.metalLB else { return nil }
     guard metalLB.spec?.extensions?.hostRules == "Enabled" else {
       return Check(
         .ping, .ok,
-        "never answered, and closed ports do not answer either: spec.extensions.hostRules of the MetalLB object changes that"
+        "the address does not reply to ping or to connections to closed ports; to change this, set spec.extensions.hostRules in the MetalLB resource"
       )
     }
     let obstacles = ConfigurationState.hostRulesObstacles(in: cluster.states.items)
     guard obstacles.isEmpty else {
       return Check(
-        .ping, .warning, .withoutHostRules, "not answered by \(obstacles.joined(separator: "; "))")
+        .ping, .warning, .withoutHostRules,
+        "host rules are not active on \(obstacles.joined(separator: "; "))")
     }
     let ranges = service.service.spec?.loadBalancerSourceRanges ?? []
-    let clients = ranges.isEmpty ? "" : " for clients in \(ranges.inWords()); others see silence"
-    return Check(.ping, .ok, "answered, and closed ports refuse connections\(clients)")
+    let clients =
+      ranges.isEmpty ? "" : " (only for clients in \(ranges.inWords()); other clients get no reply)"
+    return Check(
+      .ping, .ok, "the address replies to ping and refuses connections to closed ports\(clients)")
   }
 }

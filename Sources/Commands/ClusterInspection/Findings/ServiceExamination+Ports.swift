@@ -1,9 +1,10 @@
 import Announcement
 import KubernetesAPI
 
-/// Whether the Service's ports lead to ports of its Pods. The EndpointSlices decide, because proxies use nothing else.
+/// Checks whether the Service's ports map to ports of its Pods. The EndpointSlices are authoritative, because proxies
+/// use nothing else.
 extension ServiceExamination {
-  /// Nil if all ports lead to one, or if the endpoints cannot be read.
+  /// Returns nil if every port maps to a Pod port, or if the endpoints cannot be read.
   func portCheck() -> Check? {
     guard let slices = service.endpoints else { return nil }
     let usable = slices.filter { ($0.endpoints ?? []).contains(where: \.isUsable) }
@@ -12,8 +13,8 @@ extension ServiceExamination {
     else { return partialPortCheck(usable) }
     return Check(
       .ports, .failed, .noTargetPort,
-      "port \(port.port) leads to no port of the Pods: \(reason(port))",
-      fix: fix(port, at: index), headline: "port \(port.port) leads to no port of its Pods")
+      "port \(port.port) has no matching target port: \(reason(port))",
+      fix: fix(port, at: index), headline: "port \(port.port) has no matching target port")
   }
 
   /// Reports a named port that only some of the Pods have.
@@ -26,7 +27,7 @@ extension ServiceExamination {
       guard having < all else { continue }
       return Check(
         .ports, .warning, .noTargetPort,
-        "port \(port.port) leads to \(having) of \(all.counted("endpoint")) only: the others have no \(port.target)"
+        "port \(port.port) reaches only \(having) of \(all.counted("endpoint")); the others have no \(port.target)"
       )
     }
     return nil
@@ -36,34 +37,34 @@ extension ServiceExamination {
     guard service.service.spec?.selector?.isEmpty == false else {
       let known = Set((service.endpoints ?? []).flatMap { $0.ports ?? [] }.map(\.text)).sorted()
       return
-        "its EndpointSlices have no port \(port.sliceText)\(known.isEmpty ? "" : ", but \(known.inWords())")"
+        "the EndpointSlices do not list port \(port.sliceText)\(known.isEmpty ? "" : "; available ports: \(known.inWords())")"
     }
     guard case .string(let name)? = port.targetPort else {
-      return "its EndpointSlices do not have it"
+      return "the EndpointSlices do not list the port"
     }
     let containers = containerPorts
     if let twin = containers.first(where: { $0.name == name }) {
       return
-        "the containers have \"\(name)\" for \(twin.protocol ?? "TCP"), and not for \(port.protocol ?? "TCP")"
+        "container port \"\(name)\" uses \(twin.protocol ?? "TCP"), but the Service port uses \(port.protocol ?? "TCP")"
     }
     let names = Set(containers.compactMap(\.name)).sorted()
     return "no container has a port named \"\(name)\""
-      + (names.isEmpty ? "" : "; there is \(names.inWords())")
+      + (names.isEmpty ? "" : "; available ports: \(names.inWords())")
   }
 
   private func fix(_ port: Service.Port, at index: Int) -> [String] {
     guard service.service.spec?.selector?.isEmpty == false else {
       let slice = service.endpoints?.first?.metadata.name
       return [
+        "make the port names and protocols in the EndpointSlice match those of the Service:",
         commands.kubectl(
           slice.map { "edit endpointslice \($0)" } ?? "get endpointslices", in: namespace),
-        "names and protocols of ports must be those of the Service",
       ]
     }
     return retarget(port, at: index) ?? [editTargetPort]
   }
 
-  /// The ports that the Pods' containers declare, without those of init containers.
+  /// The ports that the Pods' containers declare, excluding init containers.
   private var containerPorts: [ContainerPort] {
     (service.pods ?? []).flatMap { $0.spec?.containers ?? [] }.flatMap { $0.ports ?? [] }
   }
@@ -72,7 +73,8 @@ extension ServiceExamination {
     commands.kubectl("edit service \(service.name.name)", in: namespace)
   }
 
-  /// Sets the target port to the container port that was most likely meant. Nil if that is unclear.
+  /// Returns steps that set the target port to the container port that was most likely intended, or nil if that port is
+  /// unclear.
   private func retarget(_ port: Service.Port, at index: Int) -> [String]? {
     let candidates = containerPorts.filter { ($0.protocol ?? "TCP") == (port.protocol ?? "TCP") }
     var value: JSONValue?
@@ -94,9 +96,9 @@ extension ServiceExamination {
     ]
   }
 
-  // MARK: Ports that lead somewhere, and do not answer
+  // MARK: Ports that have a target but do not respond
 
-  /// The Pods' port that a port of the Service leads to.
+  /// Returns the Pod port that a Service port maps to.
   func target(of port: Int) -> (text: String, isNamedByContainers: Bool, fix: [String]) {
     let ports = service.service.spec?.ports ?? []
     guard let index = ports.firstIndex(where: { $0.port == port }) else {
@@ -112,11 +114,12 @@ extension ServiceExamination {
     )
   }
 
-  /// A hint that the containers declare other ports. It proves nothing, because they need not declare any.
+  /// Returns a hint that the containers declare other ports. This is not conclusive, because declaring ports is
+  /// optional.
   func doubt(about port: Int) -> String {
     guard !target(of: port).isNamedByContainers else { return "" }
     let names = Set(containerPorts.map { "\($0.containerPort)" }).sorted()
-    return ", and their containers name port \(names.inWords())"
+    return " (the containers declare \(names.count == 1 ? "port" : "ports") \(names.inWords()))"
   }
 }
 
@@ -142,13 +145,13 @@ extension EndpointSlice {
 }
 
 extension EndpointSlice.Port {
-  /// Whether a proxy would match the two: it compares name and protocol.
+  /// Returns whether a proxy would match the two ports. Proxies compare the name and the protocol.
   fileprivate func isSame(as port: Service.Port) -> Bool {
     (name ?? "") == (port.name ?? "") && (self.protocol ?? "TCP") == (port.protocol ?? "TCP")
   }
 
-  /// `"http" (TCP)`
+  /// The name and protocol, for example `"http" (TCP)`.
   fileprivate var text: String {
-    "\((name ?? "").isEmpty ? "without a name" : "\"\(name ?? "")\"") (\(self.protocol ?? "TCP"))"
+    "\((name ?? "").isEmpty ? "<unnamed>" : "\"\(name ?? "")\"") (\(self.protocol ?? "TCP"))"
   }
 }

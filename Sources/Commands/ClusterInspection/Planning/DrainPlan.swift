@@ -14,8 +14,8 @@ package struct DrainPlan: Sendable {
     package var service: NamespacedName
     package var addresses: [IPAddress]
     package var way: Way
-    /// The nodes that announce the addresses afterwards: on layer 2 the next owner, over BGP all remaining nodes. If empty,
-    /// this node is the last one, and announces them until it is gone.
+    /// The nodes that announce the addresses after the drain: the next owner on layer 2, or all remaining nodes with
+    /// BGP. If empty, the drained node is the last one and keeps announcing until it is gone.
     package var next: [String]
     /// Whether the addresses move when the node is cordoned, instead of when its Pods leave.
     package var movesOnCordon: Bool
@@ -26,8 +26,8 @@ package struct DrainPlan: Sendable {
   package private(set) var rows: [Row] = []
 
   /// - Parameters:
-  ///   - services: all load balancer Services.
-  ///   - endpoints: by Service; unknown for Services that are missing.
+  ///   - services: All LoadBalancer Services.
+  ///   - endpoints: The endpoints, keyed by Service. A missing entry means that they are unknown.
   package init(
     _ node: String, services: [Service], endpoints: [NamespacedName: UsableEndpoints],
     in cluster: ClusterKnowledge
@@ -89,25 +89,25 @@ package struct DrainPlan: Sendable {
   package var text: String { text(.plain) }
 
   package func text(_ style: TerminalStyle) -> String {
-    guard !rows.isEmpty else { return "\(node) announces nothing.\n" }
+    guard !rows.isEmpty else { return "Node \(node) does not announce any addresses.\n" }
     var text = TextTable(rows).text(style)
     let late = rows.contains { !$0.movesOnCordon && !$0.next.isEmpty }
     if rows.contains(where: { !$0.next.isEmpty }) {
       text +=
         style.wrapped(
-          "New connections go to the next node at once. Those that are open through \(node) may break."
+          "When an address moves, new connections immediately use the next node. Open connections through \(node) may break."
         ) + "\n"
     }
     if late {
       text +=
         style.wrapped(
-          "To move addresses before Pods leave the node, write drainOn: [Cordoned] into spec.extensions of their advertisements."
+          "To move addresses as soon as the node is cordoned, set spec.extensions.drainOn to [Cordoned] in their advertisements."
         ) + "\n"
     }
     if isDisruptive {
       text +=
         style.wrapped(
-          "Where none is next, no other node may announce the address: \(node) goes on until it ends."
+          "Some addresses have no other eligible node. They stay on \(node) and become unreachable when it shuts down."
         ) + "\n"
     }
     return text
@@ -124,16 +124,16 @@ extension DrainPlan.Row: ReportRow {
     .init(column: "SERVICE", key: "name") { .text($0.service.name) },
     .init(column: "ADDRESS", key: "addresses") { .list($0.addresses) },
     .init(column: "PROTOCOL", key: "protocol") { .text($0.way.rawValue) },
-    .init(column: "NEXT", placeholder: "none") { .text($0.next.inWords(limit: 3)) },
+    .init(column: "NEXT NODE", placeholder: "none") { .text($0.next.inWords(limit: 3)) },
     .init(key: "next") { .list($0.next) },
     .init(column: "MOVES") {
-      .text($0.next.isEmpty ? "never" : $0.movesOnCordon ? "on cordon" : "when the node ends")
+      .text($0.next.isEmpty ? "never" : $0.movesOnCordon ? "on cordon" : "on shutdown")
     },
     .init(key: "onCordon") { .bool($0.movesOnCordon) },
   ]
 }
 
 extension [ConfiguredL2Advertisement] {
-  /// One advertisement that asks for it is enough.
+  /// Whether at least one advertisement moves addresses when a node is cordoned.
   fileprivate var drainOnCordon: Bool { contains { $0.drainTriggers.contains(.cordoned) } }
 }

@@ -9,19 +9,20 @@ extension Inspector {
   package func drain(_ node: String) async throws -> DrainPlan {
     let (cluster, services, endpoints) = try await everything()
     guard cluster.nodes?.contains(where: { $0.metadata.name == node }) == true else {
-      throw InspectionError("there is no node \(node)")
+      throw InspectionError("node \"\(node)\" not found")
     }
     return DrainPlan(node, services: services, endpoints: endpoints, in: cluster)
   }
 
-  /// - Parameter isWanted: called with the plan; returns whether to carry it out.
-  /// - Throws: ``InspectionError`` when something that the plan depends on cannot be read, or this user may not move addresses.
+  /// - Parameter isWanted: A closure that receives the plan and returns whether to execute it.
+  /// - Throws: ``InspectionError`` if an object that the plan depends on cannot be read, or if the user may not move
+  ///   addresses.
   package func rebalance(if isWanted: (RebalancePlan) throws -> Bool) async throws {
     let (cluster, services, endpoints) = try await everything()
     try cluster.require(ServiceL2Status.resource)
     guard cluster.layer2Statuses.value != nil else {
       throw InspectionError(
-        "this installation has no \(ServiceL2Status.resource.plural): its speakers remember no owners"
+        "this installation does not support rebalancing: the \(ServiceL2Status.resource.plural) CRD is not installed"
       )
     }
     let plan = RebalancePlan(services: services, endpoints: endpoints, in: cluster)
@@ -31,7 +32,7 @@ extension Inspector {
       try await plan.carryOut(client, namespace: namespace)
     } catch let error as KubernetesError where error.isMissingRight {
       throw InspectionError(
-        "you may not move addresses. An administrator can change that: \(commands.grant("metallb-tools-rebalance", in: namespace))"
+        "you do not have permission to move addresses; an administrator can grant it with: \(commands.grant("metallb-tools-rebalance", in: namespace))"
       )
     }
   }

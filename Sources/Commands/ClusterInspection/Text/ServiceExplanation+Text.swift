@@ -2,15 +2,15 @@ package import KubernetesAPI
 import NetworkAddresses
 
 extension ServiceExplanation {
-  /// The result in one line, then a line for each check.
+  /// Formats the result as one line, followed by one line per check.
   ///
-  /// - Parameter isWide: also explains why earlier pools were skipped.
+  /// - Parameter isWide: Whether to also explain why earlier pools were skipped.
   package func text(_ style: TerminalStyle = .plain, isWide: Bool = false) -> String {
     var text = style.wrapped(headline(style)) + "\n\n"
-    let names = ([Check.Link.connection.rawValue] + checks.map(\.name)).map(\.count).max() ?? 0
+    let names = ([Check.Link.connection.rawValue] + checks.map(\.label)).map(\.count).max() ?? 0
     let states = checks.map(\.state.rawValue.count).max() ?? 0
     for check in checks {
-      let name = check.name.padded(to: names)
+      let name = check.label.padded(to: names)
       let state = check.state.text(style, width: states)
       let message = style.wrapped(check.message, at: names + states + 4)
       text += "\(name)  \(state)  \(message)".trimmingEnd + "\n"
@@ -22,22 +22,22 @@ extension ServiceExplanation {
           + "  \(style.wrapped(detail.text, at: names + width + 6))\n"
       }
     }
-    // A text that does not fit starts on the next line, which leaves spaces at the end of this one.
+    // Text that does not fit starts on the next line, which leaves trailing spaces on this line.
     if style.isTerminal { text = text.replacing(#/ +\n/#, with: "\n") }
     return text + checks.map { $0.fix.fixText(style) }.joined()
   }
 
   private func headline(_ style: TerminalStyle) -> String {
-    let place = addresses.map(\.description).inWords()
+    let list = addresses.map(\.description).joined(separator: ", ")
+    let subject = "Service \(service)" + (list.isEmpty ? "" : " (\(list))")
     switch result {
-    case .works, .looksRight:
-      return "\(service) \(result.rawValue)" + (place.isEmpty ? "" : " at \(place)")
-    case .unclear:
-      return "\(service) is \(style.warning("unclear")): nothing proves that it works"
-        + (place.isEmpty ? "" : " at \(place)")
+    case .works: return "\(subject) is working"
+    case .looksRight: return "\(subject) looks correct, but connectivity was not verified"
+    case .unclear: return "\(subject) \(style.warning("could not be verified"))"
     case .broken:
       let cause = checks.first { $0.state == .failed }
-      return "\(service) is \(style.alarming("broken")): \(cause?.headline ?? cause?.message ?? "")"
+      return
+        "Service \(service) is \(style.alarming("not working")): \(cause?.headline ?? cause?.message ?? "")"
     }
   }
 
@@ -54,7 +54,7 @@ extension ServiceExplanation {
 }
 
 extension CheckState {
-  /// The word, coloured if the style has colours, and padded with spaces.
+  /// Returns the state's name, padded with spaces and colored if the style supports color.
   func text(_ style: TerminalStyle, width: Int) -> String {
     let space = String(repeating: " ", count: max(0, width - rawValue.count))
     let word =
@@ -81,24 +81,25 @@ extension String {
 }
 
 extension SourceReader.Unreadable {
-  /// The last lines of every command that could not read everything.
+  /// Returns the footer of a command that could not read everything.
   package func text(_ commands: PastedCommands, _ style: TerminalStyle = .plain) -> String {
     var commands = commands
     commands.user = user
-    var lines = failed.sorted().map { style.wrapped("no answer: \($0)") + "\n" }.joined()
+    var lines = failed.sorted().map { style.wrapped("warning: failed to query \($0)") + "\n" }
+      .joined()
     if !otherInstallations.isEmpty {
       lines += style.line(
-        "note: MetalLB also runs in \(otherInstallations.inWords()), which this leaves out:",
+        "MetalLB is also installed in \(otherInstallations.inWords()). To inspect another installation, run:",
         commands.metallb("status", installation: otherInstallations[0]))
     }
     if let namespace = mayNotAskIn {
       lines += style.line(
-        "you may not ask speakers. An administrator can change that:",
+        "You do not have permission to query the speakers. An administrator can grant it with:",
         commands.grant("metallb-tools-probe", in: namespace))
     }
     if !forbidden.isEmpty {
       lines += style.line(
-        "not readable for you: \(forbidden.sorted().joined(separator: ", ")). An administrator can change that:",
+        "You do not have permission to read \(forbidden.sorted().joined(separator: ", ")). An administrator can grant it with:",
         commands.grant("metallb-tools-view"))
     }
     return lines

@@ -2,13 +2,13 @@ import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
 
-/// A `BGPAdvertisement` that is valid when seen alone, with its communities resolved.
+/// A `BGPAdvertisement` that is valid on its own, with its communities resolved.
 struct ParsedBGPAdvertisement: Sendable, Hashable {
   var selection: PoolSelection
   var configured: ConfiguredBGPAdvertisement
 
-  /// - Parameter communities: the names that may stand for communities.
-  /// - Throws: the first fault, in the order of the fields.
+  /// - Parameter communities: The named communities that the advertisement can refer to.
+  /// - Throws: The first error, in field order.
   init(
     _ advertisement: BGPAdvertisement, communities: [String: BGPCommunity]
   ) throws(ConfigurationFault) {
@@ -38,8 +38,8 @@ struct ParsedBGPAdvertisement: Sendable, Hashable {
     if let extensions = spec.extensions { try configured.apply(extensions) }
   }
 
-  /// Names come before literals.
-  /// - Throws: for the first text that is neither a name nor a literal.
+  /// Resolves communities. Names take precedence over literals.
+  /// - Throws: An error for the first string that is neither a name nor a literal.
   static func resolve(
     _ texts: [String], among names: [String: BGPCommunity], field: String
   ) throws(ConfigurationFault) -> [BGPCommunity] {
@@ -54,7 +54,7 @@ struct ParsedBGPAdvertisement: Sendable, Hashable {
       } catch .format where !text.contains(":") {
         throw ConfigurationFault(
           .unknownCommunity, field: "\(field)[\(index)]",
-          "\"\(text)\" is neither a community nor a name of one: correct it, or add the name to a Community object"
+          "\"\(text)\" is not a community value or a known community name: correct it, or define the name in a Community resource"
         )
       } catch {
         throw ConfigurationFault(
@@ -71,14 +71,14 @@ struct ParsedBGPAdvertisement: Sendable, Hashable {
     for (index, item) in items.enumerated() where !seen.insert(item).inserted {
       throw ConfigurationFault(
         .duplicateEntry, field: "\(field)[\(index)]",
-        "duplicate definition of \(what) \"\(item)\": remove one of them")
+        "duplicate definition of \(what) \"\(item)\": remove the duplicate")
     }
   }
 }
 
 extension ConfiguredBGPAdvertisement {
   /// Applies the fields that upstream does not have.
-  /// - Throws: the first fault, in the order of the fields.
+  /// - Throws: The first error, in field order.
   fileprivate mutating func apply(
     _ extensions: BGPAdvertisement.Extensions
   ) throws(ConfigurationFault) {
@@ -87,18 +87,18 @@ extension ConfiguredBGPAdvertisement {
       guard 1...10 ~= count else {
         throw ConfigurationFault(
           .invalidExtension, field: "\(field).asPathPrepend",
-          "\(count) is out of range: write a number from 1 to 10")
+          "\(count) is out of range: must be between 1 and 10")
       }
       attributes.asPathPrepend = Int(count)
     }
     attributes.med = extensions.med
-    // The schema allows no other words; those of a newer version are ignored.
+    // The schema allows no other values, and values added by a newer version are ignored.
     attributes.linkBandwidth = extensions.linkBandwidth.flatMap(RouteAttributes.LinkBandwidth.init)
     if let count = extensions.maxNextHops {
       guard count > 0 else {
         throw ConfigurationFault(
           .invalidExtension, field: "\(field).maxNextHops",
-          "\(count) is out of range: write a number from 1 on")
+          "\(count) is out of range: must be at least 1")
       }
       maxNextHops = Int(count)
     }
@@ -145,14 +145,14 @@ package struct PoolSelection: Sendable, Hashable {
     for (index, name) in names.enumerated() where !seen.insert(name).inserted {
       throw ConfigurationFault(
         .duplicatePool, field: "spec.ipAddressPools[\(index)]",
-        "duplicate definition of pool \"\(name)\": remove one of them")
+        "duplicate definition of pool \"\(name)\": remove the duplicate")
     }
     try SelectorValidation.check(selectors, field: "spec.ipAddressPoolSelectors")
     self.names = names
     self.selectors = selectors
   }
 
-  /// Neither names nor selectors.
+  /// Whether all pools are selected, because there are neither names nor selectors.
   var isAll: Bool { names.isEmpty && selectors.isEmpty }
 
   func selects(name: String, labels: [String: String]) -> Bool {
@@ -168,13 +168,13 @@ enum AggregationLength {
     guard 1...family.bitWidth ~= Int(length) else {
       throw ConfigurationFault(
         .invalidAggregationLength, field: field,
-        "invalid aggregation length \(length) for \(family): write a number from 1 to \(family.bitWidth)"
+        "invalid aggregation length \(length) for \(family): must be between 1 and \(family.bitWidth)"
       )
     }
   }
 
-  /// The fault of a length that is shorter than that of an entry's largest block: it would announce addresses outside of the
-  /// pool.
+  /// Returns an error if an aggregation length is shorter than the prefix of an entry's largest block, because the
+  /// aggregate would cover addresses outside the pool.
   static func fault(
     of advertisement: ConfiguredBGPAdvertisement, on pool: ParsedPool
   ) -> ConfigurationFault? {
@@ -189,7 +189,7 @@ enum AggregationLength {
       return ConfigurationFault(
         .invalidAggregationLength,
         field: range.family == .ipv4 ? "spec.aggregationLength" : "spec.aggregationLengthV6",
-        "invalid aggregation length \(length): prefix \(shortest) of \(notation) in pool \"\(pool.name)\" is longer: write at least \(shortest)"
+        "invalid aggregation length \(length): prefix \(shortest) of \(notation) in pool \"\(pool.name)\" is more specific: use a length of at least \(shortest)"
       )
     }
     return nil

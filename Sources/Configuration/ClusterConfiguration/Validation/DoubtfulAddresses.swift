@@ -2,7 +2,7 @@ import NetworkAddresses
 
 /// Allowed addresses of a pool that are most likely a mistake.
 extension ParsedPool {
-  /// One text for each doubtful entry, with its index in the list of addresses.
+  /// A message for each suspicious entry, with the entry's index in the address list.
   package var doubtfulAddresses: [(index: Int, message: String)] {
     zip(ranges, notations).enumerated().compactMap { index, entry in
       let (range, notation) = entry
@@ -15,7 +15,7 @@ extension ParsedPool {
 
   /// Blocks of the IANA special-purpose registries that no router forwards to a node.
   private static let unreachable: [(block: AddressRange, name: String)] = [
-    ("0.0.0.0/8", "addresses of \"this network\""), ("127.0.0.0/8", "loopback addresses"),
+    ("0.0.0.0/8", "\"this network\" addresses"), ("127.0.0.0/8", "loopback addresses"),
     ("169.254.0.0/16", "link-local addresses"), ("224.0.0.0/4", "multicast addresses"),
     ("255.255.255.255/32", "the broadcast address"), ("::/127", "the loopback address"),
     ("fe80::/10", "link-local addresses"), ("ff00::/8", "multicast addresses"),
@@ -26,20 +26,17 @@ extension ParsedPool {
       return nil
     }
     let isInside = block.contains(range.first) && block.contains(range.last)
-    return """
-      \(isInside ? "means" : "contains") \(name), which clients cannot reach: write free addresses of your network
-      """
+    return
+      "\(isInside ? "consists of" : "contains") \(name), which clients cannot reach: use unused addresses from your network"
   }
 
-  /// A prefix means its whole block, even if it is written with the address of a host.
+  /// Warns about a prefix with host bits set, which still covers its whole block.
   private static func hostBits(of range: AddressRange, _ notation: String) -> String? {
     guard let slash = notation.firstIndex(of: "/"), let written = IPAddress(notation[..<slash]),
       written != range.first
     else { return nil }
     let length = notation[slash...]
-    return """
-      means all of \(range.first)-\(range.last): write \(range.first)\(length) for that, or a range such as \
-      \(written)-\(range.last)
-      """
+    return
+      "has host bits set and covers all of \(range.first)-\(range.last): use \(range.first)\(length) if that is intended, or a range such as \(written)-\(range.last)"
   }
 }

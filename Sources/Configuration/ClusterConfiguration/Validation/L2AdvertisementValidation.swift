@@ -1,7 +1,7 @@
 package import KubernetesAPI
 package import MetalLBAPI
 
-/// An `L2Advertisement` that is valid when seen alone.
+/// An `L2Advertisement` that is valid on its own.
 package struct ParsedL2Advertisement: Sendable, Hashable {
   package var selection: PoolSelection
   package var nodeSelectors: [LabelSelector]
@@ -12,12 +12,13 @@ package struct ParsedL2Advertisement: Sendable, Hashable {
   package var refreshInterval: Duration?
   package var drainTriggers: Set<DrainTrigger>
   package var isBalanced: Bool
+  package var needsCamelCaseSupport: Bool
   package var staysOnRestart: Bool
   package var resolvesAddresses: Bool
   package var hook: L2Advertisement.FloatingIPHook?
 
-  /// Checks everything about an advertisement that does not depend on other objects.
-  /// - Throws: the first fault, in the order of the fields.
+  /// Runs all checks of an advertisement that do not depend on other objects.
+  /// - Throws: The first error, in field order.
   package init(_ advertisement: L2Advertisement) throws(ConfigurationFault) {
     let spec = advertisement.spec ?? L2Advertisement.Spec()
     selection = try PoolSelection(
@@ -31,7 +32,8 @@ package struct ParsedL2Advertisement: Sendable, Hashable {
     detectsDuplicates = extensions?.duplicateAddressDetection != "Disabled"
     refreshInterval = extensions?.gratuitousRefreshSeconds.map { .seconds(max(10, Int64($0))) }
     drainTriggers = DrainTrigger.triggers(extensions?.drainOn)
-    isBalanced = extensions?.ownership == "balanced"
+    isBalanced = L2Advertisement.Ownership(anySpelling: extensions?.ownership) == .balanced
+    needsCamelCaseSupport = extensions?.ownership == L2Advertisement.Ownership.balanced.rawValue
     staysOnRestart = extensions?.onRestart != "Move"
     resolvesAddresses = extensions?.addressResolution != "Disabled"
     hook = extensions?.floatingIPHook
@@ -43,7 +45,7 @@ package struct ParsedL2Advertisement: Sendable, Hashable {
       guard 1...100 ~= preferred.weight else {
         throw ConfigurationFault(
           .invalidWeight, field: "\(field).weight",
-          "\(preferred.weight) is not a weight: write a number from 1 to 100")
+          "\(preferred.weight) is out of range: must be between 1 and 100")
       }
       try SelectorValidation.check(preferred.preference, field: "\(field).preference")
       preferredNodes.append(.init(weight: Int(preferred.weight), selector: preferred.preference))
@@ -51,7 +53,7 @@ package struct ParsedL2Advertisement: Sendable, Hashable {
     if let hook, !hook.hasUsableURL {
       throw ConfigurationFault(
         .invalidExtension, field: "spec.extensions.floatingIPHook.url",
-        "\"\(hook.url)\" cannot be called: write https://, a host, and a path, without a user or a password"
+        "\"\(hook.url)\" is not a valid hook URL: use an https:// URL with a host and a path, and without a username or password"
       )
     }
   }
@@ -64,6 +66,7 @@ package struct ParsedL2Advertisement: Sendable, Hashable {
     configured.refreshInterval = refreshInterval
     configured.drainTriggers = drainTriggers
     configured.isBalanced = isBalanced
+    configured.needsCamelCaseSupport = needsCamelCaseSupport
     configured.staysOnRestart = staysOnRestart
     configured.resolvesAddresses = resolvesAddresses
     configured.hook = hook
@@ -72,7 +75,8 @@ package struct ParsedL2Advertisement: Sendable, Hashable {
 }
 
 extension L2Advertisement.FloatingIPHook {
-  /// `https://host[:port][/path]`. Secret parts belong into the Secret, as every reader of the object can read the URL.
+  /// Whether the URL has the form `https://host[:port][/path]`. Credentials belong in the Secret, because anyone who
+  /// can read the object can read the URL.
   fileprivate var hasUsableURL: Bool {
     let scheme = "https://"
     guard url.lowercased().hasPrefix(scheme), !url.contains(where: \.isWhitespace) else {

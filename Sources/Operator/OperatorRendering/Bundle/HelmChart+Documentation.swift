@@ -3,15 +3,15 @@ import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
 
-/// What people read of the chart: `values.yaml` and `README.md`.
+/// The chart's documentation: `values.yaml` and `README.md`.
 extension HelmChart {
   static func values(settings: [ChartSetting]) -> String {
     let groups = settings.map { $0.lines().joined(separator: "\n") }
     return groups.joined(separator: "\n\n") + """
 
 
-      # Values of upstream's chart (controller, speaker, prometheus, tls, frrk8s …) are understood as far as they have a
-      # meaning here. README.md lists them, and after the installation Helm names those of yours that have no effect.
+      # This chart also accepts the values of the upstream MetalLB chart (controller, speaker, prometheus, tls, frrk8s and others).
+      # README.md lists which of them are supported. If you set a value that has no effect, the installation notes list it.
 
       """
   }
@@ -20,33 +20,37 @@ extension HelmChart {
     let own = Set(settings.flatMap(\.paths))
     let upstreams = DocumentedValue.all.filter { !own.contains($0.path) }
     return """
-      # The Helm chart of MetalLB
+      # MetalLB Helm chart
 
-      It installs the operator, and by it controller and speakers. Helm refuses misspelt values (`values.schema.json`).
+      This chart installs the MetalLB operator and creates a `MetalLB` resource, from which the operator deploys the controller and the speakers.
 
-      | Value | Default | |
+      ## Values
+
+      Helm validates values against `values.schema.json` and rejects misspelled names.
+
+      | Value | Default | Description |
       |---|---|---|
       \(settings.flatMap { $0.rows() }.joined(separator: "\n"))
 
       ## Fields of `spec`
 
-      `kubectl explain metallb.spec --recursive` lists those inside them, too.
+      To list all nested fields, run `kubectl explain metallb.spec --recursive`.
 
-      | Field | |
+      | Field | Description |
       |---|---|
       \(try describedFields().joined(separator: "\n"))
 
-      ## Values of upstream's chart
+      ## Values from the upstream chart
 
-      These have their meaning. What `spec` and `environment` say wins.
+      The following values from the upstream MetalLB chart are supported. Settings in `spec` and `environment` take precedence over them.
 
-      | Value | Becomes |
+      | Value | Maps to |
       |---|---|
       \(effects(of: upstreams).joined(separator: "\n"))
 
-      These are taken, and have no effect:
+      The following values are accepted but have no effect.
 
-      | Value | Why |
+      | Value | Reason |
       |---|---|
       \(ignored(of: upstreams).joined(separator: "\n"))
 
@@ -57,7 +61,11 @@ extension HelmChart {
     let definition = CustomResourceDefinitions.yaml.first { $0.plural == MetalLB.resource.plural }
     let versions = try JSONValue(yaml: definition?.text ?? "")[path: ["spec", "versions"]]
     let schema = versions?[0]?[path: ["schema", "openAPIV3Schema"]] ?? [:]
-    return SchemaField.all(in: "spec", ofSchema: schema).compactMap { field in
+    // Skip the members of these fields, which are standard Kubernetes types.
+    let fields = SchemaField.all(in: "spec", ofSchema: schema).filter {
+      !$0.path.contains(/(affinity|resources|Tolerations\[0\])\./)
+    }
+    return fields.compactMap { field in
       field.description.map { "| `\(field.path)` | \($0) |" }
     }
   }
@@ -73,24 +81,24 @@ extension HelmChart {
 
   private static func otherEffect(_ path: String) -> String {
     switch path.split(separator: ".").last {
-    case "logLevel": "`spec.logLevel`; of two levels the more talkative one"
-    case "repository", "tag": "the image of that container"
+    case "logLevel": "`spec.logLevel` (if the two levels differ, the more verbose level)"
+    case "repository", "tag": "the image of the corresponding container"
     case "external",
       "enabled" where path.contains("frr"):
       "`spec.bgpBackend`"
     case "configInline": "the ConfigMap `config`"
-    default: "nothing: its default is always in force"
+    default: "no setting; the default always applies"
     }
   }
 
-  /// One row for each reason, in which whole groups of values stand for theirs.
+  /// Returns one table row per reason. Large groups of values are summarized instead of listed individually.
   private static func ignored(of values: [DocumentedValue]) -> [String] {
     var paths: [String: Set<String>] = [:]
     for value in values {
       guard let reason = value.ignored?.reason else { continue }
       let words = value.path.split(separator: ".")
       let isOneOfMany = words.count > 2 && value.path.contains(/Probe|Monitor|Rule/)
-      let name = isOneOfMany ? "`\(words[0]).\(words[1])`: all others" : "`\(value.path)`"
+      let name = isOneOfMany ? "other `\(words[0]).\(words[1])` values" : "`\(value.path)`"
       paths[reason, default: []].insert(name)
     }
     return paths.map { "| \($1.sorted().joined(separator: ", ")) | \($0) |" }.sorted()

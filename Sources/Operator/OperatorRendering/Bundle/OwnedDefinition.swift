@@ -30,7 +30,7 @@ struct OwnedDefinition {
         "kind": .string(kind),
         "displayName": .string(displayName),
         "description": .string(
-          schema["description"]?.stringValue ?? "\(displayName) of MetalLB."),
+          schema["description"]?.stringValue ?? "MetalLB \(displayName) resource."),
       ]
       if kind == MetalLB.resource.kind { entry["resources"] = Self.resources }
       for (part, key) in [("spec", "specDescriptors"), ("status", "statusDescriptors")] {
@@ -41,7 +41,7 @@ struct OwnedDefinition {
     }
   }
 
-  /// Whether users write objects of it: kinds that only report have no spec.
+  /// Whether users create objects of this kind. Status-only kinds have no spec.
   var isWrittenByPeople: Bool {
     let versions = definition[path: ["spec", "versions"]]?.arrayValue ?? []
     return versions.contains { version in

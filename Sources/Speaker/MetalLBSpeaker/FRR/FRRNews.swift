@@ -1,17 +1,18 @@
 import BGP
 import ControllerRuntime
 import KubernetesAPI
+import MetalLBAPI
 import Synchronization
 
 /// Reports in events on Services why FRR does not announce their routes.
 final class FRRNews: Sendable {
-  /// The number of Services that get an event for the same reason.
+  /// The maximum number of Services that get an event with the same message.
   private static let limit = 20
 
   private let node: String
   private let recorder: EventRecorder
   private let services: Store<KubernetesAPI.Service>
-  /// The last message, and the Services that have it.
+  /// The last message and the Services for which it was reported.
   private let told = Mutex<(message: String, services: Set<RouteSource>)>(("", []))
 
   init(node: String, services: Store<KubernetesAPI.Service>, recorder: EventRecorder) {
@@ -34,7 +35,7 @@ final class FRRNews: Sendable {
     for source in news {
       guard let service = services[source.service] else { continue }
       recorder.record(
-        .warning, reason: "announceFailed",
+        .warning, reason: EventReason.announceFailed.rawValue,
         "cannot announce from node \"\(node)\" with protocol \"bgp\": \(message)", on: service)
     }
   }

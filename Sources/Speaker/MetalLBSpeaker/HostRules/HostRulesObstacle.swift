@@ -1,13 +1,14 @@
 import LinuxNetwork
 
-/// Why this node has no host rules, or not all of them.
+/// The reason why host rules are inactive or only partially active on this node.
 enum HostRulesObstacle: Sendable, Hashable {
-  /// kube-proxy translates connections only behind the place of these rules, which would refuse them all.
+  /// In IPVS mode, kube-proxy translates connections only after these rules have run, so the rules would reject all of
+  /// them.
   case ipvs
-  /// Another program does kube-proxy's work, and it is unknown when.
+  /// Another implementation replaces kube-proxy, and it is unknown at which hook it translates connections.
   case unknownProxy
   case noRight
-  /// The kernel cannot refuse packets before they are routed.
+  /// The kernel cannot reject packets before routing.
   case pingOnly
   case kernel(LinuxError)
 
@@ -18,13 +19,13 @@ extension HostRulesObstacle: CustomStringConvertible {
   var description: String {
     switch self {
     case .ipvs:
-      "kube-proxy runs in IPVS mode, in which these rules would refuse every connection: set mode to nftables in ConfigMap kube-system/kube-proxy and restart kube-proxy"
+      "kube-proxy is running in IPVS mode, where host rules would reject every connection: set 'mode' to 'nftables' in ConfigMap kube-system/kube-proxy and restart kube-proxy"
     case .unknownProxy:
-      "no kube-proxy says on port 10249 of the node that it runs in nftables or iptables mode, and the rules could refuse connections to Services that another program handles"
-    case .noRight: "the speaker may not change nftables: it needs the capability NET_ADMIN"
+      "cannot confirm on the node's port 10249 that kube-proxy runs in nftables or iptables mode; with a different service proxy, host rules could reject valid connections"
+    case .noRight: "the speaker is not permitted to modify nftables: add the NET_ADMIN capability"
     case .pingOnly:
-      "addresses answer ping, and do not refuse closed ports, for which the kernel has to be Linux 5.9 or newer"
-    case .kernel(let error): "the kernel refuses the rules (\(error))"
+      "addresses respond to ping, but rejecting connections to closed ports requires Linux 5.9 or later"
+    case .kernel(let error): "the kernel rejected the rules (\(error))"
     }
   }
 }

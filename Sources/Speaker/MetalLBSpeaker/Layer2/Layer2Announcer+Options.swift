@@ -3,14 +3,14 @@ import Layer2Transport
 import Logging
 
 extension Layer2Announcer {
-  /// Throws when the file of excluded interfaces, or an expression in it, cannot be understood.
+  /// Throws if the excluded interfaces file or one of its regular expressions is invalid.
   convenience init(
     options: SpeakerOptions, metrics: any MetricsFactory, logger: Logger
   ) throws {
     let excluded = try ExcludedInterfacesFile(path: options.excludedInterfacesPath)
     if let doubt = excluded.doubt {
       logger.warning(
-        "no interface is excluded from announcing",
+        "no interfaces are excluded from announcements",
         metadata: [
           LogKey.path: "\(options.excludedInterfacesPath)", LogKey.reason: "\(doubt)",
         ])

@@ -4,6 +4,7 @@ import CoreMetrics
 import KubernetesAPI
 import Layer2
 import Logging
+import MetalLBAPI
 import Metrics
 import NetworkAddresses
 import Synchronization
@@ -15,7 +16,8 @@ final class Layer2News: Sendable {
   private let services: Store<KubernetesAPI.Service>
   private let factory: any MetricsFactory
   private let time: TimeSource
-  /// The Services that are left to a node that gossip has lost: since when, and whether an event has reported it.
+  /// The Services that were yielded to a node that is missing from gossip, with the start time and whether an event has
+  /// been emitted.
   private let yielded = Mutex<[NamespacedName: (since: ContinuousClock.Instant, isTold: Bool)]>([:])
 
   init(
@@ -38,7 +40,7 @@ final class Layer2News: Sendable {
     tellYielded(change.outcome, of: key)
     if change.missesAnswers {
       news.logger.warning(
-        "the answers for a restarting speaker do not arrive: do switches inspect ARP? Addresses move during restarts for ten minutes; with such switches, set onRestart: Move on the L2Advertisement",
+        "replies sent on behalf of a restarting speaker are not being delivered, possibly because of dynamic ARP inspection; for the next 10 minutes, addresses will move when a speaker restarts. If your switches inspect ARP, set onRestart to 'Move' in the L2Advertisement",
         metadata: [LogKey.service: "\(key)"])
     }
   }
@@ -79,7 +81,7 @@ final class Layer2News: Sendable {
         tellSharing(of: key, row.sentence, service)
       } else if !change.addressesBefore.isEmpty, reason.owner == nil {
         news.record(
-          row.weight == .wanted ? .normal : .warning, "serviceWithdrawn",
+          row.weight == .wanted ? .normal : .warning, .serviceWithdrawn,
           "no longer announced from node \"\(node)\": \(row.sentence)", on: service)
       }
     case .yielded:
@@ -88,8 +90,8 @@ final class Layer2News: Sendable {
     }
   }
 
-  /// Reports that gossip has lost a live node. A node that comes back answers on the link a moment before gossip finds it. So
-  /// the event follows only if the state lasts.
+  /// Reports that a live node is missing from gossip. A returning node answers on the link shortly before it rejoins
+  /// gossip, so the event is emitted only if the state persists.
   private func tellYielded(_ outcome: Layer2Ownership.Outcome, of key: NamespacedName) {
     guard case .yielded(_, let leader) = outcome else {
       return yielded.withLock { $0[key] = nil }
@@ -103,8 +105,8 @@ final class Layer2News: Sendable {
     }
     guard isNews else { return }
     news.record(
-      .warning, Layer2Ownership.Outcome.splitBrain,
-      "node \"\(node)\" stopped announcing: node \"\(leader)\", which it takes for dead, announces the same addresses and comes first",
+      .warning, .splitBrain,
+      "node \"\(node)\" stopped announcing: node \"\(leader)\", which was considered dead, is announcing the same addresses and takes precedence",
       on: services[key])
   }
 
@@ -112,24 +114,26 @@ final class Layer2News: Sendable {
     of key: NamespacedName, _ message: String, _ service: KubernetesAPI.Service?
   ) {
     news.logger.warning(
-      "a shared address is not announced",
+      "not announcing a shared address",
       metadata: [LogKey.service: "\(key)", LogKey.reason: "\(message)"])
     news.record(
-      .warning, "announceFailed",
-      "cannot announce from node \"\(node)\" with protocol \"layer2\": \(message)", on: service)
+      .warning, .announceFailed,
+      "cannot announce from \(eventSource): \(message)", on: service)
   }
+
+  private var eventSource: String { AnnouncementEvent.source(node: node, protocolName: "layer2") }
 
   private func record(_ shortage: InterfaceShortage, on service: KubernetesAPI.Service?) {
     let addresses = shortage.addresses.map(\.description).joined(separator: ", ")
     news.record(
-      .warning, "announceFailed",
-      "cannot announce \(addresses) from node \"\(node)\" with protocol \"layer2\": \(shortage)",
+      .warning, .announceFailed,
+      "cannot announce \(addresses) from \(eventSource): \(shortage)",
       on: service)
   }
 
   // MARK: The link
 
-  /// Reports another host with an address, and the end of a hand-over.
+  /// Reports an address conflict or the completion of a handover.
   func tell(_ report: AddressReport, _ consequence: Layer2Ownership.Consequence) {
     switch report {
     case .claimed(let claim):
@@ -156,35 +160,36 @@ final class Layer2News: Sendable {
       switch event {
       case .addressInUse(let claim):
         (
-          claim, "addressInUse",
-          "\(claim.address) is not announced from node \"\(node)\": \(claim.host) has it already"
+          claim, EventReason.addressInUse,
+          "node \"\(node)\" is not announcing \(claim.address): the address is already in use by \(claim.host)"
         )
       case .addressConflict(let claim):
         (
-          claim, "addressConflict",
-          "\(claim.host) claims \(claim.address), which node \"\(node)\" announces"
+          claim, EventReason.addressConflict,
+          "\(claim.host) is claiming \(claim.address), which node \"\(node)\" is announcing"
         )
       case .splitBrain(let claim, let other):
         (
-          claim, Layer2Ownership.Outcome.splitBrain,
-          "node \"\(other)\", or a host in its name, announces \(claim.address) beside node \"\(node)\""
+          claim, EventReason.splitBrain,
+          "\(claim.address) is announced by both node \"\(node)\" and node \"\(other)\" (or a host that impersonates it)"
         )
       }
     news.logger.warning(
-      "another host has the address",
+      "another host is using the address",
       metadata: [
-        LogKey.event: "\(reason)", LogKey.ips: "\(claim.address)",
+        LogKey.event: "\(reason.rawValue)", LogKey.ips: "\(claim.address)",
         LogKey.mac: "\(claim.hardwareAddress)", LogKey.interface: "\(claim.interface)",
       ])
     for key in keys { news.record(.warning, reason, message, on: services[key]) }
   }
 
-  // MARK: The end
+  // MARK: Shutdown
 
   /// Logs that other speakers take over a number of addresses.
   func tellLeaving(_ count: Int) {
     news.logger.info(
-      "handing over", metadata: [LogKey.event: "handingOver", LogKey.count: "\(count)"])
+      "handing over addresses to other nodes",
+      metadata: [LogKey.event: "handingOver", LogKey.count: "\(count)"])
   }
 
   /// Reports that everything is withdrawn.
@@ -195,17 +200,17 @@ final class Layer2News: Sendable {
       news.count(key, from: addresses, to: [])
       guard isLast else { continue }
       news.record(
-        .warning, "serviceWithdrawn",
-        "no longer announced from node \"\(node)\": the speaker there ends, and no other one is alive",
+        .warning, .serviceWithdrawn,
+        "no longer announced from node \"\(node)\": its speaker is shutting down and no other speaker is running",
         on: services[key])
     }
     if !announced.isEmpty {
       news.logger.info(
-        "withdrew everything", metadata: [LogKey.services: "\(announced.count)"])
+        "withdrew all announcements", metadata: [LogKey.services: "\(announced.count)"])
     }
   }
 }
 
 extension AddressClaim {
-  fileprivate var host: String { "the host \(hardwareAddress) on interface \(interface)" }
+  fileprivate var host: String { "host \(hardwareAddress) on interface \(interface)" }
 }

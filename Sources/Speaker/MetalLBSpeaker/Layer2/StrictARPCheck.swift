@@ -3,11 +3,12 @@ import ControllerRuntime
 import KubernetesAPI
 import Layer2Transport
 import Logging
+import MetalLBAPI
 import NetworkAddresses
 import Timekeeping
 
-/// Reports, once, when this node's kernel answers ARP requests for addresses of Services, in addition to the announcing
-/// node: then clients reach the node that answers first. The check changes nothing.
+/// Reports once if this node's kernel answers ARP requests for Service addresses in addition to the announcing node, in
+/// which case clients reach whichever node replies first. The check does not change any settings.
 final class StrictARPCheck: Sendable {
   /// The interval at which the announcer reads the kernel's addresses.
   private static let interval = Duration.seconds(60)
@@ -41,14 +42,14 @@ final class StrictARPCheck: Sendable {
       let (service, address, exposure) = firstExposure()
     else { return .requeue(after: Self.interval) }
     let message =
-      "node \"\(node)\" answers ARP for \(address) of Service \(service) by itself on \(exposure.link), because \(exposure.holder) has the address and arp_ignore is \(exposure.arpIgnore), so that clients may not reach the node that announces it: run kube-proxy in nftables mode; else set strictARP for its IPVS mode, or net.ipv4.conf.all.arp_ignore to 1"
+      "the kernel of node \"\(node)\" responds to ARP requests for \(address) (Service \(service)) on \(exposure.link) because the address is assigned to \(exposure.holder) and arp_ignore is \(exposure.arpIgnore), so clients may not reach the announcing node: run kube-proxy in nftables mode, enable strictARP in IPVS mode, or set net.ipv4.conf.all.arp_ignore to 1"
     logger.warning(
-      "the kernel answers for addresses of Services",
+      "the kernel is responding to ARP requests for Service addresses",
       metadata: [
         LogKey.service: "\(service)", LogKey.ips: "\(address)",
         LogKey.interface: "\(exposure.holder)",
       ])
-    recorder.record(.warning, reason: "kernelAnswersARP", message, on: object)
+    recorder.record(.warning, reason: EventReason.kernelAnswersARP.rawValue, message, on: object)
     return .done
   }
 
