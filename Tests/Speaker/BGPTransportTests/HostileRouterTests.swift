@@ -52,15 +52,15 @@ struct HostileRouterTests {
     """
 
   @Test func `A stalled router and a flooding router do not delay other routers`() async throws {
-    let good = Router(program: .bird)
+    // A debug build on a busy machine can take longer than the usual hold time to process all routes.
+    let good = Router(program: .bird, holdTime: 30)
     try await RouterLink.with { link in
       let bad = ["ip", "netns", "exec", link.router.name, "python3", "-c", Self.script]
       try await TestProcess.run(bad) {
         try await good.run(in: link.router) {
-          var settings = try RouterLink.settings(good)
-          settings.holdTime = .seconds(30)
+          let settings = try RouterLink.settings(good)
           let ports: [(String, UInt16)] = [("router", 179), ("mute", 1179), ("flood", 1180)]
-          let peers = ports.map { [settings] name, port in
+          let peers = ports.map { name, port in
             var peer = settings
             (peer.name, peer.port) = (name, port)
             return peer

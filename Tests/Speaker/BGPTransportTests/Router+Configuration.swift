@@ -1,7 +1,7 @@
 import Foundation
 
 extension Router {
-  /// A minimal configuration with a hold time of nine seconds, both families, and a policy that accepts all routes.
+  /// A minimal configuration with both families, and a policy that accepts all routes.
   var configuration: String {
     switch program {
     case .bird: bird
@@ -27,7 +27,7 @@ extension Router {
     protocol bgp node {
       local \(address) as \(asNumber);
       neighbor \(neighbor) as \(peerAS);
-      hold time 9; connect retry time 1; connect delay time 1; error wait time 1, 5;
+      hold time \(holdTime); connect retry time 1; connect delay time 1; error wait time 1, 5;
       \(line("password \"\(password ?? "")\";", if: password != nil))
       \(line("ttl security on;", if: hasTTLSecurity))
       \(line("multihop 3;", if: isMultihop))
@@ -46,7 +46,7 @@ extension Router {
        no bgp default ipv4-unicast
        bgp router-id 10.99.0.2
        neighbor \(neighbor) remote-as \(peerAS)
-       neighbor \(name) timers 3 9
+       neighbor \(name) timers 3 \(holdTime)
        neighbor \(name) timers connect 1
        \(line("neighbor \(name) password \(password ?? "")", if: password != nil))
        \(line("neighbor \(name) ttl-security hops 1", if: hasTTLSecurity))
@@ -73,7 +73,7 @@ extension Router {
         peer-as = \(peerAS)
         \(line("auth-password = \"\(password ?? "")\"", if: password != nil))
       [neighbors.timers.config]
-        hold-time = 9
+        hold-time = \(holdTime)
         keepalive-interval = 3
         connect-retry = 5
       \(line("[neighbors.ttl-security.config]\nenabled = true\nttl-min = 255", if: hasTTLSecurity))
@@ -95,7 +95,7 @@ extension Router {
     neighbor \(neighbor) {
       remote-as \(peerAS)
       local-address \(address)
-      holdtime 9
+      holdtime \(holdTime)
       announce IPv4 unicast
       announce IPv6 unicast
       \(line("tcp md5sig password \"\(password ?? "")\"", if: password != nil))
@@ -118,7 +118,7 @@ extension Router {
       local-address \(address);
       local-as \(asNumber);
       peer-as \(peerAS);
-      hold-time 9;
+      hold-time \(holdTime);
       passive true;
       \(line("md5-password \"\(password ?? "")\";", if: password != nil))
       \(line("incoming-ttl 255;", if: hasTTLSecurity))

@@ -22,6 +22,8 @@ struct Router: Sendable, CustomTestStringConvertible {
   var password: String?
   var hasTTLSecurity = false
   var isMultihop = false
+  /// The hold time in seconds. A session uses the shorter hold time of its two peers.
+  var holdTime = 9
   /// The directory for the router's files and sockets.
   let folder = FileManager.default.temporaryDirectory.appending(path: "router-\(UUID().uuidString)")
 

@@ -49,7 +49,7 @@ struct RouterLink: Sendable {
       remoteAS: .number(ASNumber(router.asNumber)),
       identifier: try #require(IPv4Address("10.99.0.1")),
       families: [.ipv4, .ipv6])
-    settings.holdTime = .seconds(9)
+    settings.holdTime = .seconds(router.holdTime)
     settings.connection.password = router.password.map { BGPPassword($0) }
     settings.connection.ttlSecurityHops = router.hasTTLSecurity ? 1 : nil
     return settings
