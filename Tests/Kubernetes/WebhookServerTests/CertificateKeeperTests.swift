@@ -60,6 +60,18 @@ import Timekeeping
         ConfigMap(metadata: ObjectMeta(name: name, namespace: cluster.namespace)))
     }
 
+    /// Retries while the webhook call fails, because the API server applies a changed registration asynchronously.
+    func createOnceAdmitted(_ name: String) async throws {
+      let deadline = ContinuousClock.now + .seconds(30)
+      while true {
+        do {
+          return try await create(name)
+        } catch let error as KubernetesError where error.code == 500 && .now < deadline {
+          try await Task.sleep(for: .milliseconds(20))
+        }
+      }
+    }
+
     /// Returns the CA bundle in the registration.
     func bundle() async throws -> String {
       let object = try await cluster.client.get(registration.resource, registration.name)
@@ -220,7 +232,7 @@ import Timekeeping
         try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
         ) { Fixture.bundle(of: $0) != nil }
-        try await fixture.create("good")
+        try await fixture.createOnceAdmitted("good")
       }
       let refusal = await #expect(throws: KubernetesError.self) {
         try await fixture.create("later")
@@ -231,7 +243,7 @@ import Timekeeping
       _ = try await fixture.cluster.client.patch(
         fixture.registration.resource, fixture.registration.name,
         .json([["op": "replace", "path": "/webhooks/0/failurePolicy", "value": "Ignore"]]))
-      try await fixture.create("later")
+      try await fixture.createOnceAdmitted("later")
     }
   }
 
