@@ -109,8 +109,8 @@ let wings: [[Target]] = [
       tests(
         "LinuxNetwork",
         [
-          "CLinuxNetwork", "NetworkAddresses", "NamespaceTesting", "SeededRandomness", nioCore,
-          nioPosix,
+          "CLinuxNetwork", "NetworkAddresses", "NamespaceTesting", "SeededRandomness",
+          "CDispatchNamespace", nioCore, nioPosix,
         ],
         resources: [.copy("Fixtures")]),
     ]),
@@ -503,6 +503,8 @@ let wings: [[Target]] = [
       name: "simulate-speakers", dependencies: ["SpeakerSimulation"],
       path: "Tests/Support/SimulateSpeakers", swiftSettings: settings),
     .target(name: "GoldenFiles", path: "Tests/Support/GoldenFiles", swiftSettings: settings),
+    // All test targets are linked into one binary, so this target affects every test.
+    .target(name: "CDispatchNamespace", path: "Tests/Support/CDispatchNamespace"),
     .target(name: "ManualTime", path: "Tests/Support/ManualTime", swiftSettings: settings),
     .target(
       name: "SeededRandomness", path: "Tests/Support/SeededRandomness", swiftSettings: settings),

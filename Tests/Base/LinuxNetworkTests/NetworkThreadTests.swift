@@ -1,6 +1,7 @@
 import Foundation
 import LinuxNetwork
 import NamespaceTesting
+import Synchronization
 import Testing
 
 @Suite(.timeLimit(.minutes(3)))
@@ -95,6 +96,32 @@ struct NetworkThreadNamespaceTests {
         try await NetworkThread.run(
           name: "fd", in: .descriptor(file.fileDescriptor), current) == entered)
       try file.close()
+    }
+  }
+
+  @Test func `Dispatch workers do not inherit the namespace of a network thread`() async throws {
+    try await TestNamespace.with { namespaces in
+      let own = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/ns/net")
+      let seen = try await NetworkThread.run(name: "submit", in: namespaces[0].networkNamespace) {
+        let seen = Mutex<Set<String?>>([])
+        let started = DispatchSemaphore(value: 0)
+        let released = DispatchSemaphore(value: 0)
+        // Each queue blocks one worker, so Dispatch runs out of idle workers and starts new ones from this thread.
+        let workers = 32
+        for _ in 0..<workers {
+          DispatchQueue(label: "worker").async {
+            let namespace = try? FileManager.default.destinationOfSymbolicLink(
+              atPath: "/proc/thread-self/ns/net")
+            _ = seen.withLock { $0.insert(namespace) }
+            started.signal()
+            released.wait()
+          }
+          started.wait()
+        }
+        for _ in 0..<workers { released.signal() }
+        return seen.withLock { $0 }
+      }
+      #expect(seen == [own])
     }
   }
 }

@@ -152,7 +152,7 @@ import Timekeeping
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
         ) { Fixture.bundle(of: $0) != nil }
         try await ready.gate.wait()
-        try await fixture.create("good")
+        try await fixture.createOnceAdmitted("good")
         let refusal = await #expect(throws: KubernetesError.self) {
           try await fixture.create("bad")
         }
@@ -274,7 +274,7 @@ import Timekeeping
             fixture.registration.resource, fixture.registration.name, "the bundle is back"
           ) { Fixture.bundle(of: $0) == original }
         }
-        try await fixture.create("good")
+        try await fixture.createOnceAdmitted("good")
       }
     }
   }
@@ -334,7 +334,7 @@ import Timekeeping
         try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
         ) { Fixture.bundle(of: $0) != nil }
-        try await fixture.create("good")
+        try await fixture.createOnceAdmitted("good")
         let chains = Set(keepers.map { $0.served.certificates?.chain })
         #expect(chains == [try await fixture.stored().chain])
         let secret = try await fixture.cluster.client.get(
@@ -345,7 +345,7 @@ import Timekeeping
         ) { other in
           other.map { $0.metadata.uid != secret.metadata.uid && $0.data?.count == 4 } ?? false
         }
-        try await fixture.create("better")
+        try await fixture.createOnceAdmitted("better")
       }
     }
   }
