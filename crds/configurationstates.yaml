@@ -118,6 +118,21 @@ spec:
                           type: string
                           description: Time when the quarantine ends and the address can be assigned again.
                           format: date-time
+                  contestedServices:
+                    type: array
+                    description: >-
+                      Up to ten Services whose load balancer status another controller keeps overwriting. Reported by
+                      the controller only.
+                    items:
+                      type: object
+                      required: [service]
+                      properties:
+                        service:
+                          type: string
+                          description: Namespace and name of the Service, such as "default/web".
+                        manager:
+                          type: string
+                          description: Field manager of the other controller. Omitted if it is unknown.
                   deadNodes:
                     type: array
                     description: >-

@@ -66,6 +66,7 @@ package struct ConfigurationAssembler: Sendable {
       pools: pools.values.map(\.configured), peers: peers)
     assessment.warnings += warnings(about: pools, peers: peers, sources)
     assessment.warnings += sources.occupied.warnings(about: assessment.configuration)
+    assessment.occupied = sources.occupied.relevant(to: assessment.configuration)
     return assessment
   }
 

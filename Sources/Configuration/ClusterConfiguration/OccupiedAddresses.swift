@@ -28,57 +28,107 @@ package struct NodeAddresses: Sendable, Hashable {
   package subscript(address: IPAddress) -> String? { nodes[address] }
 }
 
-/// The cluster addresses that pools should not contain. An overlap is only a warning, because some small clusters rely
-/// on it.
+/// The addresses and networks of the cluster itself, which pools should not contain.
+///
+/// An overlap is only a warning, because some clusters rely on it. Except for the Pod network, these addresses are
+/// assigned only on explicit request. The Pod network is exempt because many CNI plugins ignore the ranges of the Nodes.
 package struct OccupiedAddresses: Sendable, Hashable {
+  /// The field selector and namespace of the EndpointSlice that lists the API servers.
+  package static let apiServerSlice = (namespace: "default", selector: "metadata.name=kubernetes")
+
   package var nodes = NodeAddresses()
   /// The Pod networks of all Nodes.
   package var podNetworks: [CIDRBlock] = []
   /// The cluster IPs of Services.
-  package var clusterIPs: [IPAddress] = []
+  package var clusterIPs: Set<IPAddress> = []
+  /// The networks from which cluster IPs are allocated, sorted. Empty before Kubernetes 1.33.
+  package var serviceNetworks: [CIDRBlock] = []
+  /// The addresses at which nodes reach the API server.
+  package var apiServers: Set<IPAddress> = []
 
   package init() {}
 
-  package init(_ nodes: some Collection<Node>, services: some Sequence<Service> = []) {
+  /// - Parameter apiServerSlices: The EndpointSlices that ``apiServerSlice`` selects.
+  package init(
+    _ nodes: some Collection<Node>, services: some Sequence<Service> = [],
+    serviceCIDRs: [ServiceCIDR] = [], apiServerSlices: [EndpointSlice] = []
+  ) {
     self.nodes = NodeAddresses(nodes)
     podNetworks = nodes.flatMap { node in
       (node.spec?.podCIDRs ?? node.spec?.podCIDR.map { [$0] } ?? []).compactMap { CIDRBlock($0) }
     }
-    clusterIPs = services.flatMap { service in
-      (service.spec?.clusterIPs ?? []).compactMap { IPAddress($0) }
-    }
+    clusterIPs = Set(services.flatMap(\.parsedClusterIPs))
+    serviceNetworks = serviceCIDRs.flatMap { $0.spec?.cidrs ?? [] }.compactMap { CIDRBlock($0) }
+      .sorted()
+    apiServers = Set(
+      apiServerSlices.flatMap { $0.endpoints ?? [] }.flatMap(\.addresses).compactMap {
+        IPAddress($0)
+      })
   }
 
-  /// One warning for each pool and kind of address, by pool.
+  /// Returns these addresses without the Pod networks and the cluster IPs that no pool contains, neither of which
+  /// affects allocation.
+  func relevant(to configuration: ValidatedConfiguration) -> OccupiedAddresses {
+    var relevant = self
+    relevant.podNetworks = []
+    relevant.clusterIPs = clusterIPs.filter { configuration.pool(containing: $0) != nil }
+    return relevant
+  }
+
+  /// Returns one warning for each pool and kind of address, sorted by pool.
   func warnings(about configuration: ValidatedConfiguration) -> [ConfigurationWarning] {
-    var own: [ConfigurationObject: [String]] = [:]
-    for (address, node) in nodes.nodes {
-      guard let pool = configuration.pool(containing: address) else { continue }
-      own[pool.source, default: []].append("\(address) of node \(node)")
-    }
-    var warnings = own.map { pool, addresses in
-      let shown = addresses.sorted().prefix(3).joined(separator: ", ")
-      return ConfigurationWarning(
-        object: pool, reason: .occupiedAddresses,
-        "the pool contains node addresses, which are assigned only to Services that request them explicitly: \(shown)\(addresses.count > 3 ? ", and others" : "")"
-      )
-    }
-    let networks: [(String, [AddressRange])] = [
-      ("the Pod network", podNetworks.map { AddressRange($0) }),
-      ("the Service network", clusterIPs.map { AddressRange(CIDRBlock($0)) }),
+    let hosts: [(String, [IPAddress: String])] = [
+      (
+        "node addresses",
+        Dictionary(
+          uniqueKeysWithValues: nodes.nodes.map { ($0.key, "\($0.key) of node \($0.value)") })
+      ),
+      ("API server addresses", Dictionary(uniqueKeysWithValues: apiServers.map { ($0, "\($0)") })),
     ]
-    for (name, ranges) in networks {
-      var seen: Set<ConfigurationObject> = []
-      for range in ranges {
-        guard let pool = configuration.pool(overlapping: range)?.source, seen.insert(pool).inserted
+    var warnings: [ConfigurationWarning] = []
+    for (kind, descriptions) in hosts {
+      var found: [ConfigurationObject: [String]] = [:]
+      for (address, description) in descriptions {
+        guard let pool = configuration.pool(containing: address) else { continue }
+        found[pool.source, default: []].append(description)
+      }
+      warnings += found.map { pool, addresses in
+        let shown = addresses.sorted().prefix(3).joined(separator: ", ")
+        return ConfigurationWarning(
+          object: pool, reason: .occupiedAddresses,
+          "the pool contains \(kind), which are assigned only to Services that request them explicitly: \(shown)\(addresses.count > 3 ? ", and others" : "")"
+        )
+      }
+    }
+    let pooledClusterIPs = relevant(to: configuration).clusterIPs.sorted().map { CIDRBlock($0) }
+    let networks: [(String, [CIDRBlock], String)] = [
+      ("the Pod network", podNetworks, "the nodes route these addresses to Pods"),
+      (
+        "the Service network", serviceNetworks + pooledClusterIPs,
+        "these addresses can collide with cluster IPs and are assigned only on explicit request"
+      ),
+    ]
+    for (name, blocks, consequence) in networks {
+      let overlapping = blocks.filter { configuration.pool(overlapping: AddressRange($0)) != nil }
+      for pool in configuration.pools {
+        guard
+          let block = overlapping.first(where: { block in
+            pool.ranges.contains { $0.overlaps(AddressRange(block)) }
+          })
         else { continue }
         warnings.append(
           ConfigurationWarning(
-            object: pool, reason: .occupiedAddresses,
-            "the pool overlaps \(name) at \(range.first): external clients cannot reach addresses in that network, so use a different range"
-          ))
+            object: pool.source, reason: .occupiedAddresses,
+            "the pool overlaps \(name) at \(block): \(consequence); use a different range"))
       }
     }
     return warnings.sorted { ("\($0.object)", $0.message) < ("\($1.object)", $1.message) }
+  }
+}
+
+extension Service {
+  /// The cluster IPs of the Service. Empty for a headless Service.
+  package var parsedClusterIPs: [IPAddress] {
+    (spec?.clusterIPs ?? []).compactMap { IPAddress($0) }
   }
 }

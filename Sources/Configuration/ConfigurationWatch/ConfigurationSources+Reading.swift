@@ -44,6 +44,12 @@ extension ConfigurationSources {
       named: configMapName, namespace, onOmission: onOmission)
     async let nodes =
       readsNodes ? client.listIfReadable(Node.self, nil, onOmission: onOmission) : nil
+    // These two kinds only add warnings, so a missing permission is not reported.
+    let ignored: Omission = { _, _ in }
+    async let serviceCIDRs = client.listIfReadable(ServiceCIDR.self, nil, onOmission: ignored)
+    async let apiServerSlices = client.listIfReadable(
+      EndpointSlice.self, OccupiedAddresses.apiServerSlice.namespace,
+      fieldSelector: OccupiedAddresses.apiServerSlice.selector, onOmission: ignored)
     async let metalLBs = client.listIfReadable(MetalLB.self, namespace, onOmission: onOmission)
     // A ConfigMap that the operator rendered repeats the AddressPools.
     let configMap = try await configMaps?.legacyConfiguration(named: configMapName)
@@ -53,7 +59,8 @@ extension ConfigurationSources {
       metalLB, bgpType: bgpType, reading: client, namespace, isLenient: onOmission != nil)
     try await self.init(
       legacy: legacy, nodes: nodes?.map(\.metadata.labels), backend: backend)
-    occupied = OccupiedAddresses(try await nodes ?? [])
+    occupied = try await OccupiedAddresses(
+      nodes ?? [], serviceCIDRs: serviceCIDRs ?? [], apiServerSlices: apiServerSlices ?? [])
     for part in try await parts { part(&self) }
   }
 }

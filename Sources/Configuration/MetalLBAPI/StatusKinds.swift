@@ -184,6 +184,8 @@ package struct ConfigurationState: KubernetesResource {
   package struct Extensions: Codable, Sendable, Hashable {
     /// The quarantined addresses, which are not assigned to any Service. Set only on the controller's object.
     package var quarantined: [Quarantine]?
+    /// Up to ten Services whose status another client keeps overwriting. Set only on the controller's object.
+    package var contestedServices: [ContestedService]?
     /// The names of the nodes that the speaker considers dead. Set only on a speaker's object, with `nodeFailure:
     /// Fast`.
     package var deadNodes: [String]?

@@ -6,6 +6,8 @@ package enum AllocationError: Error, Hashable {
   case notInAnyPool(IPAddress)
   case avoidedAddress(IPAddress, pool: String)
   case quarantined(IPAddress)
+  /// The free addresses, of which this is one, belong to the cluster itself and are allocated only on request.
+  case onlyReservedLeft(IPAddress)
   case differentPools(IPAddress, pool: String, IPAddress, otherPool: String)
   case notInRequestedPool(IPAddress, owner: String, requested: String)
   case familyMismatch(addresses: [IPAddress], wanted: [AddressFamily])
@@ -51,6 +53,11 @@ extension AllocationError: CustomStringConvertible {
       )
     case .quarantined(let address):
       (.addressHeld, "\(address) is in use by another host on the network")
+    case .onlyReservedLeft(let address):
+      (
+        .poolsFull,
+        "no available IPs: the remaining addresses, such as \(address), belong to a node, the API server or the Service network; add other addresses to the pool, or request one of these with the metallb.io/loadBalancerIPs annotation"
+      )
     case .differentPools(let first, let firstPool, let second, let secondPool):
       (
         .addressNotInPool,

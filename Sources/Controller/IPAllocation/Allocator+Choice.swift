@@ -59,6 +59,12 @@ extension Allocator {
     {
       throw conflict(of: request, in: pool, families) ?? shortage
     }
+    if case .exhausted(let families) = shortage,
+      let address = (pinned + table.general).lazy.compactMap({ firstReserved(in: $0, families) })
+        .first
+    {
+      throw .onlyReservedLeft(address)
+    }
     throw shortage
   }
 
@@ -97,7 +103,9 @@ extension Allocator {
   private func place(
     for request: ServiceRequest, in pool: Int, _ family: AddressFamily
   ) -> Place? {
-    let free = table.firstFree(in: pool, family)
+    let free =
+      table.firstFree(in: pool, family)
+      ?? (request.requestedPool == nil ? nil : table.firstFreeReserved(in: pool, family))
     guard request.sharing != nil else { return free }
     let shareable = holders.firstShareable(in: pool, family, for: request, table: table)
     guard let free, let shareable else { return free ?? shareable }
@@ -117,7 +125,7 @@ extension Allocator {
   }
 
   /// Returns the conflict that blocks the Service, if it comes down to one address: the pool's only address, or its
-  /// first address with the Service's sharing key.
+  /// first address with the Service's sharing key. Otherwise returns a reserved address that is left, if any.
   private func conflict(
     of request: ServiceRequest, in pool: Int, _ families: [AddressFamily]
   ) -> AllocationError? {
@@ -126,16 +134,14 @@ extension Allocator {
       guard
         let address = table.soleAddress(of: pool, family) ?? shared.map({ table.address(at: $0) })
       else { continue }
-      if quarantined.contains(address) || reserved.contains(address) {
-        return .quarantined(address)
-      }
+      if quarantined.contains(address) { return .quarantined(address) }
       do {
         try holders.check(address, for: request)
       } catch {
         return error
       }
     }
-    return nil
+    return firstReserved(in: pool, families).map { .onlyReservedLeft($0) }
   }
 
   /// Why no eligible pool has addresses of these families.

@@ -44,8 +44,8 @@ package struct Allocator: Sendable {
   var holders = AddressHolders()
   /// Addresses that are never allocated because another host on the link uses them.
   package private(set) var quarantined: Set<IPAddress> = []
-  /// Node addresses, which are allocated only if a Service requests them explicitly.
-  private(set) var reserved: Set<IPAddress> = []
+  /// Addresses of the cluster itself, which are allocated only if a Service requests them explicitly.
+  package private(set) var reserved: Set<IPAddress> = []
 
   /// A counter that increments whenever capacity may have become available: an address or a port on a shared address
   /// was released, or the pools changed. A failed allocation need not be retried until it changes.
@@ -78,7 +78,11 @@ package struct Allocator: Sendable {
   /// - Returns: The dropped claims, sorted by Service name. A claim is dropped if its address is no longer in a pool or
   ///   is now excluded, or if its addresses now belong to different pools.
   package mutating func setPools(_ pools: [Pool]) -> [Loss] {
-    table = PoolTable(pools)
+    replaceTable(PoolTable(pools, reservedNetworks: table.reservedNetworks))
+  }
+
+  private mutating func replaceTable(_ new: PoolTable) -> [Loss] {
+    table = new
     holders = AddressHolders()
     availability += 1
     for address in quarantined.union(reserved) { block(address) }
@@ -196,8 +200,16 @@ package struct Allocator: Sendable {
     unblock(address)
   }
 
-  /// Replaces the set of addresses that are allocated only on explicit request. Current holders keep them.
-  package mutating func reserve(_ addresses: Set<IPAddress>) {
+  /// Replaces the addresses that are allocated only on explicit request. Current holders keep them.
+  ///
+  /// - Parameters:
+  ///   - addresses: Addresses that a Service gets only if it requests the address.
+  ///   - networks: Networks whose addresses a Service gets only if it requests the address or the pool.
+  package mutating func reserve(_ addresses: Set<IPAddress>, networks: [CIDRBlock] = []) {
+    if networks != table.reservedNetworks {
+      // The pools stay the same, so no claim is lost.
+      _ = replaceTable(PoolTable(table.pools, reservedNetworks: networks))
+    }
     let old = reserved
     reserved = addresses
     for address in addresses.subtracting(old) { block(address) }
@@ -218,6 +230,23 @@ package struct Allocator: Sendable {
   private mutating func block(_ address: IPAddress) {
     guard let place = table.place(of: address), table.isFree(place) else { return }
     table.take(place)
+  }
+
+  /// Returns an unassigned address that automatic allocation skips because it is reserved.
+  func firstReserved(in pool: Int, _ families: [AddressFamily]) -> IPAddress? {
+    let inNetwork = families.lazy.compactMap { table.firstFreeReserved(in: pool, $0) }.first
+    return inNetwork.map { table.address(at: $0) }
+      ?? firstUnassigned(of: reserved, in: pool, families)
+  }
+
+  /// Returns the lowest of these addresses that is in the pool and has no holder.
+  func firstUnassigned(
+    of addresses: Set<IPAddress>, in pool: Int, _ families: [AddressFamily]
+  ) -> IPAddress? {
+    addresses.lazy.filter { address in
+      families.contains(address.family) && services(on: address).isEmpty
+        && table.place(of: address).map { table.pool(of: $0) } == pool
+    }.min()
   }
 
   /// Throws if ``allocate(_:)`` would fail for a Service that holds no addresses.

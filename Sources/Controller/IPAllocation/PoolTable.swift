@@ -12,17 +12,19 @@ struct PoolTable: Sendable {
     var pool: Int
     /// Free offsets from the block's first address.
     var free: FreeIndex
+    /// Whether the block is in a reserved network, which automatic allocation skips.
+    var isReserved: Bool
   }
 
   private struct FamilyState {
     /// The pool's blocks of this family.
     var blocks: Range<Int> = 0..<0
-    /// The blocks that have a free address, indexed relative to the first block.
+    /// The unreserved blocks that have a free address, indexed relative to the first block.
     var open = FreeIndex(last: 0)
     var capacity: UInt128 = 0
     var assigned: UInt128 = 0
 
-    var isOpen: Bool { assigned < capacity }
+    var isOpen: Bool { open.first != nil }
   }
 
   private struct State {
@@ -47,7 +49,11 @@ struct PoolTable: Sendable {
   private var generalOpen = PerFamily(ipv4: FreeIndex(last: 0), ipv6: FreeIndex(last: 0))
   private var generalOpenDual = FreeIndex(last: 0)
 
-  init(_ pools: [Pool]) {
+  /// The networks that automatic allocation skips.
+  let reservedNetworks: [CIDRBlock]
+
+  init(_ pools: [Pool], reservedNetworks: [CIDRBlock] = []) {
+    self.reservedNetworks = reservedNetworks
     let ordered = Self.disjoint(Self.ordered(pools))
     states.reserveCapacity(ordered.count)
     for pool in ordered { add(pool) }
@@ -114,14 +120,15 @@ struct PoolTable: Sendable {
   private mutating func addBlocks(of pool: Pool, at index: Int, family: AddressFamily) {
     let start = blocks.count
     var capacity: UInt128 = 0
-    for range in pool.blocks where range.family == family {
+    for range in pool.blocks.flatMap(split) where range.family == family {
       let avoids = pool.avoidBuggyIPs && family == .ipv4
       let octet = UInt8(truncatingIfNeeded: range.first.number)
       blocks.append(
         Block(
           range: range, pool: index,
           free: FreeIndex(
-            last: range.last.number - range.first.number, avoidingFromOctet: avoids ? octet : nil)))
+            last: range.last.number - range.first.number, avoidingFromOctet: avoids ? octet : nil),
+          isReserved: reservedNetworks.contains { $0.contains(range) }))
       let usable = range.count - (avoids ? Self.avoidedCount(in: range) : 0)
       let (sum, overflow) = capacity.addingReportingOverflow(usable)
       capacity = overflow ? .max : sum
@@ -129,10 +136,20 @@ struct PoolTable: Sendable {
     let range = start..<blocks.count
     var open = FreeIndex(last: UInt128(max(range.count, 1) - 1))
     if range.isEmpty { open.take(0) }
-    for block in range where blocks[block].free.first == nil {
+    for block in range where blocks[block].isReserved || blocks[block].free.first == nil {
       open.take(UInt128(block - start))
     }
     states[index].families[family] = FamilyState(blocks: range, open: open, capacity: capacity)
+  }
+
+  /// Halves a block until each part is entirely inside or outside the reserved networks.
+  private func split(_ block: CIDRBlock) -> [CIDRBlock] {
+    guard reservedNetworks.contains(where: { $0 != block && block.contains($0) }),
+      let lower = CIDRBlock(block.first, prefixLength: block.prefixLength + 1),
+      let middle = lower.last.advanced(by: 1),
+      let upper = CIDRBlock(middle, prefixLength: block.prefixLength + 1)
+    else { return [block] }
+    return split(lower) + split(upper)
   }
 
   /// The number of addresses of an IPv4 block that end in `.0` or `.255`.
@@ -157,6 +174,8 @@ struct PoolTable: Sendable {
 
 extension PoolTable {
   var poolCount: Int { states.count }
+
+  var pools: [Pool] { states.map(\.pool) }
 
   func pool(_ index: Int) -> Pool { states[index].pool }
 
@@ -199,6 +218,14 @@ extension PoolTable {
     let block = blocks.lowerBound + Int(distance)
     guard let offset = self.blocks[block].free.first else { return nil }
     return Place(block: block, offset: offset)
+  }
+
+  /// Returns the pool's first free address in a reserved network.
+  func firstFreeReserved(in pool: Int, _ family: AddressFamily) -> Place? {
+    guard !reservedNetworks.isEmpty else { return nil }
+    return states[pool].families[family].blocks.lazy.filter { blocks[$0].isReserved }
+      .compactMap { block in blocks[block].free.first.map { Place(block: block, offset: $0) } }
+      .first
   }
 
   /// Returns the pool's only address of a family, or `nil` if it does not have exactly one.
@@ -273,7 +300,7 @@ extension PoolTable {
     let pool = blocks[place.block].pool
     let family = blocks[place.block].range.family
     states[pool].families[family].assigned += 1
-    guard blocks[place.block].free.first == nil else { return }
+    guard !blocks[place.block].isReserved, blocks[place.block].free.first == nil else { return }
     let distance = place.block - states[pool].families[family].blocks.lowerBound
     states[pool].families[family].open.take(UInt128(distance))
     if general.contains(pool), !states[pool].families[family].isOpen {
@@ -287,6 +314,7 @@ extension PoolTable {
     let wasOpen = states[pool].families[family].isOpen
     blocks[place.block].free.giveBack(place.offset)
     states[pool].families[family].assigned -= 1
+    guard !blocks[place.block].isReserved else { return }
     let distance = place.block - states[pool].families[family].blocks.lowerBound
     states[pool].families[family].open.giveBack(UInt128(distance))
     guard general.contains(pool), !wasOpen else { return }

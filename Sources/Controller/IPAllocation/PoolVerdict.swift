@@ -33,6 +33,7 @@ package enum PoolRefusal: Sendable, Hashable {
   case full([AddressFamily], count: Int64)
   case onlyAvoidedLeft
   case onlyQuarantinedLeft
+  case onlyReservedLeft
   /// Another Service holds the only candidate address and cannot share it.
   case held(IPAddress, by: ServiceKey, SharingConflict)
 
@@ -68,6 +69,11 @@ package enum PoolRefusal: Sendable, Hashable {
       )
     case .onlyQuarantinedLeft:
       ("onlyQuarantinedLeft", "all free addresses are in use by other hosts", .addAddresses)
+    case .onlyReservedLeft:
+      (
+        "onlyReservedLeft",
+        "all free addresses belong to a node, the API server or the Service network", .addAddresses
+      )
     case .held(let address, let holder, let conflict):
       ("held", "\(address) is already assigned to \(holder), \(conflict)", .addAddresses)
     }
@@ -119,23 +125,17 @@ extension Allocator {
     case .held(let address, let holder, let conflict):
       return .held(address, by: holder, conflict)
     case .quarantined: return .onlyQuarantinedLeft
+    case .onlyReservedLeft: return .onlyReservedLeft
     case .poolLacksFamilies(_, let families):
       return table.avoidsAny(of: pool, families) ? .onlyAvoidedLeft : .lacksFamilies(families)
     case .poolExhausted(_, let families):
-      if hasQuarantined(in: pool, families) { return .onlyQuarantinedLeft }
+      if firstUnassigned(of: quarantined, in: pool, families) != nil { return .onlyQuarantinedLeft }
       return table.avoidsAny(of: pool, families)
         ? .onlyAvoidedLeft : .full(families, count: table.capacity(of: pool, families))
     // The other errors concern requested addresses or several pools.
     default:
       assertionFailure("\(error) does not refer to a single pool")
       return .full(wanted, count: table.capacity(of: pool, wanted))
-    }
-  }
-
-  private func hasQuarantined(in pool: Int, _ families: [AddressFamily]) -> Bool {
-    quarantined.union(reserved).contains { address in
-      families.contains(address.family) && services(on: address).isEmpty
-        && table.place(of: address).map { table.pool(of: $0) == pool } ?? false
     }
   }
 }

@@ -1,3 +1,4 @@
+import ClusterConfiguration
 import ConfigurationWatch
 import ControllerRuntime
 import KubernetesAPI
@@ -15,6 +16,10 @@ struct Informers: Sendable {
   /// Node labels are used to find selectors that match no node and objects that select the same nodes. Node addresses
   /// are withheld from automatic allocation. Upstream's RBAC rules do not allow watching Nodes.
   let nodes: Informer<Node>
+  /// The Service network, which is withheld from automatic allocation.
+  let serviceCIDRs: Informer<ServiceCIDR>
+  /// The API server's addresses, which are withheld from automatic allocation.
+  let apiServerSlices: Informer<EndpointSlice>
   /// The speakers' reports of address owners and conflicts.
   let layer2Statuses: Informer<ServiceL2Status>
   /// The memberlist Secret without its data, or `nil` if no name is configured.
@@ -50,6 +55,11 @@ struct Informers: Sendable {
         node.status?.addresses = addresses
       }
     }
+    serviceCIDRs = Informer(client: client, isOptional: true, time: time, logger: logger)
+    apiServerSlices = Informer(
+      client: client, namespace: OccupiedAddresses.apiServerSlice.namespace,
+      fieldSelector: OccupiedAddresses.apiServerSlice.selector, isOptional: true, time: time,
+      logger: logger)
     layer2Statuses = Informer(
       client: client, namespace: options.namespace, isOptional: true, time: time, logger: logger
     ) { $0.dropUnread() }
@@ -65,7 +75,8 @@ struct Informers: Sendable {
 
   var all: [any ServiceLifecycle.Service] {
     let secrets: [any ServiceLifecycle.Service] = memberlistSecret.map { [$0] } ?? []
-    return [services, states, nodes, layer2Statuses] + configuration.all + secrets
+    return [services, states, nodes, serviceCIDRs, apiServerSlices, layer2Statuses]
+      + configuration.all + secrets
   }
 
   /// Returns once all sources of the configuration and all Services are in sync.
@@ -74,9 +85,20 @@ struct Informers: Sendable {
     try await configuration.waitForSync()
   }
 
-  /// Waits for the node informer to sync, with a short timeout so that address assignment is not held up.
-  func waitForNodes(_ time: TimeSource) async throws {
-    _ = try await time.limit(.seconds(5)) { [nodes] in try await nodes.waitForSync() }
+  /// Waits until ``occupied`` is known, with a short timeout so that address assignment is not held up.
+  func waitForOccupiedAddresses(_ time: TimeSource) async throws {
+    _ = try await time.limit(.seconds(5)) { [nodes, serviceCIDRs, apiServerSlices] in
+      try await nodes.waitForSync()
+      try await serviceCIDRs.waitForSync()
+      try await apiServerSlices.waitForSync()
+    }
+  }
+
+  /// The addresses of the cluster itself, as far as reading them is permitted.
+  var occupied: OccupiedAddresses {
+    OccupiedAddresses(
+      knownNodes, services: services.store.snapshot.values, serviceCIDRs: serviceCIDRs.store.values,
+      apiServerSlices: apiServerSlices.store.values)
   }
 
   /// All nodes, or none if reading them is not permitted.
@@ -120,12 +142,12 @@ extension KubernetesAPI.Service {
       spec.selector = full.externalTrafficPolicy == "Local" ? full.selector : nil
       spec.ports = full.ports?.map { Port(protocol: $0.protocol, port: $0.port) }
       spec.clusterIP = full.clusterIP
-      spec.clusterIPs = full.clusterIPs
       spec.ipFamilyPolicy = full.ipFamilyPolicy
       spec.ipFamilies = full.ipFamilies
       spec.loadBalancerIP = full.loadBalancerIP
       spec.externalTrafficPolicy = full.externalTrafficPolicy
     }
+    spec.clusterIPs = full.clusterIPs
     spec.loadBalancerClass = full.loadBalancerClass
     self.spec = spec
   }

@@ -52,13 +52,13 @@ struct Leader: ServiceLifecycle.Service {
   private func services() -> [any ServiceLifecycle.Service] {
     let informers = Informers(client: client, options: options, time: time, logger: logger)
     let poolStatusAgenda = PoolStatusReconciler.Agenda(time: time)
-    let quarantines = QuarantineReporter(
+    let reporter = AllocationReporter(
       namespace: options.namespace, states: informers.states.store, client: client, time: time,
       logger: logger)
     let serviceReconciler = ServiceReconciler(
       services: informers.services.store, client: client, recorder: recorder,
-      loadBalancerClass: options.loadBalancerClass, metrics: metrics, quarantines: quarantines,
-      time: time, logger: logger, nodeAddresses: { NodeAddresses(informers.knownNodes) },
+      loadBalancerClass: options.loadBalancerClass, metrics: metrics, reporter: reporter,
+      time: time, logger: logger,
       onAllocationChange: { poolStatusAgenda.schedule() })
     let pod = OwnPod(options.podName, namespace: options.namespace, client: client)
     let stateWriter = ConfigurationStateWriter(
@@ -70,16 +70,15 @@ struct Leader: ServiceLifecycle.Service {
     let configuration = ConfigurationReconciler(
       follower: ConfigurationFollower(
         informers.configuration, nodes: { informers.nodeLabels },
-        occupied: {
-          OccupiedAddresses(
-            informers.knownNodes, services: informers.services.store.snapshot.values)
-        }, bgpType: options.bgpType, time: time), recorder: recorder, metrics: metrics, time: time,
+        occupied: { informers.occupied }, bgpType: options.bgpType, time: time), recorder: recorder,
+      metrics: metrics, time: time,
       logger: logger,
       apply: {
         serviceReconciler.configure($0)
         floatingIPs.configure($0.configuration)
       },
       report: {
+        serviceReconciler.setOccupied($0.occupied)
         stateWriter.report($0)
         readiness(nil)
       })
@@ -93,22 +92,30 @@ struct Leader: ServiceLifecycle.Service {
     informers.services.expectEchoes(
       of: { serviceReconciler.written($0) },
       areMany: { serviceReconciler.isBusy })
-    informers.services.onChange {
-      serviceReconciler.noteChange($0)
-      floatingIPs.note($0.key)
+    informers.services.onChange { change in
+      serviceReconciler.noteChange(change)
+      floatingIPs.note(change.key)
+      if change.old?.spec?.clusterIPs != change.new?.spec?.clusterIPs,
+        let current = configuration.current?.configuration,
+        [change.old, change.new].flatMap({ $0?.parsedClusterIPs ?? [] })
+          .contains(where: { current.pool(containing: $0) != nil })
+      {
+        configuration.schedule()
+      }
     }
+    informers.serviceCIDRs.onChange { _ in configuration.schedule() }
+    informers.apiServerSlices.onChange { _ in configuration.schedule() }
     informers.configuration.onChange { configuration.schedule() }
     informers.configuration.current.ipAddressPools.onChange { _ in poolStatusAgenda.schedule() }
     informers.nodes.onChange { change in
       let isMoved = change.old?.status != change.new?.status || change.old?.spec != change.new?.spec
-      if isMoved { serviceReconciler.noteNodes() }
       if isMoved || change.old?.metadata.labels != change.new?.metadata.labels {
         configuration.schedule()
       }
     }
     informers.states.onChange { _ in
       stateWriter.schedule()
-      quarantines.schedule()
+      reporter.schedule()
     }
     informers.layer2Statuses.onChange { change in
       serviceReconciler.noteStatus(change.new)
@@ -134,7 +141,7 @@ struct Leader: ServiceLifecycle.Service {
         name: "configuration", queue: configuration.queue, logger: logger,
         ready: {
           try await informers.waitForSync()
-          try await informers.waitForNodes(time)
+          try await informers.waitForOccupiedAddresses(time)
           configuration.schedule()
         },
         reconcile: { _ in configuration.reconcile() }),
@@ -143,9 +150,9 @@ struct Leader: ServiceLifecycle.Service {
         ready: { try await informers.states.waitForSync() },
         reconcile: { _ in try await stateWriter.reconcile() }),
       Controller(
-        name: "quarantine", queue: quarantines.queue, logger: logger,
+        name: "allocationStatus", queue: reporter.queue, logger: logger,
         ready: { try await informers.states.waitForSync() },
-        reconcile: { _ in try await quarantines.reconcile() }),
+        reconcile: { _ in try await reporter.reconcile() }),
       Controller(
         name: "poolStatus", queue: poolStatusAgenda.queue, logger: logger,
         reconcile: { _ in try await poolStatusReconciler.reconcile() }),

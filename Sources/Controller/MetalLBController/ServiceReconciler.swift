@@ -18,15 +18,15 @@ enum ServiceKeyOrWaiters: Hashable, Sendable, CustomStringConvertible {
   case waiters
   /// The quarantine of an address is over.
   case endOfQuarantine(IPAddress)
-  /// Nodes or their addresses changed.
-  case nodes
+  /// Records of status writes may have expired.
+  case contention
 
   var description: String {
     switch self {
     case .service(let name): "\(name)"
     case .waiters: "waiting services"
     case .endOfQuarantine(let address): "quarantine of \(address)"
-    case .nodes: "node addresses"
+    case .contention: "contested services"
     }
   }
 }
@@ -40,8 +40,8 @@ final class ServiceReconciler: Sendable {
   static let writers = 16
   /// The debounce interval between a release and retrying the waiting Services.
   private static let waiterDelay = Duration.milliseconds(5)
-  /// The debounce interval for changes of nodes.
-  private static let nodeDelay = Duration.milliseconds(100)
+  /// The interval at which resolved conflicts with other writers are removed.
+  private static let contentionInterval = Duration.seconds(15)
   /// How long an address that another host uses is quarantined. If the host still uses it afterward, the speaker
   /// detects the conflict again for the next Service that gets it.
   static let quarantine = Duration.seconds(600)
@@ -57,17 +57,16 @@ final class ServiceReconciler: Sendable {
   private let metrics: ControllerMetrics
   private let time: TimeSource
   private let logger: Logger
-  /// The known addresses of nodes.
-  private let nodeAddresses: @Sendable () -> NodeAddresses
   /// Called whenever addresses may have been assigned or released.
   private let onAllocationChange: @Sendable () -> Void
-  private let quarantines: QuarantineReporter
+  private let reporter: AllocationReporter
   private let state: Mutex<State>
 
   private struct State {
     var convergence: ServiceConvergence
     var writes = PendingWrites<NamespacedName, Service>()
     var newAddresses = NewAddresses()
+    var contention = StatusContention()
     /// The pools with BGP advertisements. Their addresses are advertised to routers immediately, without probing for
     /// conflicts.
     var routedPools: Set<String> = []
@@ -80,9 +79,8 @@ final class ServiceReconciler: Sendable {
 
   init(
     services: Store<Service>, client: APIClient, recorder: EventRecorder,
-    loadBalancerClass: String, metrics: ControllerMetrics, quarantines: QuarantineReporter,
+    loadBalancerClass: String, metrics: ControllerMetrics, reporter: AllocationReporter,
     time: TimeSource, logger: Logger,
-    nodeAddresses: @escaping @Sendable () -> NodeAddresses = { NodeAddresses() },
     onAllocationChange: @escaping @Sendable () -> Void
   ) {
     self.services = services
@@ -91,9 +89,8 @@ final class ServiceReconciler: Sendable {
     self.metrics = metrics
     self.time = time
     self.logger = logger
-    self.nodeAddresses = nodeAddresses
     self.onAllocationChange = onAllocationChange
-    self.quarantines = quarantines
+    self.reporter = reporter
     queue = Queue(time: time)
     state = Mutex(
       State(convergence: ServiceConvergence(loadBalancerClass: loadBalancerClass)))
@@ -101,9 +98,7 @@ final class ServiceReconciler: Sendable {
 
   /// Applies a configuration: adopts the addresses of all Services, then queues each Service, the oldest first.
   func configure(_ assessment: ConfigurationAssessment) {
-    let nodes = nodeAddresses()
     let losses = state.withLock { state in
-      _ = state.convergence.setNodeAddresses(nodes)
       let pools = assessment.configuration.pools
       state.routedPools = Set(pools.filter { !$0.bgpAdvertisements.isEmpty }.map(\.name))
       let losses = state.convergence.configure(assessment)
@@ -139,8 +134,15 @@ final class ServiceReconciler: Sendable {
   /// Whether there is a backlog: more Services are queued than there are writers.
   var isBusy: Bool { queue.count > Self.writers }
 
-  /// Schedules an update after a change of nodes.
-  func noteNodes() { queue.add(.nodes, after: Self.nodeDelay) }
+  /// Updates the addresses of the cluster itself, which are assigned only on request.
+  func setOccupied(_ occupied: OccupiedAddresses) {
+    let (holders, hasCapacity) = state.withLock { state in
+      (state.convergence.setOccupied(occupied), state.convergence.hasNewsForWaiters)
+    }
+    for holder in holders { queue.add(.service(holder.namespacedName)) }
+    if hasCapacity { queue.add(.waiters) }
+    onAllocationChange()
+  }
 
   /// Handles a speaker's status report. If another host uses an address that was never announced, the Service is
   /// assigned a different address if possible. An address that has been announced stays with its Service.
@@ -176,7 +178,7 @@ final class ServiceReconciler: Sendable {
         queue.add(.service(loser.namespacedName), priority: Self.changePriority)
       }
       queue.add(.endOfQuarantine(address), after: Self.quarantine)
-      quarantines.begin(address, usedBy: conflict.hardwareAddress, for: Self.quarantine)
+      reporter.beginQuarantine(of: address, usedBy: conflict.hardwareAddress, for: Self.quarantine)
     }
   }
 
@@ -189,7 +191,7 @@ final class ServiceReconciler: Sendable {
   }
 
   func reconcile(_ key: ServiceKeyOrWaiters) async throws -> ReconcileResult {
-    metrics.updates.increment()
+    if key != .contention { metrics.updates.increment() }
     defer {
       if state.withLock({ $0.convergence.hasNewsForWaiters }) {
         queue.add(.waiters, after: Self.waiterDelay)
@@ -204,14 +206,18 @@ final class ServiceReconciler: Sendable {
       return .done
     case .endOfQuarantine(let address):
       state.withLock { $0.convergence.endQuarantine(of: address) }
-      quarantines.end(address)
+      reporter.endQuarantine(of: address)
       return .done
-    case .nodes:
-      let nodes = nodeAddresses()
-      for service in state.withLock({ $0.convergence.setNodeAddresses(nodes) }) {
-        queue.add(.service(service.namespacedName))
+    case .contention:
+      let now = time.now
+      let (contention, hasRecords) = state.withLock { state in
+        let hasRecords = state.contention.removeExpired(now: now)
+        return (state.contention, hasRecords)
       }
-      return .done
+      reporter.retainContested {
+        services[$0].map { contention.isContested($0, now: now) } ?? false
+      }
+      return hasRecords ? .requeue(after: Self.contentionInterval) : .done
     case .service(let name):
       do {
         return try await reconcile(name)
@@ -246,6 +252,10 @@ final class ServiceReconciler: Sendable {
       queue.add(.service(evicted.namespacedName), priority: Self.changePriority)
     }
     if let update = decision.update {
+      let advice = state.withLock { $0.contention.advice(for: service, now: time.now) }
+      if advice.isNewConflict { await reportConflict(on: service, with: update) }
+      // The claim stays in place, so the Service keeps its address while the write is postponed.
+      guard advice.delay == .zero else { return .requeue(after: advice.delay) }
       guard try await write(update, name) else {
         return .requeue(after: Self.conflictDelay)
       }
@@ -271,7 +281,11 @@ final class ServiceReconciler: Sendable {
       let answer = try await client.updateStatus(write)
       var stored = Service(metadata: answer.metadata, spec: update.spec, status: answer.status)
       stored.metadata.dropLongAnnotations()
-      hasNews = state.withLock { $0.writes.finish(name, written: stored) }
+      hasNews = state.withLock { state in
+        state.contention.recordWrite(of: stored, now: time.now)
+        return state.writes.finish(name, written: stored)
+      }
+      queue.add(.contention, after: Self.contentionInterval)
       return true
     } catch {
       hasNews = state.withLock { $0.writes.fail(name) }
@@ -282,6 +296,29 @@ final class ServiceReconciler: Sendable {
         "the Service was modified or deleted during the update", metadata: ["service": "\(name)"])
       return false
     }
+  }
+
+  /// Reports that another client keeps overwriting the status, and names that client if possible.
+  private func reportConflict(on service: Service, with update: Service) async {
+    let name = service.namespacedName
+    let reason = ServiceEvent.Reason.statusOverwritten.rawValue
+    guard service.ingressIPs != update.ingressIPs else {
+      let key = ServiceAnnotation.allocatedFromPool.key
+      return recorder.record(
+        .warning, reason: reason,
+        "another client keeps overwriting the annotation \(key); the address is not affected; configure the tool that manages this Service to ignore the annotation",
+        on: service)
+    }
+    let stored = try? await client.get(Service.resource, name.name, namespace: name.namespace)
+    let manager = stored.flatMap(StatusContention.statusManager(of:))
+    let conflict = ConfigurationState.ContestedService(service: "\(name)", manager: manager)
+    logger.warning(
+      "another controller keeps overwriting the status of a Service",
+      metadata: ["service": "\(name)", "manager": "\(manager ?? "unknown")"])
+    recorder.record(
+      .warning, reason: reason,
+      ConfigurationState.ContestedService.message(for: [conflict]), on: service)
+    reporter.addContested(name, conflict)
   }
 
   private func report(_ decision: ServiceDecision, on service: Service) {

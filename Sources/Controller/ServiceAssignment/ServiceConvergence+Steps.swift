@@ -26,7 +26,7 @@ extension ServiceConvergence {
     var pass = Pass(service: service, key: key, intent: intent, view: view(of: service, intent))
     let outcome = decide(&pass)
     if case .assigned(let assignment) = outcome, records[key]?.telling == nil {
-      tellNodeAddress(among: assignment.addresses, &pass)
+      warnIfOccupied(assignment.addresses, &pass)
     }
     if case .assigned(let assignment) = outcome, records[key]?.telling == nil,
       !pass.view.foreignEntries.isEmpty
@@ -70,14 +70,29 @@ extension ServiceConvergence {
     return decision
   }
 
-  private mutating func tellNodeAddress(among addresses: [IPAddress], _ pass: inout Pass) {
-    guard let address = addresses.first(where: { nodeAddresses[$0] != nil }),
-      let node = nodeAddresses[address]
-    else { return }
-    tell(
-      .addressOfNode,
-      "\(address) belongs to node \"\(node)\": no other node will announce it, and traffic to the node on the Service's ports goes to the Service instead; request a different address unless this is intended",
-      &pass)
+  /// Records a warning for the first address that belongs to the cluster itself.
+  private mutating func warnIfOccupied(_ addresses: [IPAddress], _ pass: inout Pass) {
+    let advice = "request a different address unless this is intended"
+    for address in addresses {
+      if let node = occupied.nodes[address] {
+        return tell(
+          .addressOfNode,
+          "\(address) belongs to node \"\(node)\": no other node will announce it, and traffic to the node on the Service's ports goes to the Service instead; \(advice)",
+          &pass)
+      } else if occupied.apiServers.contains(address) {
+        return tell(
+          .addressOfAPIServer,
+          "\(address) is an address of the API server: announcing it can cut off the nodes from the control plane; \(advice)",
+          &pass)
+      } else if occupied.clusterIPs.contains(address)
+        || occupied.serviceNetworks.contains(where: { $0.contains(address) })
+      {
+        return tell(
+          .addressInServiceNetwork,
+          "\(address) is in the Service network: it can collide with the cluster IP of a Service; \(advice)",
+          &pass)
+      }
+    }
   }
 
   /// Reports each annotation without an effect once.

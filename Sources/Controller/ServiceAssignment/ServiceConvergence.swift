@@ -32,8 +32,8 @@ package struct ServiceConvergence: Sendable {
   private var servedAvailability: UInt64 = 0
   private var poolNames: Set<String> = []
 
-  /// The addresses of nodes. One is assigned only on explicit request, with a warning event.
-  private(set) var nodeAddresses = NodeAddresses()
+  /// The addresses of the cluster itself. They are assigned only on explicit request, with a warning event.
+  private(set) var occupied = OccupiedAddresses()
 
   /// The per-Service state that is kept between decisions.
   struct Record {
@@ -79,6 +79,7 @@ package struct ServiceConvergence: Sendable {
     isConfigured = true
     mayMissPools = assessment.mayMissAddresses
     poolNames = Set(assessment.configuration.pools.map(\.name))
+    _ = setOccupied(assessment.occupied)
     return allocator.setPools(assessment.configuration.pools.map(\.allocationPool))
   }
 
@@ -107,14 +108,15 @@ package struct ServiceConvergence: Sendable {
     records[key] = nil
   }
 
-  /// Replaces the node addresses.
-  /// - Returns: The Services that must be converged because they hold a newly added node address.
-  package mutating func setNodeAddresses(_ new: NodeAddresses) -> [ServiceKey] {
-    guard new != nodeAddresses else { return [] }
-    let found = new.nodes.keys.filter { nodeAddresses[$0] == nil }
-    nodeAddresses = new
-    allocator.reserve(Set(new.nodes.keys))
-    return found.flatMap { allocator.services(on: $0) }
+  /// Replaces the addresses of the cluster itself. Services that hold such an address keep it.
+  /// - Returns: The Services that must be converged because they hold a newly added address.
+  package mutating func setOccupied(_ new: OccupiedAddresses) -> [ServiceKey] {
+    guard new != occupied else { return [] }
+    let reserved = new.clusterIPs.union(new.apiServers).union(new.nodes.nodes.keys)
+    let added = reserved.subtracting(allocator.reserved)
+    occupied = new
+    allocator.reserve(reserved, networks: new.serviceNetworks)
+    return added.flatMap { allocator.services(on: $0) }
   }
 
   /// Returns whether the Service would get another address if it released this one. This is `false` if it requests this

@@ -53,6 +53,12 @@ package struct ServiceEvent: Sendable, Hashable {
     case foreignIngress
     /// One of the Service's addresses belongs to a node.
     case addressOfNode
+    /// One of the Service's addresses belongs to the API server.
+    case addressOfAPIServer = "AddressOfAPIServer"
+    /// One of the Service's addresses is in the network of the cluster IPs.
+    case addressInServiceNetwork = "AddressInServiceNetwork"
+    /// Another client keeps overwriting the status.
+    case statusOverwritten = "StatusOverwritten"
     case internalError = "InternalError"
 
     package var isWarning: Bool {

@@ -24,7 +24,8 @@ struct MetalLBReporter: Sendable {
         survey.facts, loadBalancerClass: metalLB.spec?.loadBalancerClass,
         refusals: priorities.refusals,
         hostRulesObstacles: metalLB.spec?.extensions?.hostRules == "Enabled"
-          ? speakerReports.hostRulesObstacles : []))
+          ? speakerReports.hostRulesObstacles : [],
+        contestedServices: speakerReports.contestedServices))
     let change = try await status.update(metalLB, conditions: metalLB.status?.conditions) {
       conditions.conditions(generation: metalLB.metadata.generation, previous: $0, now: $1)
     }

@@ -1,4 +1,5 @@
 import ClusterConfiguration
+import MetalLBAPI
 import OperatorRendering
 
 /// The `PlatformSupported` condition. It is advisory and never blocks an installation.
@@ -41,14 +42,16 @@ struct PlatformVerdict: Sendable, Hashable {
   ///     handle Services without a class.
   ///   - refusals: Why the Pods of each component do not get their default priority class.
   ///   - hostRulesObstacles: Why nodes lack host rules even though they are enabled.
+  ///   - contestedServices: The Services whose status another controller keeps overwriting.
   init(
     _ facts: PlatformFacts, loadBalancerClass: String? = nil, refusals: [String: String] = [:],
-    hostRulesObstacles: [String] = []
+    hostRulesObstacles: [String] = [], contestedServices: [ConfigurationState.ContestedService] = []
   ) {
     let findings =
       Self.findings(facts, hasClass: loadBalancerClass?.isEmpty == false)
       + (refusals.isEmpty ? [] : [Self.finding(refusals)])
       + (hostRulesObstacles.isEmpty ? [] : [Self.finding(hostRulesObstacles)])
+      + (contestedServices.isEmpty ? [] : [Self.finding(contestedServices)])
     // The sort is stable, so the first of several equally severe findings wins.
     let ranked = findings.enumerated().sorted {
       ($1.element.status, $0.offset) < ($0.element.status, $1.offset)
@@ -93,6 +96,12 @@ struct PlatformVerdict: Sendable, Hashable {
         nodes neither respond to ping nor reject connections to closed ports: \
         \(hostRulesObstacles.joined(separator: "; "))
         """)
+  }
+
+  private static func finding(_ conflicts: [ConfigurationState.ContestedService]) -> Finding {
+    Finding(
+      status: .unsupported, reason: .statusOverwritten,
+      message: ConfigurationState.ContestedService.message(for: conflicts))
   }
 
   private static func findings(_ facts: PlatformFacts, hasClass: Bool) -> [Finding] {

@@ -32,6 +32,8 @@ enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   case otherMetalLBPresent = "OtherMetalLBPresent"
   case ipFailoverPresent = "IPFailoverPresent"
   case serviceLBPresent = "ServiceLBPresent"
+  /// Another controller keeps overwriting the status of Services.
+  case statusOverwritten = "StatusOverwritten"
   case strictARPRequired = "StrictARPRequired"
   /// Speakers or controller run without their priority class, and may get too little CPU on a busy node.
   case priorityClassRefused = "PriorityClassRefused"

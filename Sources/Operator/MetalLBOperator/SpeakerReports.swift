@@ -4,7 +4,7 @@ import Logging
 import MetalLBAPI
 import Timekeeping
 
-/// The state that the speakers report about their nodes.
+/// The state that the speakers report about their nodes, and the conflicts that the controller reports.
 struct SpeakerReports: Sendable {
   let states: Informer<ConfigurationState>
 
@@ -17,8 +17,14 @@ struct SpeakerReports: Sendable {
   func enqueue(into queue: WorkQueue<OperatorKey>, _ key: OperatorKey) {
     states.enqueue(into: queue) { change in
       change.old?.refusalByFRR == change.new?.refusalByFRR
+        && change.old?.contestedServices ?? [] == change.new?.contestedServices ?? []
         && change.old?.hostRulesObstacle == change.new?.hostRulesObstacle ? nil : key
     }
+  }
+
+  /// The Services whose status another controller keeps overwriting.
+  var contestedServices: [ConfigurationState.ContestedService] {
+    states.store.values.flatMap(\.contestedServices)
   }
 
   /// Why nodes lack host rules even though they are enabled.

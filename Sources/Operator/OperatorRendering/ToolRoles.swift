@@ -11,7 +11,7 @@ extension Roles {
       .allow(Verbs.read, "configmaps", named: ["config", "kube-proxy"]),
       .allow(Verbs.read, "daemonsets", "deployments", group: "apps"),
       .allow(Verbs.read, "endpointslices", group: "discovery.k8s.io"),
-      .allow(Verbs.read, "networkpolicies", group: "networking.k8s.io"),
+      .allow(Verbs.read, "networkpolicies", "servicecidrs", group: "networking.k8s.io"),
       .allow(
         Verbs.read, "addresspools", "bfdprofiles", "bgpadvertisements", "bgppeers", "communities",
         "configurationstates", "ipaddresspools", "l2advertisements", "metallbs",

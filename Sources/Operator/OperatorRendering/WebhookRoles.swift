@@ -24,7 +24,8 @@ extension Roles {
         "\(namespace):\(account)", binding: "\(namespace):\(account)", accounts: [account],
         // Selectors of peers and advertisements are checked against the nodes. Services are read to warn about those that would
         // lose an address.
-        [.allow(["list"], "namespaces", "nodes", "services")] + PolicyRule.reviews)
+        [.allow(["list"], "namespaces", "nodes", "services")]
+          + PolicyRule.occupiedAddresses(["list"]) + PolicyRule.reviews)
       + role(
         account, accounts: [account],
         [

@@ -100,6 +100,16 @@ struct ControllerHarness: Sendable {
     return service
   }
 
+  /// Waits for an event with this reason. The suite's time limit bounds the wait.
+  func event(_ reason: String, on name: String) async throws -> Event {
+    while true {
+      if let event = try await events(on: name).first(where: { $0.reason == reason }) {
+        return event
+      }
+      try await Task.sleep(for: .milliseconds(100))
+    }
+  }
+
   func events(on name: String) async throws -> [Event] {
     try await client.list(Event.self, namespace: cluster.namespace).items
       .filter { $0.involvedObject.name == name }

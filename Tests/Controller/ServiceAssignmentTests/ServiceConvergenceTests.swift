@@ -41,8 +41,8 @@ struct ServiceConvergenceTests {
     status.addresses = ["203.0.113.0", "203.0.113.1"].map {
       NodeAddress(type: "InternalIP", address: $0)
     }
-    let nodes = NodeAddresses([Node(metadata: ObjectMeta(name: "worker-1"), status: status)])
-    #expect(convergence.setNodeAddresses(nodes).map(\.name) == ["old"])
+    let occupied = OccupiedAddresses([Node(metadata: ObjectMeta(name: "worker-1"), status: status)])
+    #expect(convergence.setOccupied(occupied).map(\.name) == ["old"])
     let again = convergence.converge(old)
     #expect(again.reasons == [.addressOfNode] && again.update == nil)
     #expect(again.events.first?.message.contains("worker-1") == true)

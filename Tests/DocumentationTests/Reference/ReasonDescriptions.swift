@@ -39,6 +39,12 @@ enum ReasonDescriptions {
       "The status of the Service contains entries that belong to no pool. They usually come from another load balancer controller. The message includes a command that removes them."
     case .addressOfNode:
       "The Service has the address of a node, so it captures traffic to that node on the ports of the Service. Request a different address unless you intend this."
+    case .addressOfAPIServer:
+      "The Service has an address of the API server, which can cut off the nodes from the control plane. Request a different address unless you intend this."
+    case .addressInServiceNetwork:
+      "The Service has an address in the Service network, where it can collide with a cluster IP. Request a different address unless you intend this."
+    case .statusOverwritten:
+      "Another controller keeps overwriting the status or the pool annotation of the Service. The message explains how to resolve the conflict."
     case .internalError:
       "An assigned address does not belong to any known pool. This indicates a bug in MetalLB."
     }
@@ -236,7 +242,7 @@ enum ReasonDescriptions {
     case .doubtfulAddresses:
       "A pool contains addresses that clients are unlikely to reach, or a CIDR block that is written with a host address."
     case .occupiedAddresses:
-      "A pool contains addresses of nodes, Pods, or cluster IPs."
+      "A pool contains addresses of nodes or the API server, or overlaps the Pod network or the Service network."
     case .differentOwnership:
       "Two L2Advertisements for the same Services differ in `ownership`, `addressResolution`, or `floatingIPHook`."
     case .portTaken:
@@ -337,6 +343,11 @@ enum ReasonDescriptions {
       (
         .platformSupported,
         "OpenShift IP failover runs in the cluster. It is incompatible with MetalLB."
+      )
+    case .statusOverwritten:
+      (
+        .platformSupported,
+        "Another load balancer controller, such as MicroShift's, keeps overwriting the status of Services. Disable it, or set `spec.loadBalancerClass`."
       )
     case .serviceLBPresent:
       (

@@ -1,4 +1,5 @@
 import KubernetesAPI
+import MetalLBAPI
 import Testing
 
 @testable import MetalLBOperator
@@ -197,6 +198,15 @@ import Testing
     for text in row.texts {
       let range = try #require(rest.firstRange(of: text), "\(text) in \(verdict.message)")
       rest = rest[range.upperBound...]
+    }
+  }
+
+  @Test func `Names a controller that overwrites the status of Services, and the fix`() {
+    let verdict = PlatformVerdict(
+      PlatformFacts(), contestedServices: [.init(service: "default/web", manager: "microshift")])
+    #expect(verdict.status == .unsupported && verdict.reason == .statusOverwritten)
+    for text in ["default/web", "microshift", "spec.loadBalancerClass"] {
+      #expect(verdict.message.contains(text))
     }
   }
 

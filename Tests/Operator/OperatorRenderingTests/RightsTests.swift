@@ -88,6 +88,10 @@ import Testing
       "Kubernetes/WebhookServer/InjectionTarget.swift", "validatingwebhookconfigurations"),
     "webhook-server customresourcedefinitions.apiextensions.k8s.io": .source(
       "Kubernetes/WebhookServer/InjectionTarget.swift", "customresourcedefinitions"),
+    "webhook-server servicecidrs.networking.k8s.io": .source(
+      "Configuration/ConfigurationWatch/ConfigurationSources+Reading.swift", "ServiceCIDR.self"),
+    "webhook-server endpointslices.discovery.k8s.io": .source(
+      "Configuration/ConfigurationWatch/ConfigurationSources+Reading.swift", "EndpointSlice.self"),
     "webhook-server daemonsets.apps": .source(
       "Configuration/ConfigurationWatch/ConfigurationSources+Reading.swift", "DaemonSet.self"),
     "controller services": .source(
@@ -97,6 +101,10 @@ import Testing
     "controller namespaces": .source(
       "Configuration/ConfigurationWatch/ConfigurationInformers.swift", "namespaces"),
     "controller nodes": .upstream,
+    "controller endpointslices.discovery.k8s.io": .source(
+      "Controller/MetalLBController/Informers.swift", "Informer<EndpointSlice>"),
+    "controller servicecidrs.networking.k8s.io": .source(
+      "Controller/MetalLBController/Informers.swift", "Informer<ServiceCIDR>"),
     "controller servicel2statuses.metallb.io": .source(
       "Controller/MetalLBController/Informers.swift", "Informer<ServiceL2Status>"),
     "controller pods": .upstream,

@@ -47,6 +47,7 @@ package struct ClusterKnowledge: Sendable {
     self.metalLB = metalLB
     var sources = sources
     sources.nodes = nodes?.map(\.metadata.labels)
+    sources.occupied.nodes = NodeAddresses(nodes ?? [])
     self.sources = sources
     var assembler = ConfigurationAssembler()
     assessment = assembler.assemble(sources)

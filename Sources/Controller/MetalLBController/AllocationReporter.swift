@@ -8,13 +8,17 @@ import NetworkAddresses
 import Synchronization
 import Timekeeping
 
-/// Publishes quarantined addresses in the status of `ConfigurationState/controller`, so that users can see why they are
-/// not allocated.
-final class QuarantineReporter: Sendable {
+/// Publishes quarantined addresses and contested Services in the status of `ConfigurationState/controller`, where users
+/// and the operator can read them.
+final class AllocationReporter: Sendable {
   typealias Quarantine = ConfigurationState.Quarantine
+  typealias ContestedService = ConfigurationState.ContestedService
+
+  /// The maximum number of contested Services in the status. Another load balancer usually affects all Services.
+  private static let contestedLimit = 10
 
   let queue: WorkQueue<SingleKey>
-  private static let key = SingleKey("quarantine")
+  private static let key = SingleKey("allocation status")
   private let name: NamespacedName
   private let states: Store<ConfigurationState>
   private let client: APIClient
@@ -24,6 +28,7 @@ final class QuarantineReporter: Sendable {
 
   private struct State {
     var quarantines: [IPAddress: Quarantine] = [:]
+    var contested: [NamespacedName: ContestedService] = [:]
     /// Whether access to ConfigurationStates is forbidden, as in upstream installations.
     var isForbidden = false
   }
@@ -44,7 +49,9 @@ final class QuarantineReporter: Sendable {
   func schedule() { queue.add(Self.key) }
 
   /// - Parameter hardwareAddress: The MAC address of the conflicting host.
-  func begin(_ address: IPAddress, usedBy hardwareAddress: String, for duration: Duration) {
+  func beginQuarantine(
+    of address: IPAddress, usedBy hardwareAddress: String, for duration: Duration
+  ) {
     let end = time.wall.advanced(by: duration)
     let quarantine = Quarantine(
       address: "\(address)", hardwareAddress: hardwareAddress,
@@ -53,24 +60,41 @@ final class QuarantineReporter: Sendable {
     schedule()
   }
 
-  func end(_ address: IPAddress) {
+  func endQuarantine(of address: IPAddress) {
     state.withLock { $0.quarantines[address] = nil }
+    schedule()
+  }
+
+  func addContested(_ name: NamespacedName, _ service: ContestedService) {
+    state.withLock { $0.contested[name] = service }
+    schedule()
+  }
+
+  func retainContested(where isContested: (NamespacedName) -> Bool) {
+    state.withLock { state in state.contested = state.contested.filter { isContested($0.key) } }
     schedule()
   }
 
   /// Updates the status if it changed. If the object is missing, ``ConfigurationStateWriter`` creates it, which
   /// triggers another reconcile.
   func reconcile() async throws -> ReconcileResult {
-    let (quarantines, isForbidden) = state.withLock { state in
-      (state.quarantines.sorted { $0.key < $1.key }.map(\.value), state.isForbidden)
-    }
-    guard !isForbidden, let object = states[name],
+    let current = state.withLock { $0 }
+    let quarantines = current.quarantines.sorted { $0.key < $1.key }.map(\.value)
+    let contested = current.contested.sorted { $0.key < $1.key }.prefix(Self.contestedLimit).map(
+      \.value)
+    guard !current.isForbidden, let object = states[name],
       quarantines != object.status?.extensions?.quarantined ?? []
+        || contested != object.contestedServices
     else { return .done }
     // Use a merge patch: with upstream's schema the server just drops the unknown field, whereas server-side apply
     // would reject the whole status.
     let extensions: JSONValue =
-      quarantines.isEmpty ? .null : ["quarantined": try JSONValue(encoding: quarantines)]
+      quarantines.isEmpty && contested.isEmpty
+      ? .null
+      : [
+        "quarantined": quarantines.isEmpty ? .null : try JSONValue(encoding: quarantines),
+        "contestedServices": contested.isEmpty ? .null : try JSONValue(encoding: contested),
+      ]
     do {
       _ = try await client.patch(
         ConfigurationState.self, name.name, namespace: name.namespace,
@@ -80,7 +104,7 @@ final class QuarantineReporter: Sendable {
     } catch let error as KubernetesError where error.isForbidden {
       state.withLock { $0.isForbidden = true }
       logger.warning(
-        "not permitted to record quarantined addresses; they are only logged",
+        "not permitted to record quarantined addresses and contested Services; they are only logged",
         metadata: ["error": "\(error)"])
     }
     return .done

@@ -1,0 +1,30 @@
+extension ConfigurationState {
+  /// A Service whose load balancer status another client keeps overwriting.
+  package struct ContestedService: Codable, Sendable, Hashable {
+    /// The Service, as `namespace/name`.
+    package var service: String
+    /// The field manager of the other client, if the Service records it.
+    package var manager: String?
+
+    package init(service: String, manager: String?) {
+      self.service = service
+      self.manager = manager
+    }
+
+    /// Returns a message that names the Services, the other clients and the fix.
+    package static func message(for conflicts: [ContestedService]) -> String {
+      let managers = Set(conflicts.compactMap(\.manager)).sorted().map { "\"\($0)\"" }
+      let writer = managers.isEmpty ? "" : " (field manager \(managers.joined(separator: ", ")))"
+      let services = conflicts.prefix(3).map(\.service).joined(separator: ", ")
+      return """
+        another controller\(writer) keeps overwriting the load balancer status of \(services)\
+        \(conflicts.count > 3 ? " and other Services" : ""), which interrupts the announcement; \
+        disable that controller, or set spec.loadBalancerClass in the MetalLB resource and \
+        recreate the Services with the same spec.loadBalancerClass
+        """
+    }
+  }
+
+  /// The Services whose status another client keeps overwriting, as reported by the controller.
+  package var contestedServices: [ContestedService] { status?.extensions?.contestedServices ?? [] }
+}

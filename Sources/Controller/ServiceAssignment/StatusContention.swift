@@ -1,0 +1,110 @@
+package import KubernetesAPI
+import MetalLBAPI
+
+/// Detects that another client keeps overwriting the load balancer status of Services, and limits how often the
+/// controller restores it.
+///
+/// A status that is overwritten only occasionally is always restored immediately. The controller backs off only when
+/// its writes are repeatedly overwritten within seconds, because more writes would then only load the API server.
+package struct StatusContention: Sendable {
+  /// What the controller should do about a status that it wants to write.
+  package struct Advice: Sendable, Hashable {
+    /// How long to postpone the write. Zero means that the controller writes now.
+    package var delay = Duration.zero
+    /// Whether the Service has just become contested, so that the conflict should be reported.
+    package var isNewConflict = false
+  }
+
+  /// How long a write must remain in place before the Service is no longer contested.
+  package static let window = Duration.seconds(300)
+  /// The number of consecutive overwrites at which the Service is contested.
+  private static let threshold = 3
+  /// An overwrite within this time indicates a client that reacts to every write. This is also the first delay.
+  private static let reactionTime = Duration.seconds(5)
+
+  private struct Record {
+    var uid: String?
+    /// A hash of the fields that were written. A backlog creates one record for every Service.
+    var fingerprint: Int
+    var written: ContinuousClock.Instant
+    /// When the status may be restored, or `nil` if the last write is still in place.
+    var nextWrite: ContinuousClock.Instant?
+    var overwrites = 0
+    var quickOverwrites = 0
+
+    var isContested: Bool { overwrites >= threshold }
+
+    func isExpired(at now: ContinuousClock.Instant) -> Bool {
+      now - (nextWrite ?? written) >= window
+    }
+  }
+
+  private var records: [NamespacedName: Record] = [:]
+
+  package init() {}
+
+  /// Records a successful write. `service` is the API server's response.
+  package mutating func recordWrite(of service: Service, now: ContinuousClock.Instant) {
+    var record = Record(
+      uid: service.metadata.uid, fingerprint: Self.fingerprint(of: service), written: now)
+    if let previous = currentRecord(of: service, now: now), previous.nextWrite != nil {
+      record.overwrites = previous.overwrites
+      record.quickOverwrites = previous.quickOverwrites
+    }
+    records[service.namespacedName] = record
+  }
+
+  /// Decides when the status of a Service may be written. `service` is the version that needs the write.
+  package mutating func advice(for service: Service, now: ContinuousClock.Instant) -> Advice {
+    // The API server itself clears the status when the type changes.
+    guard service.spec?.type == "LoadBalancer", var record = currentRecord(of: service, now: now),
+      record.fingerprint != Self.fingerprint(of: service)
+    else { return Advice() }
+    if let nextWrite = record.nextWrite { return Advice(delay: max(nextWrite - now, .zero)) }
+    record.overwrites += 1
+    record.quickOverwrites =
+      now - record.written < Self.reactionTime ? record.quickOverwrites + 1 : 0
+    let doublings = record.quickOverwrites - Self.threshold
+    let delay =
+      doublings < 0 ? .zero : min(Self.reactionTime * (1 << min(doublings, 8)), Self.window)
+    record.nextWrite = now + delay
+    records[service.namespacedName] = record
+    return Advice(delay: delay, isNewConflict: record.overwrites == Self.threshold)
+  }
+
+  /// Returns whether another client keeps overwriting the status of the Service.
+  package func isContested(_ service: Service, now: ContinuousClock.Instant) -> Bool {
+    currentRecord(of: service, now: now)?.isContested ?? false
+  }
+
+  /// Discards expired records, and returns whether any records remain.
+  package mutating func removeExpired(now: ContinuousClock.Instant) -> Bool {
+    records = records.filter { !$0.value.isExpired(at: now) }
+    return !records.isEmpty
+  }
+
+  private func currentRecord(of service: Service, now: ContinuousClock.Instant) -> Record? {
+    guard let record = records[service.namespacedName], record.uid == service.metadata.uid,
+      !record.isExpired(at: now)
+    else { return nil }
+    return record
+  }
+
+  private static func fingerprint(of service: Service) -> Int {
+    var hasher = Hasher()
+    hasher.combine(service.ingressIPs)
+    hasher.combine(service.metadata.annotations[ServiceAnnotation.allocatedFromPool.key])
+    return hasher.finalize()
+  }
+}
+
+extension StatusContention {
+  /// Returns the field manager that last wrote `status.loadBalancer.ingress`, or `nil` if the field is empty.
+  ///
+  /// - Parameter service: A Service that includes `metadata.managedFields`.
+  package static func statusManager(of service: JSONValue) -> String? {
+    service[path: ["metadata", "managedFields"]]?.arrayValue?.last {
+      $0[path: ["fieldsV1", "f:status", "f:loadBalancer", "f:ingress"]] != nil
+    }?["manager"]?.stringValue
+  }
+}

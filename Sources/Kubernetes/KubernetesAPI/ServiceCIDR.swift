@@ -1,0 +1,19 @@
+/// `networking.k8s.io/v1 ServiceCIDR`: the networks from which cluster IPs are allocated. Requires Kubernetes 1.33.
+package struct ServiceCIDR: KubernetesResource {
+  package static let resource = ResourceKind(
+    group: "networking.k8s.io", version: "v1", kind: "ServiceCIDR", plural: "servicecidrs",
+    isNamespaced: false)
+
+  package struct Spec: Codable, Sendable, Hashable {
+    /// At most one network per IP family, in CIDR notation.
+    package var cidrs: [String]?
+  }
+
+  package var metadata: ObjectMeta
+  package var spec: Spec?
+
+  package init(metadata: ObjectMeta, cidrs: [String]) {
+    self.metadata = metadata
+    spec = Spec(cidrs: cidrs)
+  }
+}

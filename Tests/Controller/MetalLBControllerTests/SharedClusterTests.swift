@@ -1,0 +1,67 @@
+import KubernetesAPI
+import KubernetesClient
+import KubernetesTesting
+import MetalLBAPI
+import Testing
+
+/// Tests for addresses and Services that the controller shares with other parts of the cluster.
+@Suite(.timeLimit(.minutes(2)))
+struct SharedClusterTests {
+  @Test func `A pool in the Service network gets a warning and is skipped`() async throws {
+    try await withHarness { harness in
+      try await harness.createPool("a-inside", ["10.96.200.0/30"])
+      try await harness.createPool("b-outside", ["203.0.113.1/32"])
+      try await harness.running {
+        try await harness.createService("web")
+        try await harness.service("web", has: ["203.0.113.1"])
+        _ = try await harness.event("OccupiedAddresses", on: "a-inside")
+      }
+    }
+  }
+
+  @Test func `The API server's address is assigned only on request, with a warning`() async throws {
+    try await withHarness(isAlone: true) { harness in
+      // The test server listens on loopback and therefore publishes no endpoints itself.
+      _ = try await harness.client.apply(
+        EndpointSlice(
+          metadata: ObjectMeta(name: "kubernetes", namespace: "default"), addressType: "IPv4",
+          endpoints: [.init(addresses: ["203.0.113.1"])]), fieldManager: "test", force: true)
+      try await harness.createPool("gold", ["203.0.113.1-203.0.113.2"])
+      try await harness.running {
+        try await harness.createService("web")
+        try await harness.service("web", has: ["203.0.113.2"])
+        try await harness.createService("api") { $0.spec?.loadBalancerIP = "203.0.113.1" }
+        try await harness.service("api", has: ["203.0.113.1"])
+        _ = try await harness.event("AddressOfAPIServer", on: "api")
+        _ = try await harness.event("OccupiedAddresses", on: "gold")
+      }
+    }
+  }
+
+  @Test func `A controller that keeps overwriting the status is named`() async throws {
+    try await withHarness { harness in
+      try await harness.createPool("gold", ["203.0.113.1-203.0.113.2"])
+      let other = APIClient(configuration: harness.cluster.configuration, userAgent: "microshift")
+      try await harness.running {
+        try await harness.createService("web")
+        for _ in 0..<3 {
+          try await harness.service("web", has: ["203.0.113.1"])
+          _ = try await other.patch(
+            Service.self, "web", namespace: harness.cluster.namespace,
+            .merge(["status": ["loadBalancer": ["ingress": [["ip": "192.0.2.10"]]]]]),
+            subresource: "status")
+        }
+        let message = try await harness.event("StatusOverwritten", on: "web").message ?? ""
+        #expect(message.contains("\"microshift\"") && message.contains("loadBalancerClass"))
+        let expected = ConfigurationState.ContestedService(
+          service: "\(harness.cluster.namespace)/web", manager: "microshift")
+        try await harness.cluster.eventually(ConfigurationState.self, "controller") {
+          $0?.contestedServices == [expected]
+        }
+        // The address stays allocated while the controller backs off.
+        try await harness.createService("second")
+        try await harness.service("second", has: ["203.0.113.2"])
+      }
+    }
+  }
+}
