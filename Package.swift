@@ -392,7 +392,7 @@ let wings: [[Target]] = [
         [
           "ChartValues", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI", "PrometheusMetrics",
           "GoldenFiles", subprocess,
-        ], exclude: ["Golden", "Monitoring"]),
+        ], exclude: ["Golden", "Monitoring", "Recordings"]),
       tests(
         "MetalLBOperator",
         [
@@ -400,7 +400,7 @@ let wings: [[Target]] = [
           "ControllerRuntime",
           "ClusterConfiguration", "OperatorRendering", "LegacyConfiguration",
           "KubernetesTesting", "LabCluster", "PrometheusMetrics", "WebhookServer", "WebhookTesting",
-          "GoldenFiles", logging, serviceLifecycle,
+          "GoldenFiles", logging, serviceLifecycle, subprocess,
         ], exclude: ["Golden", "Scenarios.md"]),
     ]),
   wing(

@@ -1579,13 +1579,22 @@ spec:
           status:
             type: object
             description: State of the installation, as reported by the operator.
+            default:
+              observedGeneration: -1
             properties:
+              observedGeneration:
+                type: integer
+                format: int64
+                description: >-
+                  The metadata.generation that the status describes, or -1 if the operator has not processed the
+                  resource yet. Helm and Flux wait until it equals the current generation.
               conditions:
                 type: array
                 description: >-
                   Conditions of the installation: Available (all components are ready), Progressing (a rollout is in
                   progress), Degraded (a problem needs attention), Upgradeable (the components are ready and not
-                  degraded), and PlatformSupported (the cluster meets MetalLB's requirements).
+                  degraded), Reconciling (the operator is still working toward the spec), Stalled (the rollout cannot
+                  finish without your intervention), and PlatformSupported (the cluster meets MetalLB's requirements).
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:

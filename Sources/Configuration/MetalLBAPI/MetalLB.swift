@@ -102,6 +102,8 @@ package struct MetalLB: KubernetesResource {
   }
 
   package struct Status: Codable, Sendable, Hashable {
+    /// The generation that the conditions describe, or -1 until the operator has processed the resource.
+    package var observedGeneration: Int64?
     package var conditions: [Condition]?
 
     package init(conditions: [Condition]? = nil) { self.conditions = conditions }

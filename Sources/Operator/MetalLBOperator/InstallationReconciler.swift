@@ -1,6 +1,7 @@
 import ControllerRuntime
 import ErrorText
 import KubernetesAPI
+import KubernetesClient
 import Logging
 import MetalLBAPI
 import OperatorRendering
@@ -14,6 +15,7 @@ final class InstallationReconciler: Sendable {
   private let installer: WorkloadInstaller
   private let imagePull: ImagePull
   private let speakers: RunningSpeakers
+  private let pods: PodDiagnosis
   private let sweep: FRRConfigurationSweep
   private let webhookServer: WebhookServerSettings
   /// `nil` on Kubernetes.
@@ -25,7 +27,8 @@ final class InstallationReconciler: Sendable {
 
   init(
     metalLBs: MetalLBObjects, settings: OperatorSettings, installer: WorkloadInstaller,
-    imagePull: ImagePull, speakers: RunningSpeakers, sweep: FRRConfigurationSweep,
+    imagePull: ImagePull, speakers: RunningSpeakers, pods: PodDiagnosis,
+    sweep: FRRConfigurationSweep,
     webhookServer: WebhookServerSettings, networkOperator: NetworkOperatorHandover?,
     speakerReports: SpeakerReports, reporter: MetalLBReporter
   ) {
@@ -34,6 +37,7 @@ final class InstallationReconciler: Sendable {
     self.installer = installer
     self.imagePull = imagePull
     self.speakers = speakers
+    self.pods = pods
     self.sweep = sweep
     self.webhookServer = webhookServer
     self.networkOperator = networkOperator
@@ -80,20 +84,21 @@ final class InstallationReconciler: Sendable {
       let pull = try await imagePull.progress(over: running)
       let unknownKinds = try await installer.install(
         metalLB, backend, over: running, isAwaitingImage: pull != .finished)
+      let readiness = try await readiness(of: backend, pull)
+      let missingPods =
+        try await pods.rejection(for: backend)
+        ?? (readiness == .withoutNodes ? .withoutNodes(spec) : nil)
       let problem =
         try await problem(with: backend, unknownKinds: unknownKinds, pull)
         ?? installer.obstacleToNodeFailure(metalLB, backend).map {
           .init(reason: .nodeFailureUnavailable, message: $0)
         }
-      let readiness = try installer.readiness(of: backend)
       if readiness.isSettled { try await sweep.finish(for: backend) }
-      try await reporter.report(
-        metalLB, .running(readiness),
-        problem ?? (readiness == .withoutNodes ? .withoutNodes(spec) : nil))
-      // There is no event when a Pod reports its image, and none when a missing kind is installed.
+      try await reporter.report(metalLB, .running(readiness), missingPods ?? problem)
+      // There is no event when a Pod reports its image, when a Pod is rejected, or when a missing kind is installed.
       if pull != .finished { return .requeue(after: .seconds(5)) }
-      let isKindMissing =
-        problem?.reason == .monitorsUnavailable || problem?.reason == .nodeFailureUnavailable
+      if !readiness.isSettled { return .requeue(after: pods.interval) }
+      let isKindMissing = !unknownKinds.isEmpty || problem?.reason == .nodeFailureUnavailable
       return isKindMissing ? .requeue(after: .seconds(60)) : .done
     } catch is CancellationError {
       throw CancellationError()
@@ -116,6 +121,19 @@ final class InstallationReconciler: Sendable {
     return isLast ? .done : .requeue(after: .seconds(5))
   }
 
+  /// Returns the progress of the workloads, including the reasons why Pods are pending.
+  private func readiness(
+    of backend: BGPBackend, _ pull: ImagePull.Progress
+  ) async throws -> Readiness {
+    let readiness = try installer.readiness(of: backend)
+    guard case .waiting(let workloads) = readiness else {
+      return pull == .finished
+        ? readiness : .waiting("DaemonSet \(ComponentName.speakerImage): pulling the new image")
+    }
+    let details = try await pods.pendingPods(for: backend)
+    return .waiting(([workloads] + details).joined(separator: "; "))
+  }
+
   /// The reason why the installation does not match the MetalLB object.
   private func problem(
     with backend: BGPBackend, unknownKinds: [String], _ pull: ImagePull.Progress
@@ -131,11 +149,14 @@ final class InstallationReconciler: Sendable {
     {
       return problem
     }
-    guard unknownKinds.isEmpty else {
+    let requiredKinds = unknownKinds.filter {
+      $0 != Monitors.serviceMonitor.kind || !environment.serviceMonitorsAreOptional
+    }
+    guard requiredKinds.isEmpty else {
       return .init(
         reason: .monitorsUnavailable,
         message: """
-          the cluster has no CRD for \(unknownKinds.joined(separator: ", ")) \
+          the cluster has no CRD for \(requiredKinds.joined(separator: ", ")) \
           (\(Monitors.group)); install the Prometheus Operator, or unset \
           DEPLOY_SERVICEMONITORS, DEPLOY_PODMONITORS and DEPLOY_PROMETHEUSRULES on the MetalLB \
           operator
@@ -148,9 +169,15 @@ final class InstallationReconciler: Sendable {
   /// fails.
   private func reportFailure(of metalLB: MetalLB, _ error: any Error) async {
     let reason = MetalLBReason.failedToSync
+    var problem = MetalLBConditions.Problem(
+      reason: reason, message: "\(reason.rawValue): \(error.plainText)")
+    if let error = error.asKubernetesError, error.isMissingRight,
+      error.request.contains("/\(SecurityContextConstraints.resource.plural)/")
+    {
+      problem = .withoutOpenShiftPermissions(error.message)
+    }
     do {
-      try await reporter.report(
-        metalLB, .unknown, .init(reason: reason, message: "\(reason.rawValue): \(error.plainText)"))
+      try await reporter.report(metalLB, .unknown, problem)
     } catch {
       reporter.logger.debug("failed to update status", metadata: ["error": "\(error.plainText)"])
     }

@@ -8,6 +8,9 @@ struct MetalLBConditions: Sendable, Hashable {
     case upgradeable = "Upgradeable"
     case progressing = "Progressing"
     case degraded = "Degraded"
+    /// `Reconciling` and `Stalled` follow the kstatus conventions, which Helm and Flux use to wait for a resource.
+    case reconciling = "Reconciling"
+    case stalled = "Stalled"
     case platformSupported = "PlatformSupported"
   }
 
@@ -55,6 +58,17 @@ struct MetalLBConditions: Sendable, Hashable {
     case .degraded:
       guard let problem else { return (Self.text(false), nil, "") }
       return (Self.text(true), problem.reason, problem.message)
+    case .reconciling:
+      if problem?.effect == .blocksRollout { return (Self.text(false), nil, "") }
+      if let problem, problem.effect == .delaysRollout {
+        return (Self.text(true), problem.reason, problem.message)
+      }
+      return state(of: .progressing)
+    case .stalled:
+      guard let problem, problem.effect == .blocksRollout else {
+        return (Self.text(false), nil, "")
+      }
+      return (Self.text(true), problem.reason, problem.message)
     case .platformSupported: return (platform.status.rawValue, platform.reason, platform.message)
     }
   }
@@ -68,6 +82,38 @@ struct MetalLBConditions: Sendable, Hashable {
 }
 
 extension MetalLBConditions.Problem {
+  /// What a problem means for a tool that waits for the rollout.
+  fileprivate enum Effect {
+    /// The rollout cannot finish until a user intervenes.
+    case blocksRollout
+    /// The problem can resolve itself.
+    case delaysRollout
+    /// The workloads can run as specified. A failed rollout would make tools roll back a working load balancer.
+    case unrelatedToRollout
+  }
+
+  fileprivate var effect: Effect {
+    switch reason {
+    case .failedToSync, .waitingForNetworkOperator: .delaysRollout
+    case .monitorsUnavailable, .nodeFailureUnavailable, .refusedByFRR: .unrelatedToRollout
+    // Every other problem keeps the workloads from matching the spec.
+    default: .blocksRollout
+    }
+  }
+
+  static let openShiftManifestAdvice =
+    "on OpenShift, install MetalLB with metallb-operator-openshift.yaml or the OpenShift OLM bundle"
+
+  /// The problem that the operator may not manage the speakers' SecurityContextConstraints.
+  static func withoutOpenShiftPermissions(_ message: String) -> Self {
+    Self(
+      reason: .openShiftManifestRequired,
+      message: """
+        the operator cannot grant the speakers access to the host network: \(message); \
+        \(openShiftManifestAdvice)
+        """)
+  }
+
   /// The problem that no node can run a speaker, so no address is announced.
   static func withoutNodes(_ spec: MetalLB.Spec) -> Self {
     let labels = (spec.nodeSelector ?? [:]).map { "\($0.key)=\($0.value)" }.sorted()

@@ -26,7 +26,10 @@ struct MetalLBReporter: Sendable {
         hostRulesObstacles: metalLB.spec?.extensions?.hostRules == "Enabled"
           ? speakerReports.hostRulesObstacles : [],
         contestedServices: speakerReports.contestedServices))
-    let change = try await status.update(metalLB, conditions: metalLB.status?.conditions) {
+    let change = try await status.update(
+      metalLB, conditions: metalLB.status?.conditions,
+      observedGeneration: metalLB.metadata.generation
+    ) {
       conditions.conditions(generation: metalLB.metadata.generation, previous: $0, now: $1)
     }
     guard let change else { return false }

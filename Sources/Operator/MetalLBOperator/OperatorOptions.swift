@@ -11,6 +11,8 @@ package struct OperatorOptions: Sendable {
   package var restartsWebhookServers = false
   /// The interval of the platform check.
   package var platformSurveyInterval = Duration.seconds(600)
+  /// How long Pods must be missing before the operator reports why, and how often it checks again.
+  package var podDiagnosisInterval = Duration.seconds(10)
   /// The identity for leader election, made unique by adding a random suffix to the Pod's name.
   package var identity: String
 

@@ -67,6 +67,9 @@ struct OperatorParts: Sendable {
       imagePull: ImagePull(
         settings: settings, objects: objects, client: client, time: time),
       speakers: RunningSpeakers(objects: objects, client: client, namespace: namespace),
+      pods: PodDiagnosis(
+        objects: objects, client: client, namespace: namespace,
+        interval: options.podDiagnosisInterval, time: time),
       sweep: FRRConfigurationSweep(
         client: client, namespace: namespace,
         external: options.environment.externalFRRK8sNamespace,

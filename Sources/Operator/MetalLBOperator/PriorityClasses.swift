@@ -1,95 +1,77 @@
 import KubernetesAPI
 import KubernetesClient
-import MetalLBAPI
 import OperatorRendering
-import Synchronization
 
-/// Determines whether the namespace admits Pods with the default priority classes of the speakers and the controller.
+/// Determines whether the namespace admits the default priority class and CPU request of each workload.
 ///
-/// The rules of quotas and admission plugins cannot be read, so this type creates such a Pod as a dry run. It does so
+/// The rules of quotas and admission plugins cannot be read, so this type creates a sample Pod as a dry run. It does so
 /// before the first Pod is created, and again whenever Pods are missing. A rejection is recorded on the workload.
-final class PriorityClasses: Sendable {
-  private let objects: OwnedObjects
-  private let client: APIClient
-  private let namespace: String
-  /// The components whose dry run fails even without the class, for example because the operator may not create Pods.
-  /// They are not tried again.
-  private let undecidable = Mutex<Set<String>>([])
-
-  init(objects: OwnedObjects, client: APIClient, namespace: String) {
-    self.objects = objects
-    self.client = client
-    self.namespace = namespace
-  }
+struct PriorityClasses: Sendable {
+  let objects: OwnedObjects
+  let client: APIClient
+  let namespace: String
 
   /// Fills in the verdicts for the workloads.
-  func settle(_ input: inout RenderingInput) async throws {
-    let speakers: [DaemonSet] = try [ComponentName.speaker, ComponentName.frrK8s]
-      .compactMap { try objects.object($0, namespace: namespace) }
-    let controller: Deployment? = try objects.object(
-      ComponentName.controller, namespace: namespace)
-    let spec = input.metalLB.spec
-    if spec?.speakerConfig?.priorityClassName == nil {
-      input.nodePriority = try await verdict(
-        ComponentName.speaker, known: speakers.map { PriorityVerdict($0) },
-        isCritical: speakers.contains { PriorityVerdict.isCritical($0.spec?.template) }, input)
-    }
-    if spec?.controllerConfig?.priorityClassName == nil {
-      input.clusterPriority = try await verdict(
-        ComponentName.controller, known: controller.map { [PriorityVerdict($0)] } ?? [],
-        isCritical: PriorityVerdict.isCritical(controller?.spec?.template), input)
+  ///
+  /// - Parameter running: The DaemonSet of the running speakers, which may belong to a previous installation.
+  func settle(_ input: inout RenderingInput, over running: DaemonSet?) async throws {
+    for component in LiveWorkload.components(of: input.backend) {
+      let live =
+        try component == ComponentName.speaker
+        ? running.map { LiveWorkload($0) } : objects.workload(component, namespace: namespace)
+      let verdict = try await verdict(component, live, input)
+      input.priorities[component] = verdict
     }
   }
 
   /// The API server's rejection message for each component whose Pods do not get their class.
   var refusals: [String: String] {
-    let workloads = [
-      (ComponentName.speaker, DaemonSet.resource), (ComponentName.controller, Deployment.resource),
-    ]
-    return Dictionary(
-      uniqueKeysWithValues: workloads.compactMap { name, resource in
-        let key = ObjectKey(resource, NamespacedName(namespace: namespace, name: name))
-        return objects.object(key)?.metadata.annotations[PriorityVerdict.annotation].map {
-          (name, $0)
-        }
-      })
+    var messages: [String: String] = [:]
+    for component in [ComponentName.speaker, ComponentName.controller] {
+      let workload = try? objects.workload(component, namespace: namespace)
+      if case .refused(let message)? = workload?.priority { messages[component] = message }
+    }
+    return messages
   }
 
-  /// - Parameters:
-  ///   - known: The stored verdict of each workload in the cluster.
-  ///   - isCritical: Whether Pods are already running with the class. Only a rejection removes the class from them.
   private func verdict(
-    _ component: String, known: [PriorityVerdict?], isCritical: Bool, _ input: RenderingInput
+    _ component: String, _ live: LiveWorkload?, _ input: RenderingInput
   ) async throws -> PriorityVerdict {
-    for case .refused(let text)? in known { return .refused(text) }
-    if let first = known.first, let settled = first, !known.contains(nil) { return settled }
-    let answer = try await ask(component, input)
-    return answer == .unknown && isCritical ? .admitted : answer
-  }
-
-  private func ask(_ component: String, _ input: RenderingInput) async throws -> PriorityVerdict {
-    guard !undecidable.withLock({ $0.contains(component) }) else { return .unknown }
-    guard try await refusal(component, input, .admitted) != nil else { return .admitted }
-    // If a Pod without the class is also rejected, the class is not the cause.
-    if let other = try await refusal(component, input, .unknown) {
-      if !other.isTransient { _ = undecidable.withLock { $0.insert(component) } }
-      return .unknown
+    var current = live?.priority ?? .unknown
+    if case .refused = current {
+      guard input.configuredPriorityClass(of: component) != nil else { return current }
+      current = .unknown
     }
-    // The first rejection may have been a transient webhook error.
-    return try await refusal(component, input, .admitted).map { .refused($0.message) } ?? .admitted
-  }
+    if current != .unknown, live?.hasAllPods == true { return current }
 
-  private func refusal(
-    _ component: String, _ input: RenderingInput, _ verdict: PriorityVerdict
-  ) async throws -> KubernetesError? {
-    var input = input
-    (input.nodePriority, input.clusterPriority) = (verdict, verdict)
-    do {
-      _ = try await client.create(
-        Workloads.samplePod(of: component, input), options: WriteOptions(dryRun: true))
-      return nil
-    } catch let error as KubernetesError where !error.concernsAllRequests {
-      return error
+    func sample(_ verdict: PriorityVerdict) -> Pod {
+      var input = input
+      input.priorities[component] = verdict
+      return Workloads.samplePod(of: component, input)
     }
+    // The best verdict that is still possible, followed by the fallbacks.
+    let best = current == .unknown ? .admitted : current
+    let fallbacks: [(String) -> PriorityVerdict] = [
+      PriorityVerdict.requestRejected, PriorityVerdict.refused,
+    ]
+    var pod = sample(best)
+    guard fallbacks.contains(where: { sample($0("")) != pod }),
+      let error = try await client.dryRun(pod: pod.jsonValue())
+    else { return best }
+    guard !error.deniesPodCreation else { return current }
+    for fallback in fallbacks where !error.isTransient {
+      let reduced = sample(fallback(""))
+      guard reduced != pod else { continue }
+      if try await client.dryRun(pod: reduced.jsonValue()) == nil {
+        // The cause of the previous rejection may have been unrelated and may have been removed since.
+        guard let repeated = try await client.dryRun(pod: pod.jsonValue()), !repeated.isTransient
+        else { break }
+        return fallback(repeated.message)
+      }
+      pod = reduced
+    }
+    // The defaults are not known to be the cause. Existing Pods are not restarted on a guess, and new workloads get the
+    // defaults now, so that their Pods need no restart later.
+    return (live?.created ?? 0) > 0 ? current : best
   }
 }

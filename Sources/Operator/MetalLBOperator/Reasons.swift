@@ -7,6 +7,10 @@ enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   case failedToSync = "FailedToSyncMetalLBResources"
   /// The node selector matches no node for speakers.
   case noNodeSelected = "NoNodeSelected"
+  /// The API server rejects the Pods of a workload.
+  case podsRejected = "PodsRejected"
+  /// The cluster is OpenShift, but the operator was installed with the permissions for Kubernetes.
+  case openShiftManifestRequired = "OpenShiftManifestRequired"
   /// The specification of the object cannot be rendered.
   case invalidSpec = "InvalidSpec"
   case incorrectName = "IncorrectMetalLBResourceName"

@@ -19,10 +19,12 @@ final class StatusWriter: Sendable {
 
   /// Writes the conditions if they differ from those in the object, or from a more recent write.
   ///
-  /// - Parameter make: Returns the new conditions, given the previous conditions and the current time.
+  /// - Parameters:
+  ///   - observedGeneration: The value for `status.observedGeneration`, if the kind has that field.
+  ///   - make: Returns the new conditions, given the previous conditions and the current time.
   /// - Returns: The change that was written, or `nil` if nothing changed or the object is gone.
   func update<R: KubernetesResource>(
-    _ object: R, conditions present: [Condition]?,
+    _ object: R, conditions present: [Condition]?, observedGeneration: Int64? = nil,
     to make: (_ previous: [Condition], _ now: Timestamp) -> [Condition]
   ) async throws -> StatusChange? {
     let uid = object.metadata.uid ?? ""
@@ -41,8 +43,7 @@ final class StatusWriter: Sendable {
     ]
     pending.withLock { $0.begin(uid) }
     do {
-      let answer = try await client.apply(
-        value, R.resource, fieldManager: FieldManager.status, force: true, subresource: "status")
+      let answer = try await apply(value, R.resource, observedGeneration: observedGeneration)
       let written = try LiveObject(answer)
       pending.withLock { _ = $0.finish(uid, written: written) }
     } catch {
@@ -51,6 +52,22 @@ final class StatusWriter: Sendable {
       throw error
     }
     return StatusChange(previous: previous, conditions: conditions)
+  }
+
+  private func apply(
+    _ object: JSONValue, _ kind: ResourceKind, observedGeneration: Int64?
+  ) async throws -> JSONValue {
+    var complete = object
+    complete[path: ["status", "observedGeneration"]] = observedGeneration.map(JSONValue.integer)
+    do {
+      return try await client.apply(
+        complete, kind, fieldManager: FieldManager.status, force: true, subresource: "status")
+    } catch let error as KubernetesError
+      where observedGeneration != nil && error.message.contains("field not declared in schema")
+    {
+      // The CRDs of upstream and of version 1.0.0 do not have the field.
+      return try await apply(object, kind, observedGeneration: nil)
+    }
   }
 
   /// Forgets deleted objects.

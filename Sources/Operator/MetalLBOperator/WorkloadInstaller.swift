@@ -19,12 +19,13 @@ struct WorkloadInstaller: Sendable {
   /// - Parameters:
   ///   - running: The DaemonSet of the running speakers.
   ///   - isAwaitingImage: Whether to leave the speakers unchanged until the nodes have pulled the new image.
-  /// - Returns: The required Prometheus Operator kinds that are missing from the cluster.
+  /// - Returns: The Prometheus Operator kinds that were skipped because the cluster has no CRD for them.
   func install(
     _ metalLB: MetalLB, _ backend: BGPBackend, over running: DaemonSet?, isAwaitingImage: Bool
   ) async throws -> [String] {
     var input = input(metalLB, backend)
-    try await priorities.settle(&input)
+    try await priorities.settle(&input, over: running)
+    input.capabilitiesInUse = capabilitiesInUse(by: running)
     input.pullsSpeakerImage = isAwaitingImage
     let rendered = try Workloads.render(input)
     let speaker = ObjectKey(
@@ -34,10 +35,13 @@ struct WorkloadInstaller: Sendable {
     var failures: [any Error] = []
     var unknownKinds: Set<String> = []
     var hasLimits = true
+    var lacksPrerequisite = false
     // If one object is rejected, the others are still applied.
     for object in rendered where !speakersWait || ObjectKey(object) != speaker {
       // The only permission that the operator grants must not exist without the policy that restricts it.
       if object.resource == ClusterRoleBinding.resource, !hasLimits { continue }
+      // Do not replace running speakers with speakers that cannot start.
+      if ObjectKey(object) == speaker, lacksPrerequisite, running != nil { continue }
       guard objects.isServed(object.resource) else {
         unknownKinds.insert(object.resource.kind)
         continue
@@ -58,18 +62,29 @@ struct WorkloadInstaller: Sendable {
         }
         failures.append(error)
         if object.resource.group == NodeFailure.policy.group { hasLimits = false }
+        if [SecurityContextConstraints.resource, ConfigMap.resource].contains(object.resource) {
+          lacksPrerequisite = true
+        }
       }
     }
     if let first = failures.first { throw first }
     var kept = Set(rendered.map { ObjectKey($0) } + [.configuration(in: namespace)])
-    if try speakersNeedFRRK8s(after: backend) {
+    let speakers = try objects.workload(ComponentName.speaker, namespace: namespace)
+    let hasOldSpeakers = speakersWait || speakers?.hasOutdatedPods == true
+    if hasOldSpeakers {
+      let startup = NamespacedName(namespace: namespace, name: ObjectName.frrStartup)
+      kept.insert(ObjectKey(ConfigMap.resource, startup))
+    }
+    if try speakersNeedFRRK8s(after: backend, areWaiting: speakersWait) {
       input.backend = .frrK8s
       kept.formUnion(try Workloads.render(input).map { ObjectKey($0) })
       try await objects.prune { kept.contains($0) || $0.isInstallations }
       return unknownKinds.sorted()
     }
     try await objects.prune { kept.contains($0) || $0.isInstallations }
-    try await predecessor.removeLeftovers(namespace: namespace, keeping: kept)
+    if !hasOldSpeakers {
+      try await predecessor.removeLeftovers(namespace: namespace, keeping: kept)
+    }
     return unknownKinds.sorted()
   }
 
@@ -91,6 +106,17 @@ struct WorkloadInstaller: Sendable {
 
   // MARK: Switching backends
 
+  /// Returns the capabilities that the speakers' current template and their remaining older Pods may use.
+  private func capabilitiesInUse(by running: DaemonSet?) -> Set<String> {
+    guard let running else { return [] }
+    let current = running.spec?.template.spec.addedCapabilities ?? []
+    guard LiveWorkload(running).hasOutdatedPods else { return current }
+    let name = NamespacedName(namespace: "", name: ObjectName.speakerSecurityContextConstraints)
+    let constraints = objects.object(ObjectKey(SecurityContextConstraints.resource, name))
+    let allowed = constraints?.value["allowedCapabilities"]?.arrayValue ?? []
+    return current.union(allowed.compactMap(\.stringValue))
+  }
+
   /// Whether the old speakers must keep running until frr-k8s can announce in their place.
   private func isAwaitingFRRK8s(for backend: BGPBackend, over running: DaemonSet?) throws -> Bool {
     guard backend == .frrK8s, let running, let old = BGPBackend(speaker: running), old != backend
@@ -101,11 +127,14 @@ struct WorkloadInstaller: Sendable {
 
   /// Returns whether frr-k8s must keep announcing for nodes whose speaker does not use the new backend yet. Upstream
   /// speakers do not stop frr-k8s from announcing, so with them frr-k8s must be removed first.
-  private func speakersNeedFRRK8s(after backend: BGPBackend) throws -> Bool {
+  ///
+  /// - Parameter areWaiting: Whether the update of the speakers has not started yet.
+  private func speakersNeedFRRK8s(after backend: BGPBackend, areWaiting: Bool) throws -> Bool {
     guard backend != .frrK8s, !settings.environment.images.areUpstreams else { return false }
     let frrK8s: DaemonSet? = try objects.object(ComponentName.frrK8s, namespace: namespace)
     let speaker: DaemonSet? = try objects.object(ComponentName.speaker, namespace: namespace)
-    return frrK8s != nil && !Readiness([.daemonSet(ComponentName.speaker, speaker)]).isSettled
+    return frrK8s != nil
+      && (areWaiting || !Readiness([.daemonSet(ComponentName.speaker, speaker)]).isSettled)
   }
 
   /// Removes everything, as there is no MetalLB object.

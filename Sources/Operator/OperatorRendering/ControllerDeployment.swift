@@ -11,9 +11,10 @@ enum ControllerDeployment {
     pod.nodeSelector = PodSpec.nodeSelector(adding: input.spec.controllerNodeSelector)
     pod.tolerations = input.spec.controllerTolerations
     pod.securityContext = .unprivileged(on: input.platform)
-    pod.priorityClassName = input.priorityClass(configuration, .cluster)
+    let priority = input.priority(of: ComponentName.controller)
+    pod.priorityClassName = priority.className
     pod.containers = [
-      container(input, resources: configuration?.resources ?? pod.standardResources)
+      container(input, resources: configuration?.resources ?? priority.resources)
     ]
     pod.volumes = volumes(input)
     pod.apply(configuration)
@@ -29,7 +30,7 @@ enum ControllerDeployment {
     if input.reactsToNodeFailure { spec.replicas = 2 }
     let name = ComponentName.controller
     var metadata = input.metadata(name, component: name)
-    metadata.annotations = input.priorityAnnotations(configuration, .cluster)
+    metadata.annotations = priority.annotations
     return Deployment(metadata: metadata, spec: spec)
   }
 

@@ -8,9 +8,10 @@ enum FRRK8sDaemonSet {
     let configuration = input.spec.speakerConfig
     let ports = input.environment.ports
     var pod = PodSpec()
-    pod.priorityClassName = input.priorityClass(configuration, .node)
+    let priority = input.priority(of: ComponentName.frrK8s)
+    pod.priorityClassName = priority.className
     let parts = FRRContainers(
-      input: input, metricsPort: ports.frrK8sFRRMetrics, resources: pod.standardResources)
+      input: input, metricsPort: ports.frrK8sFRRMetrics, resources: priority.resources)
     pod.serviceAccountName = input.environment.names(AccountName.frrK8s)
     pod.hostNetwork = true
     pod.shareProcessNamespace = true
@@ -24,7 +25,7 @@ enum FRRK8sDaemonSet {
       copy("cp-frr-status", "/frr-status", to: .status, input),
     ]
     pod.containers = [
-      container(input, resources: configuration?.resources ?? pod.standardResources), parts.frr,
+      container(input, resources: configuration?.resources ?? priority.resources), parts.frr,
       parts.reloader(nil), parts.metrics(nil), status(input),
     ]
     pod.volumes = parts.volumes + [.emptyDir(name: FRRContainers.Directory.status.name)]
@@ -40,7 +41,8 @@ enum FRRK8sDaemonSet {
     spec.updateStrategy = ["type": "RollingUpdate"]
     return DaemonSet(
       metadata: ObjectMeta(
-        name: ComponentName.frrK8s, namespace: input.namespace, labels: ObjectLabel.frrK8sObject),
+        name: ComponentName.frrK8s, namespace: input.namespace, labels: ObjectLabel.frrK8sObject,
+        annotations: priority.annotations),
       spec: spec)
   }
 

@@ -108,22 +108,17 @@ package struct Installation: Sendable {
     return variables.merging(platformVariables) { $1 }.merging(self.variables) { $1 }
   }
 
-  /// Platform-specific variables. OpenShift nodes already use some of the default ports, and OpenShift always has
-  /// Prometheus.
+  /// Platform-specific variables. OpenShift nodes already use some of the default ports, and OpenShift has the
+  /// Prometheus Operator, whereas MicroShift does not.
   private var platformVariables: [String: String] {
     switch platform {
     case .kubernetes: return ["FRRK8S_EXTERNAL_NAMESPACE": "frr-k8s-system"]
     case .openshift:
-      var variables = [
+      return [
         "FRRK8S_EXTERNAL_NAMESPACE": "openshift-frr-k8s", "METRICS_PORT": "29150",
         "FRR_METRICS_PORT": "29151", "MEMBER_LIST_BIND_PORT": "9122",
-        "OPERAND_LIVENESS_PORT": "7472",
+        "OPERAND_LIVENESS_PORT": "7472", "DEPLOY_SERVICEMONITORS": "auto",
       ]
-      // ServiceMonitors and PodMonitors are mutually exclusive.
-      if self.variables["DEPLOY_PODMONITORS"] != "true" {
-        variables["DEPLOY_SERVICEMONITORS"] = "true"
-      }
-      return variables
     }
   }
 

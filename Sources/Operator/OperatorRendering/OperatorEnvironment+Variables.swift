@@ -26,6 +26,7 @@ extension OperatorEnvironment {
       ports: ports)
     images.saidToBeUpstreams = saidToBeUpstreams
     self.monitors = monitors
+    serviceMonitorsAreOptional = reader.serviceMonitorsAreOptional
     hasPrometheusRules = reader.isOn("DEPLOY_PROMETHEUSRULES")
     runbooksURL = reader.value("RUNBOOKS_URL") ?? Self.defaultRunbooksURL
     hasNetworkPolicies = !reader.isOn("DISABLE_NETWORK_POLICIES")
@@ -116,9 +117,11 @@ private struct VariableReader {
     return ports
   }
 
+  var serviceMonitorsAreOptional: Bool { variables["DEPLOY_SERVICEMONITORS"] == "auto" }
+
   mutating func monitors() -> OperatorEnvironment.Monitors {
     switch (isOn("DEPLOY_SERVICEMONITORS"), isOn("DEPLOY_PODMONITORS")) {
-    case (false, false): return .none
+    case (false, false): return serviceMonitorsAreOptional ? .services : .none
     case (true, false): return .services
     case (false, true): return .pods
     case (true, true):

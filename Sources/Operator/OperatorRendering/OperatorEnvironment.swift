@@ -9,6 +9,8 @@ package struct OperatorEnvironment: Sendable, Hashable {
   package var images: Images
   package var ports: Ports
   package var monitors: Monitors
+  /// Whether the ServiceMonitors are skipped without an error if the cluster has no CRD for them.
+  package var serviceMonitorsAreOptional = false
   /// Whether there are alerting rules for Prometheus.
   package var hasPrometheusRules: Bool
   /// The URL of the runbooks page. Each alert links to its own section of that page.

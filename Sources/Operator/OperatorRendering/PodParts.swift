@@ -112,14 +112,24 @@ extension SecurityContext {
 }
 
 extension PodSecurityContext {
-  /// Returns an unprivileged context. On OpenShift, the Pod's user comes from the namespace's UID range. Elsewhere it
-  /// is `nobody`.
+  /// The UID and GID of `nobody`.
+  private static let nobody: Int64 = 65534
+
+  /// Returns a context that the Pod Security level `restricted` allows. On OpenShift, the SCC `restricted-v2` assigns a
+  /// user from the namespace's UID range and the seccomp profile.
   static func unprivileged(on platform: Platform) -> PodSecurityContext {
-    switch platform {
-    case .kubernetes:
-      PodSecurityContext(runAsUser: 65534, runAsNonRoot: true, fsGroup: 65534)
-    case .openshift: PodSecurityContext(runAsNonRoot: true)
-    }
+    guard platform == .kubernetes else { return PodSecurityContext(runAsNonRoot: true) }
+    var context = PodSecurityContext(runAsUser: nobody, runAsNonRoot: true, fsGroup: nobody)
+    context.seccompProfile = ["type": "RuntimeDefault"]
+    return context
+  }
+
+  /// Returns an unprivileged context for a Pod on the host network. On OpenShift, the SCCs that admit these Pods assign
+  /// no user, and the kubelet does not start a container that would run as root despite `runAsNonRoot`.
+  static func unprivilegedWithHostNetwork(on platform: Platform) -> PodSecurityContext {
+    var context = unprivileged(on: platform)
+    context.runAsUser = nobody
+    return context
   }
 }
 

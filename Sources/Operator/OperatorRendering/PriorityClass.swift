@@ -5,87 +5,115 @@ import MetalLBAPI
 ///
 /// By default, the speakers and the controller have such a class and a CPU request. Without the request, a busy Pod can
 /// starve a speaker of CPU time, so that its addresses neither respond nor fail over. Without the class, the request
-/// can leave a speaker pending on a full node. A Pod therefore has both or neither.
+/// can leave a speaker pending on a full node. A Pod therefore never has the default request without the class.
 enum CriticalPriority: String {
   case node = "system-node-critical"
   case cluster = "system-cluster-critical"
 }
 
-/// Whether a namespace admits Pods with a ``CriticalPriority``. The API server can be configured to reserve these
-/// classes for other namespaces, and quotas can limit them.
+/// Whether a namespace admits a workload's Pods with their default ``CriticalPriority`` and CPU request.
+///
+/// A rejection is permanent, because an exhausted quota would admit another Pod whenever one exits, and because every
+/// change restarts the Pods. The associated values are the API server's messages.
 package enum PriorityVerdict: Sendable, Hashable {
   case admitted
-  /// Pods run without the class permanently, because an exhausted quota would admit another Pod whenever one exits. The
-  /// value is the API server's message.
+  /// Pods run with the class but without the default CPU request, typically because of a LimitRange.
+  case requestRejected(String)
+  /// Pods run without the class and the request. The API server can be configured to reserve these classes for other
+  /// namespaces, and quotas can limit them.
   case refused(String)
-  /// The result is unknown. Pods run without the class, which is better than not running at all.
+  /// The operator cannot check. Pods run without the class and the request, which is better than not running at all.
   case unknown
 
   /// The workload annotation that records why its Pods run without the class, so that the verdict survives a restart of
   /// the operator.
   package static let annotation = "metallb.io/priority-class-refused"
+  /// The workload annotation that records why its Pods run without the default CPU request.
+  package static let requestAnnotation = "metallb.io/cpu-request-rejected"
 
-  /// The verdict that is stored in a live workload. Nil when the API server has to be asked.
-  ///
-  /// - Parameter hasAllPods: whether every Pod of the workload could be created.
-  package init?(annotations: [String: String], template: PodTemplateSpec?, hasAllPods: Bool) {
-    if let refusal = annotations[Self.annotation] {
-      self = .refused(refusal)
-    } else if hasAllPods, Self.isCritical(template) {
-      self = .admitted
+  /// Creates the verdict that a live workload was rendered with.
+  package init(annotations: [String: String], template: PodTemplateSpec?) {
+    if let message = annotations[Self.annotation] {
+      self = .refused(message)
+    } else if let message = annotations[Self.requestAnnotation] {
+      self = .requestRejected(message)
     } else {
-      return nil
+      let priority = template?.spec.priorityClassName.flatMap(CriticalPriority.init)
+      self = priority == nil ? .unknown : .admitted
     }
   }
+}
 
-  package init?(_ daemonSet: DaemonSet) {
-    let status = daemonSet.status
-    self.init(
-      annotations: daemonSet.metadata.annotations, template: daemonSet.spec?.template,
-      hasAllPods: status.map { $0.currentNumberScheduled >= $0.desiredNumberScheduled } ?? false)
-  }
-
-  package init?(_ deployment: Deployment) {
-    self.init(
-      annotations: deployment.metadata.annotations, template: deployment.spec?.template,
-      hasAllPods: (deployment.status?.updatedReplicas ?? 0) >= deployment.spec?.replicas ?? 1)
-  }
-
-  /// Whether Pods of a template have one of the classes.
-  package static func isCritical(_ template: PodTemplateSpec?) -> Bool {
-    template?.spec.priorityClassName.flatMap(CriticalPriority.init) != nil
-  }
+/// The priority class and the default CPU request of one workload's Pods.
+struct PodPriority {
+  var className: String?
+  /// The resources of the containers that need guaranteed CPU time, unless the user sets their resources.
+  var resources: JSONValue?
+  /// The annotations that record a rejection on the workload.
+  var annotations: [String: String] = [:]
 }
 
 extension RenderingInput {
-  /// The priority class of Pods. An empty name in the MetalLB object means none.
-  func priorityClass(
-    _ configuration: MetalLB.ComponentConfig?, _ standard: CriticalPriority
-  ) -> String? {
-    if let named = configuration?.priorityClassName { return named.isEmpty ? nil : named }
-    return verdict(standard) == .admitted ? standard.rawValue : nil
-  }
-
-  /// The annotations of a workload whose Pods run without their default class.
-  func priorityAnnotations(
-    _ configuration: MetalLB.ComponentConfig?, _ standard: CriticalPriority
-  ) -> [String: String] {
-    guard configuration?.priorityClassName == nil, case .refused(let text) = verdict(standard)
-    else { return [:] }
-    return [PriorityVerdict.annotation: text]
-  }
-
-  private func verdict(_ standard: CriticalPriority) -> PriorityVerdict {
-    switch standard {
-    case .node: nodePriority
-    case .cluster: clusterPriority
+  /// Returns the priority of a workload's Pods. An empty class name in the MetalLB object means no class.
+  func priority(of component: String) -> PodPriority {
+    let isPerNode = [ComponentName.speaker, ComponentName.frrK8s].contains(component)
+    let standard: CriticalPriority = isPerNode ? .node : .cluster
+    let named = configuredPriorityClass(of: component)
+    let verdict = priorities[component] ?? .admitted
+    if named == nil {
+      if verdict == .unknown { return PodPriority() }
+      if case .refused(let message) = verdict {
+        return PodPriority(annotations: [PriorityVerdict.annotation: message])
+      }
     }
+    let name = named ?? standard.rawValue
+    guard CriticalPriority(rawValue: name) != nil else {
+      return PodPriority(className: name.isEmpty ? nil : name)
+    }
+    if case .requestRejected(let message) = verdict {
+      return PodPriority(className: name, annotations: [PriorityVerdict.requestAnnotation: message])
+    }
+    return PodPriority(className: name, resources: ["requests": ["cpu": "100m"]])
+  }
+
+  /// Returns the priority class that the MetalLB object specifies for a workload, if any.
+  package func configuredPriorityClass(of component: String) -> String? {
+    let isController = component == ComponentName.controller
+    return (isController ? spec.controllerConfig : spec.speakerConfig)?.priorityClassName
   }
 }
 
-extension PodSpec {
-  /// The default CPU request of a container. It depends on the priority class, so set that first.
-  var standardResources: JSONValue? {
-    priorityClassName.flatMap(CriticalPriority.init).map { _ in ["requests": ["cpu": "100m"]] }
+extension Workloads {
+  /// Returns a Pod for a dry run that shows whether the namespace admits a workload's priority class and resources.
+  ///
+  /// The Pod needs no privileges. The result of the dry run therefore does not depend on whether the namespace's Pod
+  /// Security labels or the SecurityContextConstraints are already in place.
+  package static func samplePod(of component: String, _ input: RenderingInput) -> Pod {
+    let template =
+      switch component {
+      case ComponentName.speaker: SpeakerDaemonSet.render(input).spec?.template
+      case ComponentName.frrK8s: FRRK8sDaemonSet.render(input).spec?.template
+      case ComponentName.statusCleaner: StatusCleaner.deployment(input).spec?.template
+      default: ControllerDeployment.render(input).spec?.template
+      }
+    var metadata = template?.metadata ?? ObjectMeta()
+    (metadata.name, metadata.namespace) = ("\(component)-sample", input.namespace)
+    metadata.annotations[SecurityContextConstraints.requiredAnnotation] = nil
+    var pod = template?.spec ?? PodSpec()
+    pod.hostNetwork = nil
+    pod.runtimeClassName = nil
+    pod.securityContext = .unprivileged(on: input.platform)
+    pod.initContainers = pod.initContainers?.map(unprivileged)
+    pod.containers = pod.containers?.map(unprivileged)
+    return Pod(metadata: metadata, spec: pod)
+  }
+
+  private static func unprivileged(_ container: Container) -> Container {
+    var container = container
+    container.securityContext = .restricted()
+    // Since Kubernetes 1.34, Pod Security forbids probes that specify a host.
+    container.livenessProbe?.httpGet?.host = nil
+    container.readinessProbe?.httpGet?.host = nil
+    return container
   }
 }

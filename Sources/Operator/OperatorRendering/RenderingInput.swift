@@ -11,10 +11,12 @@ package struct RenderingInput: Sendable, Hashable {
   package var apiServerPorts: [Int]
   /// The owner of cluster-scoped objects, which are deleted with it; `nil` when none is readable.
   package var clusterOwner: OwnerReference?
-  /// Whether speakers may have their default priority class.
-  package var nodePriority = PriorityVerdict.admitted
-  /// Whether the controller may have its default priority class.
-  package var clusterPriority = PriorityVerdict.admitted
+  /// Whether each workload may have its default priority class and CPU request, keyed by name. The default is
+  /// ``PriorityVerdict/admitted``.
+  package var priorities: [String: PriorityVerdict] = [:]
+  /// The capabilities of speakers that still run with an earlier template. The SecurityContextConstraints keep allowing
+  /// them.
+  package var capabilitiesInUse: Set<String> = []
   /// Whether the cluster supports ``NodeFailure/policy``.
   package var hasAdmissionPolicies = true
   /// Whether to pull the speaker image onto the nodes before the speakers restart.

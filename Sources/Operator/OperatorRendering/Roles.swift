@@ -88,6 +88,7 @@ enum Verbs {
   static let read = ["get", "list", "watch"]
   static let readAndWrite = ["create", "delete", "get", "list", "patch", "update", "watch"]
   static let update = ["get", "patch", "update"]
-  /// The verbs that leader election needs for its Lease.
-  static let lease = ["create", "get", "patch", "update"]
+  /// The verbs that leader election needs for its Lease. OpenShift requires `delete` to add an owner to an existing
+  /// Lease, such as that of upstream's operator.
+  static let lease = ["create", "delete", "get", "patch", "update"]
 }

@@ -5,14 +5,23 @@ package enum SecurityContextConstraints {
   package static let resource = ResourceKind(
     group: "security.openshift.io", version: "v1", kind: "SecurityContextConstraints",
     plural: "securitycontextconstraints", isNamespaced: false)
+  /// The Pod annotation that names the only constraints that may admit the Pod.
+  static let requiredAnnotation = "openshift.io/required-scc"
 
   /// Returns constraints that allow only host networking and the speaker's capabilities.
   ///
   /// With FRR in the Pod, they also allow FRR's capabilities and the default container capabilities, which FRR needs to
   /// switch to its own user. The role of the speaker's service account permits the use of these constraints.
+  ///
+  /// The constraints also allow ``RenderingInput/capabilitiesInUse``, because OpenShift would otherwise reject the
+  /// replacement of a speaker that still has an earlier template.
   static func speaker(_ input: RenderingInput) -> RenderedObject {
-    let capabilities =
+    let needed =
       input.runsFRRInSpeaker ? FRRContainers.capabilities : SpeakerDaemonSet.capabilities(input)
+    // Editing the DaemonSet must not be a way to obtain capabilities that no speaker ever needs.
+    let retained = input.capabilitiesInUse.intersection(FRRContainers.capabilities + ["SYS_NICE"])
+    let capabilities = needed + retained.subtracting(needed).sorted()
+    let allowsFRR = Set(capabilities).isSuperset(of: FRRContainers.capabilities)
     return RenderedObject(
       resource,
       [
@@ -35,7 +44,7 @@ package enum SecurityContextConstraints {
         "defaultAddCapabilities": [],
         "fsGroup": ["type": "RunAsAny"],
         "readOnlyRootFilesystem": false,
-        "requiredDropCapabilities": input.runsFRRInSpeaker ? [] : ["ALL"],
+        "requiredDropCapabilities": allowsFRR ? [] : ["ALL"],
         "runAsUser": ["type": "RunAsAny"],
         "seLinuxContext": ["type": "RunAsAny"],
         "supplementalGroups": ["type": "RunAsAny"],
@@ -43,5 +52,13 @@ package enum SecurityContextConstraints {
         "groups": [],
         "volumes": ["configMap", "downwardAPI", "emptyDir", "projected", "secret"],
       ])
+  }
+}
+
+extension PodSpec {
+  /// The capabilities that any of the containers adds.
+  package var addedCapabilities: Set<String> {
+    let all = (initContainers ?? []) + (containers ?? [])
+    return Set(all.flatMap { $0.securityContext?.capabilities?.add ?? [] })
   }
 }

@@ -6,7 +6,7 @@ extension SpeakerDaemonSet {
   static func addFRR(to pod: inout PodSpec, _ input: RenderingInput) {
     let parts = FRRContainers(
       input: input, metricsPort: input.environment.ports.frrMetrics,
-      resources: pod.standardResources,
+      resources: input.priority(of: ComponentName.speaker).resources,
       isPlain: input.environment.images.speakerGeneration < .secureMetrics)
     pod.shareProcessNamespace = true
     pod.initContainers = [

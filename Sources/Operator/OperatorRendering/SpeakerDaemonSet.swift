@@ -12,9 +12,10 @@ enum SpeakerDaemonSet {
     pod.terminationGracePeriodSeconds = 30
     pod.nodeSelector = PodSpec.nodeSelector(adding: input.spec.nodeSelector)
     pod.tolerations = Toleration.controlPlane + (input.spec.speakerTolerations ?? [])
-    pod.priorityClassName = input.priorityClass(configuration, .node)
+    let priority = input.priority(of: ComponentName.speaker)
+    pod.priorityClassName = priority.className
     pod.containers = [
-      container(input, resources: configuration?.resources ?? pod.standardResources)
+      container(input, resources: configuration?.resources ?? priority.resources)
     ]
     pod.volumes = volumes(input)
     if input.runsFRRInSpeaker { addFRR(to: &pod, input) }
@@ -23,7 +24,8 @@ enum SpeakerDaemonSet {
     let labels = ObjectLabel.pod(ComponentName.speaker)
     var annotations = configuration?.annotations ?? [:]
     if input.platform == .openshift {
-      annotations["openshift.io/required-scc"] = ObjectName.speakerSecurityContextConstraints
+      annotations[SecurityContextConstraints.requiredAnnotation] =
+        ObjectName.speakerSecurityContextConstraints
     }
     var spec = DaemonSet.Spec(
       selector: LabelSelector(matchLabels: labels),
@@ -32,7 +34,7 @@ enum SpeakerDaemonSet {
     spec.updateStrategy = ["type": "RollingUpdate"]
     let name = ComponentName.speaker
     var metadata = input.metadata(name, component: name)
-    metadata.annotations = input.priorityAnnotations(configuration, .node)
+    metadata.annotations = priority.annotations
     return DaemonSet(metadata: metadata, spec: spec)
   }
 

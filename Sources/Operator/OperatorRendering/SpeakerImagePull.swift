@@ -19,7 +19,7 @@ enum SpeakerImagePull {
     pod.tolerations = speaker?.tolerations
     pod.affinity = speaker?.affinity
     pod.runtimeClassName = speaker?.runtimeClassName
-    pod.securityContext = .unprivileged(on: input.platform)
+    pod.securityContext = .unprivilegedWithHostNetwork(on: input.platform)
     var container = Container(name: name, image: input.environment.images.speaker.description)
     container.args = ["wait"]
     container.securityContext = .restricted()

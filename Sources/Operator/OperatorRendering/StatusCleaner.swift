@@ -11,10 +11,11 @@ enum StatusCleaner {
     pod.terminationGracePeriodSeconds = 10
     pod.nodeSelector = PodSpec.nodeSelector(adding: nil)
     pod.tolerations = Toleration.controlPlane + (input.spec.speakerTolerations ?? [])
-    pod.securityContext = .unprivileged(on: input.platform)
-    pod.priorityClassName = input.priorityClass(input.spec.speakerConfig, .cluster)
+    pod.securityContext = .unprivilegedWithHostNetwork(on: input.platform)
+    let priority = input.priority(of: ComponentName.statusCleaner)
+    pod.priorityClassName = priority.className
     var cleaner = container(input)
-    cleaner.resources = pod.standardResources
+    cleaner.resources = priority.resources
     pod.containers = [cleaner]
     pod.volumes = [
       Volume(
@@ -30,7 +31,7 @@ enum StatusCleaner {
     return Deployment(
       metadata: ObjectMeta(
         name: ComponentName.statusCleaner, namespace: input.namespace,
-        labels: ObjectLabel.frrK8sObject.merging(labels) { $1 }),
+        labels: ObjectLabel.frrK8sObject.merging(labels) { $1 }, annotations: priority.annotations),
       spec: .init(
         selector: LabelSelector(matchLabels: labels),
         template: PodTemplateSpec(

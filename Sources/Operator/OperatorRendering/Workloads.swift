@@ -1,4 +1,4 @@
-package import KubernetesAPI
+import KubernetesAPI
 
 /// The objects that the operator applies for a MetalLB resource.
 ///
@@ -49,17 +49,6 @@ package enum Workloads {
       }
       return object
     }
-  }
-
-  /// A Pod like those of the speakers' or the controller's workload, for a dry run.
-  package static func samplePod(of component: String, _ input: RenderingInput) -> Pod {
-    let template =
-      component == ComponentName.speaker
-      ? SpeakerDaemonSet.render(input).spec?.template
-      : ControllerDeployment.render(input).spec?.template
-    var metadata = template?.metadata ?? ObjectMeta(name: "")
-    (metadata.name, metadata.namespace) = ("\(component)-sample", input.namespace)
-    return Pod(metadata: metadata, spec: template?.spec)
   }
 
   private static func secrets(_ input: RenderingInput) -> [Secret] {

@@ -44,8 +44,16 @@ import Testing
       "Names the nodes that addresses move to next. `metallb rebalance` sets this annotation."
     ),
     (
-      "metallb.io/priority-class-refused", "on the speaker DaemonSet and the controller Deployment",
+      "metallb.io/priority-class-refused", "on the operator's DaemonSets and Deployments",
       "Records why the API server rejected the default priority class of the Pods."
+    ),
+    (
+      "metallb.io/cpu-request-rejected", "on the operator's DaemonSets and Deployments",
+      "Records why the API server rejected the default CPU request of the Pods."
+    ),
+    (
+      "metallb.io/retry", "on the operator's DaemonSets and Deployments",
+      "The operator changes this annotation when the API server stops rejecting the Pods, so that Kubernetes creates them immediately."
     ),
   ]
 

@@ -71,7 +71,7 @@ import Testing
         [
           (
             "DEPLOY_SERVICEMONITORS", standard(defaults.monitors == .services),
-            "Set to `true` to create ServiceMonitors. Cannot be combined with `DEPLOY_PODMONITORS`."
+            "Set to `true` to create ServiceMonitors. This value cannot be combined with `DEPLOY_PODMONITORS`. With `auto`, which the OpenShift manifest sets, the operator creates ServiceMonitors only if their CRD exists and PodMonitors are off."
           ),
           (
             "DEPLOY_PODMONITORS", standard(defaults.monitors == .pods),

@@ -264,6 +264,10 @@ enum ReasonDescriptions {
       "`True` while the operator waits for Pods to become ready."
     case .degraded:
       "`True` when a problem needs your attention. The reason and the message describe the problem."
+    case .reconciling:
+      "`True` while the operator is still working toward the spec. Helm and Flux keep waiting. The reason and the message are those of `Progressing`, or those of `Degraded` if the operator retries a failed step."
+    case .stalled:
+      "`True` when the rollout cannot finish until you fix the problem in the `Degraded` condition, whose reason and message it repeats. Helm and Flux treat the resource as failed."
     case .platformSupported:
       "`False` if MetalLB is not expected to work on this cluster, and `Unknown` if the operator cannot determine that. It is advisory and never blocks the installation."
     }
@@ -274,13 +278,26 @@ enum ReasonDescriptions {
   ) {
     switch reason {
     case .resourcesNotReady:
-      (.progressing, "Some Pods are not ready. The message names the workloads.")
+      (
+        .progressing,
+        "Some Pods are not ready. The message names the workloads, and shows why a Pod cannot be scheduled or started."
+      )
     case .failedToSync:
       (.degraded, "A request to the API server failed. The operator retries it.")
     case .noNodeSelected:
       (
         .degraded,
         "No node runs a speaker. Check `spec.nodeSelector` and `spec.speakerTolerations`."
+      )
+    case .podsRejected:
+      (
+        .degraded,
+        "The API server rejects the Pods of a workload, for example because of Pod Security, an SCC, a quota, a LimitRange or an unknown RuntimeClass. The message contains the API server's reason."
+      )
+    case .openShiftManifestRequired:
+      (
+        .degraded,
+        "The operator runs on OpenShift without permission to manage the speakers' SCC. Install the [OpenShift manifest](../installation/openshift.md)."
       )
     case .invalidSpec:
       (.degraded, "A field of the MetalLB resource is invalid. The message names the field.")

@@ -37,6 +37,7 @@ import Testing
         #expect(
           states?.dropLast() == [
             "Available=True", "Upgradeable=True", "Progressing=False", "Degraded=False",
+            "Reconciling=False", "Stalled=False",
           ])
         #expect(states?.last?.hasPrefix("PlatformSupported=") == true)
       }

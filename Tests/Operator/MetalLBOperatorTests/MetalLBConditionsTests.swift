@@ -7,9 +7,9 @@ import Testing
   private static let start = Timestamp(seconds: 1000)
   private static let later = Timestamp(seconds: 2000)
 
-  /// `Available=True/Available …`, without the platform's condition.
+  /// `Available=True/Available …`, for the four conditions that upstream also has.
   private static func summary(_ conditions: [Condition]) -> String {
-    conditions.filter { $0.type != "PlatformSupported" }
+    conditions.prefix(4)
       .map { "\($0.type)=\($0.status)/\($0.reason)" }.joined(separator: " ")
   }
 
@@ -60,7 +60,7 @@ import Testing
   func `Says how it is`(row: Row) {
     let conditions = row.conditions.conditions(generation: 3, previous: [], now: Self.start)
     #expect(Self.summary(conditions) == row.summary)
-    #expect(conditions.count == 5)
+    #expect(conditions.count == 7)
     #expect(conditions.allSatisfy { $0.observedGeneration == 3 })
     #expect(conditions.allSatisfy { $0.lastTransitionTime == Self.start })
   }
@@ -75,7 +75,7 @@ import Testing
     let after = MetalLBConditions(workloads: .running(.ready))
       .conditions(generation: 1, previous: still, now: Self.later)
     let changed = after.filter { $0.lastTransitionTime == Self.later }.map(\.type)
-    #expect(changed == ["Available", "Upgradeable", "Progressing"])
+    #expect(changed == ["Available", "Upgradeable", "Progressing", "Reconciling"])
   }
 
   @Test func `The same state again is the same value`() {

@@ -56,6 +56,24 @@ import Testing
     }
   }
 
+  /// MicroShift has no Prometheus Operator.
+  @Test(.needsClusterOfItsOwn)
+  func `The OpenShift manifest's monitors are created only if their CRD exists`() async throws {
+    try await withOperatorFixture(isAlone: true) { fixture in
+      let installation = Installation(
+        platform: .openshift, image: try ImageReference(OperatorFixture.image))
+      let variables = installation.operatorVariables.filter { $0.key.hasPrefix("DEPLOY_") }
+      try await fixture.withOperator(variables) {
+        try await fixture.installMetalLB()
+        try await fixture.eventuallyCondition("Degraded", "False")
+      }
+      try await fixture.cluster.installCRDs(yaml: OperatorFixture.openKind(Monitors.serviceMonitor))
+      try await fixture.withOperator(variables) {
+        try await eventually(Monitors.serviceMonitor, "speaker-monitor", exists: true, fixture)
+      }
+    }
+  }
+
   private func eventually(
     _ kind: ResourceKind, _ name: String, exists: Bool, _ fixture: OperatorFixture
   ) async throws {

@@ -18,6 +18,8 @@ struct OperatorFixture {
   let writes = WriteCounter()
   /// The operators' metrics.
   let metrics = PrometheusRegistry.described()
+  /// How long Pods must be missing before the operators report why.
+  var podDiagnosisInterval = Duration.seconds(10)
 
   var client: APIClient { cluster.client }
   var namespace: String { cluster.namespace }
@@ -31,7 +33,7 @@ struct OperatorFixture {
 
   static let image = "example.org/metallb:v1@sha256:\(String(repeating: "0", count: 64))"
 
-  /// Runs an operator while `body` runs, either as an administrator or with the given client.
+  /// Runs an operator while `body` runs, either with the manifest's permissions or with the given client.
   func withOperator<Result>(
     _ variables: [String: String] = [:], identity: String = "one", isElected: Bool = false,
     as user: APIClient? = nil,
@@ -50,7 +52,8 @@ struct OperatorFixture {
       identity: identity)
     options.platformSurveyInterval = .milliseconds(200)
     options.restartsWebhookServers = true
-    let user = user ?? client
+    options.podDiagnosisInterval = podDiagnosisInterval
+    let user = if let user { user } else { try await operatorClient() }
     let counting = user.guardingWrites { [writes] in writes.increment() }
     let service = Operator(
       // With leader election, the operator installs its own write guard.

@@ -135,12 +135,12 @@ import Testing
   }
 
   @Test(arguments: Combination.all)
-  func `On OpenShift, only the container that copies FRR's files specifies a user`(
+  func `On OpenShift, a user is specified only where the SCC assigns none`(
     combination: Combination
   ) throws {
     guard combination.platform == .openshift else { return }
     for (name, pod) in try Self.pods(Self.input(combination.backend, .openshift)) {
-      #expect(pod.securityContext?.runAsUser == nil, "\(name)")
+      #expect(pod.securityContext?.runAsUser == (name == "statuscleaner" ? 65534 : nil), "\(name)")
       #expect(pod.securityContext?.fsGroup == nil, "\(name)")
       let users = ((pod.initContainers ?? []) + (pod.containers ?? [])).filter {
         $0.securityContext?.runAsUser != nil

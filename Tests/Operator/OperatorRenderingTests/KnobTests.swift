@@ -41,7 +41,9 @@ import Testing
   func `Changes exactly what it says`(knob: Knob) throws {
     var before = try BackendRenderingTests.input(knob.backend, knob.platform)
     // The default priority classes are tested elsewhere.
-    (before.nodePriority, before.clusterPriority) = (.unknown, .unknown)
+    for name in ["speaker", "controller", "frr-k8s", "statuscleaner"] {
+      before.priorities[name] = .unknown
+    }
     var after = before
     try knob.turn(&after)
     let changes = try renderedChanges(from: before, to: after)

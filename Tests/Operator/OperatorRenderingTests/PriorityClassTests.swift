@@ -82,7 +82,7 @@ import Testing
   @Test func `A rejected class is omitted with its request, and the reason is recorded`() throws {
     var input = try WorkloadsTests.input()
     for verdict in [PriorityVerdict.refused("insufficient quota"), .unknown] {
-      (input.nodePriority, input.clusterPriority) = (verdict, verdict)
+      input.priorities = ["speaker": verdict, "controller": verdict]
       for (kind, name) in [("DaemonSet", "speaker"), ("Deployment", "controller")] {
         #expect(try Self.precedence(input, kind, name) == .init(nil, [:]))
         let annotations = try WorkloadsTests.object(input, kind, name)[
@@ -94,37 +94,23 @@ import Testing
     }
   }
 
-  /// A DaemonSet as it is in the cluster.
-  private static func daemonSet(
-    _ verdict: PriorityVerdict, wanted: Int = 3, present: Int = 3
-  ) throws -> DaemonSet {
+  @Test(arguments: [
+    PriorityVerdict.admitted, .requestRejected("minimum cpu"), .refused("exceeded quota"), .unknown,
+  ])
+  func `A verdict can be read back from the workload`(verdict: PriorityVerdict) throws {
     var input = try WorkloadsTests.input()
-    input.nodePriority = verdict
-    var daemonSet = try WorkloadsTests.object(input, "DaemonSet", "speaker").decode(DaemonSet.self)
-    daemonSet.status = .init(
-      currentNumberScheduled: present, numberMisscheduled: 0, desiredNumberScheduled: wanted,
-      numberReady: 0)
-    return daemonSet
-  }
-
-  @Test func `A verdict persists and is checked again only while Pods are missing`() throws {
-    #expect(PriorityVerdict(try Self.daemonSet(.admitted)) == .admitted)
-    #expect(PriorityVerdict(try Self.daemonSet(.admitted, present: 2)) == nil)
-    // The state left by an older version, or by a check that was inconclusive.
-    #expect(PriorityVerdict(try Self.daemonSet(.unknown)) == nil)
-    for present in [0, 3] {
-      let refused = try Self.daemonSet(.refused("exceeded quota"), present: present)
-      #expect(PriorityVerdict(refused) == .refused("exceeded quota"))
+    input.backend = .frrK8s
+    let workloads = [
+      "speaker": "DaemonSet", "frr-k8s": "DaemonSet", "controller": "Deployment",
+      "statuscleaner": "Deployment",
+    ]
+    input.priorities = workloads.mapValues { _ in verdict }
+    for (name, kind) in workloads {
+      let object = try WorkloadsTests.object(input, kind, name)
+      let stored = PriorityVerdict(
+        annotations: try object["metadata"]?.decode(ObjectMeta.self).annotations ?? [:],
+        template: try object[path: ["spec", "template"]]?.decode(PodTemplateSpec.self))
+      #expect(stored == verdict, "\(name)")
     }
-  }
-
-  @Test func `The class is checked again if the controller's new Pod cannot be created`() throws {
-    var deployment = try WorkloadsTests.object(
-      WorkloadsTests.input(), "Deployment", "controller"
-    ).decode(Deployment.self)
-    #expect(PriorityVerdict(deployment) == nil)
-    deployment.status = .init()
-    deployment.status?.updatedReplicas = 1
-    #expect(PriorityVerdict(deployment) == .admitted)
   }
 }

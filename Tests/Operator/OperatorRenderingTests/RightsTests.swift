@@ -136,7 +136,7 @@ import Testing
     "speaker servicebgpstatuses.metallb.io": .upstream,
     "speaker servicebgpstatuses/status.metallb.io": .upstream,
     "speaker securitycontextconstraints.security.openshift.io": .source(
-      "Operator/OperatorRendering/SpeakerDaemonSet.swift", "openshift.io/required-scc"),
+      "Operator/OperatorRendering/SpeakerDaemonSet.swift", "requiredAnnotation"),
     "speaker daemonsets.apps": .source(
       "Speaker/MetalLBSpeaker/SpeakerEnding.swift", "DaemonSet.self"),
     "speaker bgpsessionstates.frrk8s.metallb.io": .source(

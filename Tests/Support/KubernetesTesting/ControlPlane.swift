@@ -20,6 +20,21 @@ struct ControlPlane: Sendable {
     "clusterrole-aggregation-controller",
   ]
 
+  /// As on OpenShift, Pod Security enforces `restricted` in namespaces without a label. The administrator is exempt, so
+  /// that tests can create any Pod.
+  private static let admissionConfiguration = """
+    apiVersion: apiserver.config.k8s.io/v1
+    kind: AdmissionConfiguration
+    plugins:
+    - name: PodSecurity
+      configuration:
+        apiVersion: pod-security.admission.config.k8s.io/v1
+        kind: PodSecurityConfiguration
+        defaults: {enforce: restricted, enforce-version: latest}
+        exemptions: {usernames: [admin]}
+
+    """
+
   /// An administrator's kubeconfig.
   let kubeconfig: String
   /// Issues certificates for additional users.
@@ -53,6 +68,7 @@ struct ControlPlane: Sendable {
     let plane = ControlPlane(
       kubeconfig: try identities.addAccount("admin", user: "admin", group: "system:masters"),
       identities: identities, storage: "http://127.0.0.1:\(ports[0])", folder: folder)
+    try Data(admissionConfiguration.utf8).write(to: URL(filePath: "\(folder)/admission.yaml"))
     let script = "\(folder)/run"
     try Data(plane.script(ports: ports).utf8)
       .write(to: URL(filePath: script))
@@ -79,7 +95,11 @@ struct ControlPlane: Sendable {
     let commands = [
       shared.etcd(folder: "\(folder)/etcd", peers: "http://127.0.0.1:\(ports[1])"),
       shared.apiServer(address: "127.0.0.1", port: ports[2], authorization: "RBAC")
-        + ["--bind-address=127.0.0.1"],
+        + [
+          "--bind-address=127.0.0.1",
+          "--enable-admission-plugins=OwnerReferencesPermissionEnforcement",
+          "--admission-control-config-file=\(folder)/admission.yaml",
+        ],
       [
         "kube-controller-manager", "--kubeconfig=\(folder)/pki/admin.conf", "--leader-elect=false",
         "--bind-address=127.0.0.1", "--secure-port=\(ports[3])",

@@ -84,7 +84,9 @@ extension TestCluster {
     let configuration = try ClientConfiguration.kubeconfig(text: kubeconfig)
     let client = APIClient(configuration: configuration, userAgent: "metallb-tests")
     let name = uniqueName("test")
-    _ = try await client.create(Namespace(metadata: ObjectMeta(name: name)))
+    // MetalLB's own namespace has the same Pod Security level.
+    let labels = ["pod-security.kubernetes.io/enforce": "privileged"]
+    _ = try await client.create(Namespace(metadata: ObjectMeta(name: name, labels: labels)))
     // Pods are rejected without this account, and the controller that creates it may be slower than the test.
     _ = try? await client.create(
       ServiceAccount(metadata: ObjectMeta(name: "default", namespace: name)))

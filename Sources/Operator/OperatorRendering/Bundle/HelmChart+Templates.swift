@@ -187,7 +187,7 @@ extension HelmChart {
         spec:
           serviceAccountName: metallb-crds
           restartPolicy: Never
-          securityContext: {runAsNonRoot: true, runAsUser: 65534}
+          securityContext: {runAsNonRoot: true, runAsUser: 65534, seccompProfile: {type: RuntimeDefault}}
           containers:
           - name: crds
             image: {{ include "metallb.image" . }}

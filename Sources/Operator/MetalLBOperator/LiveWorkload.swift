@@ -1,0 +1,79 @@
+import KubernetesAPI
+import OperatorRendering
+
+/// The state of a DaemonSet or a Deployment that shows whether its Pods could be created.
+struct LiveWorkload: Sendable, Hashable {
+  var key: ObjectKey
+  var metadata: ObjectMeta
+  var template: PodTemplateSpec?
+  /// The number of Pods that should exist.
+  var desired: Int
+  /// The number of Pods that exist. For a Deployment, only Pods of the current template count, because it creates the
+  /// new Pods before it deletes the old Pods.
+  var created: Int
+  /// The number of Pods that have the current template.
+  var updated: Int
+  /// Whether the numbers refer to the current spec.
+  var isObserved: Bool
+  var isSettled: Bool
+  /// Why a Deployment's controller failed to create a Pod. The status of a DaemonSet has no such information.
+  var failure: String?
+
+  /// The workloads that run for as long as MetalLB is installed with a backend.
+  static func components(of backend: BGPBackend) -> [String] {
+    [ComponentName.speaker, ComponentName.controller]
+      + (backend == .frrK8s ? [ComponentName.frrK8s, ComponentName.statusCleaner] : [])
+  }
+
+  init(_ daemonSet: DaemonSet) {
+    let (name, status) = (daemonSet.metadata.name, daemonSet.status)
+    metadata = daemonSet.metadata
+    key = ObjectKey(
+      DaemonSet.resource, NamespacedName(namespace: daemonSet.metadata.namespace ?? "", name: name))
+    template = daemonSet.spec?.template
+    desired = status?.desiredNumberScheduled ?? 0
+    created = status?.currentNumberScheduled ?? 0
+    updated = status?.updatedNumberScheduled ?? 0
+    isObserved = status?.observedGeneration == daemonSet.metadata.generation
+    isSettled = Readiness([.daemonSet(name, daemonSet)]).isSettled
+  }
+
+  init(_ deployment: Deployment) {
+    let (name, status) = (deployment.metadata.name, deployment.status)
+    metadata = deployment.metadata
+    key = ObjectKey(
+      Deployment.resource,
+      NamespacedName(namespace: deployment.metadata.namespace ?? "", name: name))
+    template = deployment.spec?.template
+    desired = deployment.spec?.replicas ?? 1
+    created = status?.updatedReplicas ?? 0
+    updated = status?.updatedReplicas ?? 0
+    isObserved = status?.observedGeneration == deployment.metadata.generation
+    isSettled = Readiness([.deployment(name, deployment)]).isSettled
+    let condition = status?.conditions?.first {
+      $0["type"]?.stringValue == "ReplicaFailure" && $0["status"]?.stringValue == "True"
+    }
+    failure = condition?["message"]?.stringValue
+  }
+
+  var hasAllPods: Bool { created >= desired }
+
+  /// Whether some Pods of a DaemonSet may still have an earlier template.
+  var hasOutdatedPods: Bool { created > 0 && (!isObserved || updated < created) }
+
+  /// The verdict that the workload was rendered with.
+  var priority: PriorityVerdict {
+    PriorityVerdict(annotations: metadata.annotations, template: template)
+  }
+}
+
+extension OwnedObjects {
+  /// Returns the DaemonSet or the Deployment with the given name.
+  func workload(_ name: String, namespace: String) throws -> LiveWorkload? {
+    if let daemonSet: DaemonSet = try object(name, namespace: namespace) {
+      return LiveWorkload(daemonSet)
+    }
+    let deployment: Deployment? = try object(name, namespace: namespace)
+    return deployment.map { LiveWorkload($0) }
+  }
+}

@@ -1,0 +1,123 @@
+import KubernetesAPI
+import KubernetesClient
+import KubernetesTesting
+import OperatorRendering
+import Testing
+import Timekeeping
+
+extension OperatorFixture {
+  /// Returns a client with the permissions that the manifest for the cluster's platform grants the operator. Unlike an
+  /// administrator, this client is subject to Pod Security and OwnerReferencesPermissionEnforcement.
+  func operatorClient() async throws -> APIClient {
+    let groups = try await client.json("/apis")["groups"]?.arrayValue ?? []
+    let objects = try Installation(
+      platform: Platform(apiGroups: groups.compactMap { $0["name"]?.stringValue }),
+      namespace: namespace, image: ImageReference(Self.image)
+    ).objects()
+    func rules(_ roles: ResourceKind, _ bindings: ResourceKind) throws -> [PolicyRule] {
+      let names = objects.filter { binding in
+        let subjects = binding.value["subjects"]?.arrayValue ?? []
+        return binding.resource == bindings
+          && subjects.contains { $0["name"]?.stringValue == AccountName.operator }
+      }.compactMap { $0.value[path: ["roleRef", "name"]]?.stringValue }
+      return try objects.filter { $0.resource == roles && names.contains($0.name.name) }
+        .flatMap { try $0.value["rules"]?.decode([PolicyRule].self) ?? [] }
+    }
+    let name = cluster.uniqueName("operator")
+    let metadata = ObjectMeta(name: name, namespace: namespace)
+    _ = try await client.create(
+      Role(metadata: metadata, rules: rules(Role.resource, RoleBinding.resource)))
+    _ = try await client.create(
+      RoleBinding(
+        metadata: metadata, roleRef: RoleReference(kind: "Role", name: name),
+        subjects: [Subject(kind: "ServiceAccount", name: name, namespace: namespace)]))
+    let account = try await cluster.account(
+      name, rules(ClusterRole.resource, ClusterRoleBinding.resource))
+    try await untilCachesAreUpdated("the operator has its permissions") { [namespace] in
+      do {
+        _ = try await account.get(Namespace.self, namespace)
+        _ = try await account.list(Node.self)
+        return true
+      } catch let error as KubernetesError where error.isForbidden {
+        return false
+      }
+    }
+    return account
+  }
+
+  /// Sets the namespace's Pod Security level. With `nil`, the API server's default applies, which is `restricted`.
+  func enforcePodSecurity(_ level: String?) async throws {
+    let value = level.map(JSONValue.string) ?? .null
+    _ = try await client.patch(
+      Namespace.resource, namespace,
+      .merge(["metadata": ["labels": ["pod-security.kubernetes.io/enforce": value]]]))
+    var pod = Self.minimalPod
+    pod.hostNetwork = true
+    try await untilAdmission(admits: level == "privileged", pod)
+  }
+
+  /// Creates a LimitRange for containers that rejects a CPU request of 100m.
+  func limitCPU(_ limits: JSONValue) async throws {
+    var item = limits
+    item["type"] = "Container"
+    _ = try await client.create(
+      [
+        "apiVersion": "v1", "kind": "LimitRange",
+        "metadata": ["name": "cpu", "namespace": .string(namespace)],
+        "spec": ["limits": .array([item])],
+      ], ResourceKind(version: "v1", kind: "LimitRange", plural: "limitranges"))
+    var pod = Self.minimalPod
+    pod.containers?[0].resources = ["requests": ["cpu": "100m"]]
+    try await untilAdmission(admits: false, pod)
+  }
+
+  /// Returns the API server's error for a Pod that a client with the operator's permissions creates as a dry run.
+  func admissionError(_ pod: PodSpec, as account: APIClient) async throws -> KubernetesError? {
+    do {
+      _ = try await account.create(
+        Pod(metadata: ObjectMeta(name: "dry-run", namespace: namespace), spec: pod),
+        options: WriteOptions(dryRun: true))
+      return nil
+    } catch let error as KubernetesError {
+      return error
+    }
+  }
+
+  /// Writes the status that the DaemonSet controller reports for two nodes if it can create only some of the Pods.
+  func reportPods(of name: String, created: Int, updated: Int) async throws {
+    let daemonSet = try await eventuallyExists(DaemonSet.self, name)
+    try await patchStatus(
+      DaemonSet.self, name,
+      [
+        "observedGeneration": .integer(daemonSet.metadata.generation ?? 0),
+        "desiredNumberScheduled": 2, "currentNumberScheduled": .integer(Int64(created)),
+        "numberReady": .integer(Int64(created)), "updatedNumberScheduled": .integer(Int64(updated)),
+        "numberMisscheduled": 0,
+      ])
+  }
+
+  private static var minimalPod: PodSpec {
+    var pod = PodSpec()
+    pod.containers = [Container(name: "main", image: image)]
+    return pod
+  }
+
+  private func untilAdmission(admits: Bool, _ pod: PodSpec) async throws {
+    let account = try await operatorClient()
+    try await untilCachesAreUpdated("admission has the new settings") {
+      try await (admissionError(pod, as: account) == nil) == admits
+    }
+  }
+
+  /// Polls until a condition holds, because there is no event when the API server updates its authorization and
+  /// admission caches.
+  private func untilCachesAreUpdated(
+    _ what: Comment, _ condition: @escaping @Sendable () async throws -> Bool
+  ) async throws {
+    let holds = try await TimeSource.system.limit(.seconds(60)) {
+      while try await !condition() { try await Task.sleep(for: .milliseconds(20)) }
+      return true
+    }
+    try #require(holds == true, what)
+  }
+}

@@ -1,0 +1,129 @@
+import Foundation
+import KubernetesAPI
+import KubernetesClient
+import KubernetesTesting
+import KubernetesYAML
+import MetalLBAPI
+import Subprocess
+import Testing
+
+@testable import MetalLBOperator
+
+/// What Helm, Flux and Argo CD conclude from the status of a MetalLB resource.
+@Suite(.serialized, .timeLimit(.minutes(3))) struct RolloutStatusTests {
+  enum Rollout: String {
+    case inProgress = "Progressing"
+    case failed = "Degraded"
+    case current = "Healthy"
+
+    /// Applies the kstatus rules for custom resources. A resource without a status counts as current.
+    init(_ metalLB: MetalLB) {
+      let active = (metalLB.status?.conditions ?? []).filter { $0.status == "True" }.map(\.type)
+      let generation = metalLB.metadata.generation
+      let isOutdated = (metalLB.status?.observedGeneration ?? generation) != generation
+      self =
+        isOutdated || active.contains("Reconciling")
+        ? .inProgress : active.contains("Stalled") ? .failed : .current
+    }
+  }
+
+  private static let hasLua = (ProcessInfo.processInfo.environment["PATH"] ?? "")
+    .split(separator: ":").contains { FileManager.default.isExecutableFile(atPath: "\($0)/lua5.1") }
+
+  private static let rows: [(MetalLBConditions.Workloads, MetalLBReason?, Rollout)] = [
+    (.running(.ready), nil, .current),
+    (.running(.waiting("x")), nil, .inProgress),
+    (.running(.waiting("x")), .podsRejected, .failed),
+    (.running(.withoutNodes), .noNodeSelected, .failed),
+    (.running(.ready), .invalidSpec, .failed),
+    (.unknown, .incorrectName, .failed),
+    (.unknown, .failedToSync, .inProgress),
+    (.running(.ready), .waitingForNetworkOperator, .inProgress),
+    (.running(.ready), .monitorsUnavailable, .current),
+    (.running(.waiting("x")), .monitorsUnavailable, .inProgress),
+  ]
+
+  private static func metalLB(
+    _ workloads: MetalLBConditions.Workloads, _ reason: MetalLBReason?
+  ) -> MetalLB {
+    let state = MetalLBConditions(
+      workloads: workloads, problem: reason.map { .init(reason: $0, message: "x") })
+    var metalLB = MetalLB(metadata: ObjectMeta(name: "metallb", generation: 2))
+    metalLB.status = .init(
+      conditions: state.conditions(generation: 2, previous: [], now: Timestamp(seconds: 1)))
+    return metalLB
+  }
+
+  @Test func `Only problems that block the rollout make it fail`() {
+    for (workloads, reason, expected) in Self.rows {
+      #expect(Rollout(Self.metalLB(workloads, reason)) == expected, "\(workloads) \(reason as Any)")
+    }
+  }
+
+  @Test(.enabled(if: hasLua, "needs the Debian package lua5.1"))
+  func `The Argo CD health check agrees with kstatus`() async throws {
+    for (workloads, reason, expected) in Self.rows {
+      let health = try await health(Self.metalLB(workloads, reason))
+      #expect(health == expected, "\(workloads) \(reason as Any)")
+    }
+    var changed = Self.metalLB(.running(.ready), nil)
+    changed.metadata.generation = 3
+    #expect(try await health(changed) == .inProgress)
+    #expect(try await health(MetalLB(metadata: changed.metadata)) == .inProgress)
+  }
+
+  @Test func `A resource is in progress from its creation until its speakers are ready`()
+    async throws
+  {
+    try await withOperatorFixture { fixture in
+      #expect(Rollout(try await fixture.createMetalLB()) == .inProgress)
+      try await fixture.withOperator {
+        let observed = try await fixture.cluster.eventually(MetalLB.self, "metallb") {
+          $0?.status?.observedGeneration == 1
+        }
+        #expect(observed.map(Rollout.init) == .inProgress)
+        try await fixture.reportWorkloadsReady()
+        try await fixture.cluster.eventually(MetalLB.self, "metallb", "it is current") {
+          $0.map(Rollout.init) == .current
+        }
+      }
+      let changed = try await fixture.client.patch(
+        MetalLB.self, "metallb", namespace: fixture.namespace,
+        .merge(["spec": ["logLevel": "debug"]]))
+      #expect(Rollout(changed) == .inProgress)
+    }
+  }
+
+  @Test(.needsClusterOfItsOwn) func `Conditions are written if the CRD lacks observedGeneration`()
+    async throws
+  {
+    try await withOperatorFixture(without: "metallbs", isAlone: true) { fixture in
+      var definition = try JSONValue(
+        yaml: try #require(CustomResourceDefinitions.yaml.first { $0.plural == "metallbs" }).text)
+      var version = try #require(definition[path: ["spec", "versions"]]?[0])
+      let status = ["schema", "openAPIV3Schema", "properties", "status"]
+      version[path: status + ["default"]] = nil
+      version[path: status + ["properties", "observedGeneration"]] = nil
+      definition[path: ["spec", "versions"]] = .array([version])
+      try await fixture.cluster.installCRDs(yaml: definition.yamlText())
+      try await fixture.withOperator { try await fixture.installMetalLB() }
+    }
+  }
+
+  /// Runs the health check in `samples/`.
+  private func health(_ metalLB: MetalLB) async throws -> Rollout? {
+    let script = URL(filePath: #filePath).deletingLastPathComponent()
+      .appending(path: "../../../samples/argocd/health.lua").standardized.path
+    let program =
+      "obj = \(Self.lua(try metalLB.jsonValue())) io.write(dofile([[\(script)]]).status)"
+    let result = try await Subprocess.run(
+      .name("lua5.1"), arguments: ["-e", program], output: .string(limit: 4096))
+    return Rollout(rawValue: result.standardOutput)
+  }
+
+  private static func lua(_ value: JSONValue) -> String {
+    if let items = value.arrayValue { return "{\(items.map(lua).joined(separator: ", "))}" }
+    guard let members = value.objectValue else { return value.jsonText }
+    return "{\(members.map { "['\($0.key)'] = \(lua($0.value))" }.joined(separator: ", "))}"
+  }
+}

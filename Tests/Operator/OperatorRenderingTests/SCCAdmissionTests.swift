@@ -1,0 +1,271 @@
+import Foundation
+import KubernetesAPI
+import MetalLBAPI
+import OperatorRendering
+import Testing
+
+/// Checks that OpenShift admits and starts every Pod that MetalLB creates. The files in `Recordings` validate the model.
+@Suite struct SCCAdmissionTests {
+  private let installation: [RenderedObject]
+  /// A cluster with OpenShift's default SCCs and the permissions of the OpenShift manifest.
+  private let cluster: SCCAdmission
+
+  init() throws {
+    let objects = try Self.installation(.openshift)
+    var grants: [String: [String]] = [:]
+    for binding in objects where binding.resource == RoleBinding.resource {
+      let roleName = binding.value[path: ["roleRef", "name"]]?.stringValue
+      let role = objects.first { $0.resource == Role.resource && $0.name.name == roleName }
+      let rules = try role?.value["rules"]?.decode([PolicyRule].self) ?? []
+      let names = rules.filter { $0.verbs == ["use"] }.flatMap { $0.resourceNames ?? [] }
+      for subject in binding.value["subjects"]?.arrayValue ?? [] {
+        grants[subject["name"]?.stringValue ?? "", default: []] += names
+      }
+    }
+    var constraints: [String: SCCAdmission.Constraints] = [:]
+    for scc in try Self.records("stored-sccs.jsonl") {
+      constraints[scc["name"]?.stringValue ?? ""] = try scc.decode(SCCAdmission.Constraints.self)
+    }
+    let annotations = try JSONValue(parsing: Self.text("namespace.json"))["annotations"]
+    let range = (annotations?["openshift.io/sa.scc.uid-range"]?.stringValue ?? "")
+      .split(separator: "/").compactMap { Int64($0) }
+    installation = objects
+    cluster = SCCAdmission(
+      constraints: constraints, grants: grants, range: range[0]..<range[0] + range[1],
+      seLinuxLevel: annotations?["openshift.io/sa.scc.mcs"]?.stringValue ?? "")
+  }
+
+  // MARK: The model
+
+  @Test func `The model reproduces the recorded admissions`() throws {
+    let records = try Self.records("admitted-pods.jsonl")
+    #expect(records.count == 9)
+    for record in records {
+      let scenario = record["case"]?.stringValue ?? ""
+      let comment: Comment = "\(scenario) \(record["name"]?.stringValue ?? "")"
+      // The recorded SCC is that of the default configuration.
+      let cluster =
+        switch scenario {
+        case "hostrules": try self.cluster(with: Self.input(.native, [.hostRules, .realTimeBFD]))
+        case "frr": try self.cluster(with: Self.input(.frr, []))
+        default: self.cluster
+        }
+      let recorded = try Self.pod(record)
+      let (scc, admitted) = try cluster.admit(Self.submitted(recorded, record))
+      #expect(scc == record["scc"]?.stringValue, comment)
+      #expect(admitted == recorded, comment)
+      let failed =
+        record["kubelet"] != nil || record["name"]?.stringValue?.hasPrefix("statuscleaner") == true
+      #expect(SCCAdmission.canStart(admitted) == !failed, comment)
+    }
+  }
+
+  @Test func `The default SCC of the speakers matches the recorded SCC`() throws {
+    let rendered = try cluster(with: Self.input(.native, []))
+    #expect(rendered.constraints["metallb-speaker"] == cluster.constraints["metallb-speaker"])
+  }
+
+  @Test func `The model rejects the Deployments of the Kubernetes manifest`() throws {
+    let templates = try Self.templates(Self.installation(.kubernetes))
+    #expect(templates.count == 2)
+    for template in templates.values {
+      #expect(throws: SCCAdmission.Rejection(violations: ["restricted-v2": [.user, .fsGroup]])) {
+        try cluster.admit(template)
+      }
+    }
+  }
+
+  @Test func `The model rejects a speaker whose SCC is too narrow or missing`() throws {
+    let speaker = try #require(
+      try Self.templates(Workloads.render(Self.input(.native, [.hostRules])))["speaker"])
+    let rejection = SCCAdmission.Rejection(
+      violations: ["metallb-speaker": [.capability("NET_ADMIN")]])
+    #expect(throws: rejection) { try cluster.admit(speaker) }
+    var withoutSCC = cluster
+    withoutSCC.constraints["metallb-speaker"] = nil
+    #expect(throws: SCCAdmission.Rejection(violations: [:])) { try withoutSCC.admit(speaker) }
+  }
+
+  // MARK: The rendered Pods
+
+  @Test func `The Pods of the OpenShift manifest start under restricted-v2`() throws {
+    let templates = try Self.templates(installation)
+    #expect(templates.count == 2)
+    for (name, template) in templates {
+      let (scc, pod) = try cluster.admit(template)
+      #expect(scc == "restricted-v2" && SCCAdmission.canStart(pod), "\(name)")
+    }
+  }
+
+  @Test(arguments: BGPBackend.allCases)
+  func `Every Pod is admitted and starts with every combination of options`(backend: BGPBackend)
+    throws
+  {
+    var expected = [
+      "controller": "restricted-v2", "speaker": "metallb-speaker",
+      "speaker-image": "metallb-speaker",
+    ]
+    if backend == .frrK8s {
+      expected.merge(["frr-k8s": "privileged", "statuscleaner": "privileged"]) { $1 }
+    }
+    for options in Option.combinations(of: Option.allCases) {
+      let objects = try Workloads.render(Self.input(backend, options))
+      let cluster = try cluster(with: objects)
+      var used: [String: String] = [:]
+      for (name, template) in try Self.templates(objects) {
+        let (scc, pod) = try cluster.admit(template)
+        #expect(SCCAdmission.canStart(pod), "\(name) with \(options)")
+        used[name] = scc
+      }
+      #expect(used == expected, "\(options)")
+    }
+  }
+
+  @Test func `The SCC of any configuration admits the speakers of any previous configuration`()
+    throws
+  {
+    let inputs = try BGPBackend.allCases.flatMap { backend in
+      try Option.combinations(of: [.hostRules, .realTimeBFD]).map { try Self.input(backend, $0) }
+    }
+    let speakers = try inputs.map {
+      try #require(try Self.templates(Workloads.render($0))["speaker"])
+    }
+    for old in speakers {
+      // FRR needs the default capabilities of a container.
+      let frr = old.spec.containers?.first { $0.name == "frr" }
+      for (var input, new) in zip(inputs, speakers) {
+        input.capabilitiesInUse = old.spec.addedCapabilities
+        let cluster = try cluster(with: input)
+        _ = try cluster.admit(new)
+        let admitted = try cluster.admit(old).pod
+        #expect(admitted.containers?.first { $0.name == "frr" } == frr)
+      }
+    }
+  }
+
+  @Test func `The SCC does not allow a capability that was added to the DaemonSet by hand`() throws
+  {
+    var input = try Self.input(.native, [])
+    input.capabilitiesInUse = ["SYS_MODULE"]
+    #expect(try cluster(with: input).constraints == cluster.constraints)
+  }
+
+  @Test(arguments: BGPBackend.allCases)
+  func `The priority class check does not depend on the speakers' SCC`(backend: BGPBackend) throws {
+    var cluster = cluster
+    cluster.grants = [:]
+    for component in ["speaker", "controller", "frr-k8s", "statuscleaner"] {
+      let pod = Workloads.samplePod(of: component, try Self.input(backend, [.hostRules]))
+      _ = try cluster.admit(PodTemplateSpec(metadata: pod.metadata, spec: try #require(pod.spec)))
+    }
+  }
+
+  // MARK: Inputs
+
+  /// The settings that change a Pod's privileges, containers or volumes.
+  private enum Option: CaseIterable {
+    case hostRules, realTimeBFD, fastNodeFailure, upstreamImages, customPods
+
+    static func combinations(of options: [Option]) -> [[Option]] {
+      options.reduce([[]]) { combinations, option in
+        combinations + combinations.map { $0 + [option] }
+      }
+    }
+  }
+
+  private static func input(_ backend: BGPBackend, _ options: [Option]) throws -> RenderingInput {
+    var input = try WorkloadsTests.input(.openshift) { spec in
+      spec.extensions = .init()
+      if options.contains(.hostRules) { spec.extensions?.hostRules = "Enabled" }
+      if options.contains(.realTimeBFD) { spec.extensions?.bfdScheduling = "Realtime" }
+      if options.contains(.fastNodeFailure) { spec.extensions?.nodeFailure = "Fast" }
+      guard options.contains(.customPods) else { return }
+      var configuration = MetalLB.ComponentConfig()
+      configuration.priorityClassName = "edge"
+      configuration.runtimeClassName = "crun"
+      configuration.annotations = ["example.com/team": "network"]
+      configuration.resources = ["limits": ["memory": "128Mi"]]
+      spec.speakerConfig = configuration
+      spec.controllerConfig = configuration
+    }
+    input.backend = backend
+    input.pullsSpeakerImage = true
+    if options.contains(.upstreamImages) {
+      input.environment.images.controller = try ImageReference("example.org/controller:v0.16.1")
+      input.environment.images.speaker = try ImageReference("example.org/speaker:v0.16.1")
+    }
+    return input
+  }
+
+  private static func installation(_ platform: Platform) throws -> [RenderedObject] {
+    try Installation(platform: platform, image: ImageReference("example.org/metallb:1")).objects()
+  }
+
+  private func cluster(with input: RenderingInput) throws -> SCCAdmission {
+    try cluster(with: Workloads.render(input))
+  }
+
+  /// Returns the cluster after the SCC among the objects has been applied.
+  private func cluster(with objects: [RenderedObject]) throws -> SCCAdmission {
+    let scc = try #require(objects.first { $0.resource == SecurityContextConstraints.resource })
+    var cluster = cluster
+    cluster.constraints[scc.name.name] = try scc.value.decode(SCCAdmission.Constraints.self)
+    return cluster
+  }
+
+  /// Returns the Pod templates among the objects, keyed by the name of the workload.
+  private static func templates(_ objects: [RenderedObject]) throws -> [String: PodTemplateSpec] {
+    var templates: [String: PodTemplateSpec] = [:]
+    for object in objects {
+      guard let template = object.value[path: ["spec", "template"]] else { continue }
+      templates[object.name.name] = try template.decode(PodTemplateSpec.self)
+    }
+    return templates
+  }
+
+  // MARK: Recordings
+
+  private static func text(_ file: String) throws -> String {
+    let directory = URL(filePath: #filePath).deletingLastPathComponent()
+    return try String(contentsOf: directory.appending(path: "Recordings/\(file)"), encoding: .utf8)
+  }
+
+  private static func records(_ file: String) throws -> [JSONValue] {
+    try text(file).split(separator: "\n").map { try JSONValue(parsing: String($0)) }
+  }
+
+  /// Returns a recorded Pod after admission.
+  private static func pod(_ record: JSONValue) throws -> PodSpec {
+    var pod = PodSpec()
+    pod.serviceAccountName = record["account"]?.stringValue
+    pod.hostNetwork = record["hostNetwork"]?.boolValue
+    pod.securityContext = try record["pod"]?.decode(PodSecurityContext.self)
+    // The containers of the `speaker-image` Pod were not recorded.
+    let contexts = record["containers"]?.objectValue ?? ["speaker-image": Self.unprivileged]
+    pod.containers = try contexts.map { name, context in
+      var container = Container(name: name)
+      container.securityContext = context.isNull ? nil : try context.decode(SecurityContext.self)
+      return container
+    }
+    return pod
+  }
+
+  private static let unprivileged: JSONValue = [
+    "allowPrivilegeEscalation": false, "capabilities": ["drop": ["ALL"]],
+  ]
+
+  /// Returns a recorded Pod as it was submitted, without the fields that no template had.
+  private static func submitted(_ recorded: PodSpec, _ record: JSONValue) -> PodTemplateSpec {
+    var pod = recorded
+    pod.securityContext = PodSecurityContext(runAsNonRoot: recorded.securityContext?.runAsNonRoot)
+    pod.containers = recorded.containers?.map { container in
+      var container = container
+      container.securityContext?.runAsNonRoot = nil
+      if container.name != "cp-frr-files" { container.securityContext?.runAsUser = nil }
+      return container
+    }
+    var metadata = ObjectMeta()
+    metadata.annotations["openshift.io/required-scc"] = record["requiredSCC"]?.stringValue
+    return PodTemplateSpec(metadata: metadata, spec: pod)
+  }
+}
