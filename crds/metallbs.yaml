@@ -1549,6 +1549,54 @@ spec:
                         description: TCP port of the collector, from 1 to 65535.
                         minimum: 1
                         maximum: 65535
+                  sidecarResources:
+                    type: object
+                    description: >-
+                      CPU and memory requests and limits for each additional container of the frr and frr-k8s backends,
+                      in the same format as in a Pod. Applies to FRR, its sidecars, the init containers, and the status
+                      cleaner. Set this field if a ResourceQuota requires limits. If omitted, these containers have no
+                      limits.
+                    nullable: true
+                    properties:
+                      claims:
+                        type: array
+                        description: >-
+                          Resource claims that the container uses, for dynamic resource allocation. Each entry must
+                          refer to a resource claim of the Pod.
+                        nullable: true
+                        x-kubernetes-list-type: map
+                        x-kubernetes-list-map-keys: [name]
+                        items:
+                          type: object
+                          required: [name]
+                          properties:
+                            name:
+                              type: string
+                              description: Name of an entry in spec.resourceClaims of the Pod.
+                            request:
+                              type: string
+                              description: Name of a request within the claim. If empty, the whole claim is used.
+                      limits:
+                        type: object
+                        description: >-
+                          Maximum amount of each resource that the container can use, such as 200Mi for memory.
+                        nullable: true
+                        additionalProperties:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                      requests:
+                        type: object
+                        description: Amount of each resource to reserve for the container, such as 100m for cpu.
+                        nullable: true
+                        additionalProperties:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
                   bfdScheduling:
                     type: string
                     description: >-

@@ -14,7 +14,7 @@ import Testing
     ])
     #expect(outcome.isSuccess, "\(outcome.error)")
     let documents = outcome.output.split(separator: "---\n")
-    #expect(documents.first?.contains("kind: Namespace") == true)
+    #expect(!outcome.output.contains("\nkind: Namespace\n"))
     #expect(documents.contains { $0.contains("kind: MetalLB\n") && $0.contains("bgpBackend: frr") })
     #expect(documents.last?.contains("kind: L2Advertisement") == true)
     #expect(documents.last?.contains("namespace: lb") == true)
@@ -37,6 +37,39 @@ import Testing
       contentsOf: Program.checkout.appending(path: "hack/image"), encoding: .utf8)
     #expect(script.contains("name=$(\"$binary\" render install | sed"))
     #expect(!script.contains("localhost/metallb"))
+  }
+
+  @Test(arguments: [
+    ([], true), (["--namespace", "kube-system"], false), (["--no-create-namespace"], false),
+    (["--namespace", "lb", "--create-namespace"], true),
+  ])
+  func `The manifest contains only a namespace that MetalLB can delete`(
+    options: [String], hasNamespace: Bool
+  ) async throws {
+    let outcome = try await Program.run(["render", "install"] + options)
+    #expect(outcome.isSuccess, "\(outcome.error)")
+    #expect(outcome.output.contains("\nkind: Namespace\n") == hasNamespace)
+  }
+
+  @Test func `Values that keep a vendor's image or change the backend cause warnings`() async throws
+  {
+    let file = FileManager.default.temporaryDirectory.appending(
+      path: "metallb-values-\(UUID().uuidString).yaml")
+    defer { try? FileManager.default.removeItem(at: file) }
+    let image = "vendor.example/metallb-speaker"
+    let values = "speaker: {image: {repository: \(image), tag: v0.15.2}}\n"
+    try Data((values + "controller: {tolerations: [{key: tainted}]}").utf8).write(to: file)
+    let command = ["render", "install", "--values", file.path]
+    let warned = try await Program.run(command)
+    #expect(warned.isSuccess)
+    #expect(warned.error.contains("\(image):v0.15.2"))
+    #expect(warned.error.contains("helm get values --all"))
+    // The operator, the webhook server and the MetalLB resource have the toleration.
+    #expect(warned.output.ranges(of: "key: tainted").count == 3)
+
+    try Data((values + "frrk8s: {enabled: true}").utf8).write(to: file)
+    let silent = try await Program.run(command + ["--speaker-image", "example.org/metallb:1"])
+    #expect(silent.isSuccess && !silent.error.contains("warning"), "\(silent.error)")
   }
 
   @Test func `Ignored values are reported, and contradictory values are rejected`() async throws {

@@ -181,7 +181,12 @@ extension Shell {
   /// Removes the objects of the previous test, and the operator if its manifest is given.
   private func cleanUp(removing manifest: String?) async throws {
     let removal =
-      manifest.map { "kubectl delete --ignore-not-found --timeout=3m -f \($0)" } ?? """
+      manifest.map {
+        """
+        kubectl delete --ignore-not-found --timeout=3m -f \($0)
+        kubectl delete --ignore-not-found crd {bgpsessionstates,frrconfigurations,frrk8sconfigurations,frrnodestates}.frrk8s.metallb.io
+        """
+      } ?? """
         # The webhooks reject the deletion of an object that another one refers to.
         kubectl -n metallb-system delete --all \
           l2advertisements,bgpadvertisements,bgppeers,bfdprofiles,ipaddresspools,communities

@@ -33,9 +33,15 @@ def pools():
     return [pool["metadata"]["name"] for pool in found["items"]]
 
 
+def pod_of(deployment):
+    return client.AppsV1Api().read_namespaced_deployment(deployment, NAMESPACE).spec.template.spec
+
+
 def operator_variables():
-    deployment = client.AppsV1Api().read_namespaced_deployment("metallb-operator-controller-manager", NAMESPACE)
-    return {entry.name: entry.value for entry in deployment.spec.template.spec.containers[0].env}
+    return {entry.name: entry.value for entry in pod_of("metallb-operator-controller-manager").containers[0].env}
+
+
+job_pods = []
 
 
 def run_jobs():
@@ -45,6 +51,7 @@ def run_jobs():
         for job in jobs.list_namespaced_job(NAMESPACE).items:
             if job.metadata.uid in done:
                 continue
+            job_pods.append(job.spec.template.spec)
             command = job.spec.template.spec.containers[0].command
             assert command[0] == "/metallb", command
             subprocess.run(
@@ -83,6 +90,7 @@ def nested(values):
 for path, value in {
     "speaker.nodeSelectr": {"role": "edge"}, "spec.logLevl": "debug", "spec.logLevel": "loud", "replicas": "two",
     "controller.resources.limit": {"cpu": 1}, "prometheus.metricsPort": 99999, "image.repository": "",
+    "operator.resources.limit": {"cpu": 1}, "crds.validationFailurePolicy": "Never",
 }.items():
     errors = " ".join(helm.lint(chart, nested({path: value}))["errors"])
     assert path.split(".")[-1] in errors, f"{path}={value}: {errors}"
@@ -136,17 +144,40 @@ pool["spec"] = {"addresses": ["192.0.2.0/28"]}
 client.AdmissionregistrationV1Api().delete_validating_webhook_configuration("metallb-webhook-configuration")
 objects.create_namespaced_custom_object("metallb.io", "v1beta1", NAMESPACE, "ipaddresspools", pool)
 
+# Every Pod gets the controller's placement and resources, unless it has its own values.
+limits = {"limits": {"cpu": "1", "memory": "100Mi"}}
+values = {
+    "controller": {"tolerations": [{"operator": "Exists"}], "nodeSelector": {"role": "infra"}, "resources": limits},
+    "webhookServer": {"nodeSelector": {}, "priorityClassName": "high"},
+    "crds": {"validationFailurePolicy": "Ignore"},
+    "prometheus": {"serviceMonitor": {"enabled": True, "speaker": {"additionalLabels": {"release": "monitoring"}}}},
+}
+releases.upgrade(chart, RELEASE, values, reset_values=True, timeout=60)
+placed = [pod_of("metallb-operator-controller-manager"), pod_of("metallb-operator-webhook-server"), job_pods[-1]]
+for pod in placed:
+    assert [toleration.operator for toleration in pod.tolerations] == ["Exists"], pod
+    assert pod.containers[0].resources.limits == limits["limits"], pod
+assert [pod.node_selector for pod in placed] == [{"role": "infra"}, None, {"role": "infra"}], placed
+assert [pod.priority_class_name for pod in placed] == [None, "high", None], placed
+assert operator_variables()["MONITOR_LABELS"] == "release=monitoring"
+registration = client.AdmissionregistrationV1Api().read_validating_webhook_configuration("metallb-webhook-configuration")
+assert {webhook.failure_policy for webhook in registration.webhooks} == {"Ignore"}, registration
+# No policy selects other Pods in the namespace.
+for policy in client.NetworkingV1Api().list_namespaced_network_policy(NAMESPACE).items:
+    assert any("metallb" in value for value in (policy.spec.pod_selector.match_labels or {}).values()), policy
+
 # Another version, and back.
 releases.upgrade(chart, RELEASE, {"spec": {"logLevel": "warn"}}, reset_values=True, timeout=60)
 assert metallb()["spec"] == {"logLevel": "warn"}, metallb()["spec"]
 releases.rollback(RELEASE, timeout=60)
-assert metallb()["spec"]["loadBalancerClass"] == "example.org/lb"
+assert metallb()["spec"]["controllerNodeSelector"] == {"role": "infra"}
 
 # Helm takes the operator away, and nothing that people configured.
 releases.uninstall(RELEASE, timeout=60)
 assert pools() == ["gold"]
 
-# A release that owns its CRDs, as those of upstream's chart do: an upgrade to this chart keeps them.
+# A release that owns its CRDs, as those of upstream's chart do: an upgrade to this chart keeps them. It also keeps
+# the BGP backend, which the values do not specify.
 definition = extensions.read_custom_resource_definition("ipaddresspools.metallb.io")
 definition = client.ApiClient().sanitize_for_serialization(definition)
 definition["metadata"] = {
@@ -162,10 +193,19 @@ with tempfile.TemporaryDirectory() as folder:
     (old / "templates").mkdir(parents=True)
     (old / "Chart.yaml").write_text("apiVersion: v2\nname: old\nversion: 0.15.3\n")
     (old / "templates" / "definition.yaml").write_text(json.dumps(definition))
+    (old / "templates" / "frr-k8s.yaml").write_text(pathlib.Path(chart, "../../crds/frrconfigurations.yaml").read_text())
+    labels = {"app.kubernetes.io/component": "speaker"}
+    container = {"name": "speaker", "image": "speaker", "env": [{"name": "METALLB_BGP_TYPE", "value": "frr-k8s"}]}
+    (old / "templates" / "speaker.yaml").write_text(json.dumps({
+        "apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": {"name": "old-speaker"},
+        "spec": {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": {"containers": [container]}}},
+    }))
     releases.install(str(old), "old", timeout=60)
     releases.upgrade(chart, "old", timeout=60)
 assert pools() == ["gold"]
 assert metallb()["metadata"]["annotations"]["meta.helm.sh/release-name"] == "old"
+assert metallb()["spec"] == {"bgpBackend": "frr-k8s"}, metallb()["spec"]
+assert not extensions.read_custom_resource_definition("frrconfigurations.frrk8s.metallb.io").metadata.deletion_timestamp
 print("chart: all steps passed", flush=True)
 # Helm's library has threads that may abort the interpreter's own end.
 os._exit(0)

@@ -62,6 +62,12 @@ registry 5081 unlimited
 parts first
 release 5081 first >/dev/null
 grep -F 'linux-amd64, linux-arm64. This release is not signed.' "$HOME/out-5081/NOTES.md"
+# Each catalog refers to its own bundle by digest, and contains no placeholder image.
+for suffix in '' -openshift; do
+  digest=$(awk -v tag="localhost:5081/lab/metallb-bundle:v$version$suffix" '$1 == tag { print $2 }' "$HOME/out-5081/digests.txt")
+  grep -qxF "image: localhost:5081/lab/metallb-bundle@$digest" "$HOME/out-5081/metallb-catalog$suffix.yaml"
+  if grep -F localhost/metallb "$HOME/out-5081/metallb-catalog$suffix.yaml"; then exit 1; fi
+done
 cp -r "$HOME/out-5081" "$HOME/before"
 release 5081 first >/dev/null
 echo changed >>"$clone/LICENSE"

@@ -111,8 +111,19 @@ struct RenderOptions: ParsableArguments {
     installation.replicas = replicas
     installation.variables = options.environment
     installation.namespaceLabels = options.namespaceLabels
-    if let hasDenyPolicy = options.hasDenyPolicy { installation.hasDenyPolicy = hasDenyPolicy }
+    installation.validationFailurePolicy = options.validationFailurePolicy
     installation.apiServerPorts = apiPorts
+    for (component, option, used) in [
+      (ComponentName.controller, controllerImage, installation.overrides.controller),
+      (ComponentName.speaker, speakerImage, installation.overrides.speaker),
+    ] {
+      guard option == nil, let used, used != installation.image else { continue }
+      writeToStandardError(
+        """
+        warning: \(self.values ?? ""): the \(component) will run \(used) instead of \(installation.image); \
+        unless you intend to run that image, remove the \(component) image from the values
+        """)
+    }
     return installation
   }
 

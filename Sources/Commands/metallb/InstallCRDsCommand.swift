@@ -32,17 +32,32 @@ struct InstallCRDsCommand: AsyncParsableCommand {
   /// namespace, had changed a definition.
   private static let fieldManager = "helm"
 
+  /// Helm deletes objects that the last release had and the next one lacks, unless this annotation is `keep`.
+  private static let resourcePolicy = ["metadata", "annotations", "helm.sh/resource-policy"]
+
   func run() async throws {
     let client = APIClient(
       configuration: try .automatic(kubeconfig: kubeconfig), userAgent: "metallb-install-crds")
-    for text in CustomResourceDefinitions.yaml(namespace: ownNamespace(namespace, client: client)) {
+    let namespace = ownNamespace(namespace, client: client)
+    let resource = CustomResourceDefinitions.resource
+    for (_, text) in CustomResourceDefinitions.packaged(namespace: namespace) {
       var definition = try JSONValue(yaml: text)
-      // Helm deletes objects that the last release had and the next one lacks, unless they have this annotation.
-      definition[path: ["metadata", "annotations", "helm.sh/resource-policy"]] = "keep"
-      _ = try await client.apply(
-        definition, CustomResourceDefinitions.resource, fieldManager: Self.fieldManager,
-        force: true)
+      definition[path: Self.resourcePolicy] = "keep"
+      _ = try await client.apply(definition, resource, fieldManager: Self.fieldManager, force: true)
       print("applied \(definition[path: ["metadata", "name"]]?.stringValue ?? "")")
+    }
+    // The operator installs the CRDs of frr-k8s, but a release of upstream's chart may already contain them.
+    for (plural, _) in CustomResourceDefinitions.frrK8s {
+      let name = "\(plural).\(frrK8sGroup)"
+      do {
+        let annotations = try await client.get(resource, name)[path: ["metadata", "annotations"]]
+        guard annotations?["meta.helm.sh/release-namespace"] == .string(namespace) else { continue }
+        var patch: JSONValue = [:]
+        patch[path: Self.resourcePolicy] = "keep"
+        _ = try await client.patch(resource, name, .merge(patch))
+      } catch let error as KubernetesError where error.isNotFound {
+        continue
+      }
     }
   }
 }

@@ -12,6 +12,8 @@ struct ChartReading {
   /// The log levels of the controller and the speaker. The MetalLB resource has a single level for both.
   var logLevels: [String: String] = [:]
   var monitors: Set<String> = []
+  /// Additional labels, by the name of their group under `prometheus`.
+  var prometheusLabels: [String: [String: String]] = [:]
   var isFRREnabled: Bool?
   var isFRRK8sEnabled: Bool?
   var isFRRK8sExternal = false
@@ -84,9 +86,10 @@ struct ChartReading {
     options.speakerImage = image(.speaker) ?? options.speakerImage
     options.frrImage = image(.frr)
     options.frrK8sImage = image(.frrK8s)
-    if areNetworkPoliciesOff {
-      options.environment["DISABLE_NETWORK_POLICIES"] = "true"
-      options.hasDenyPolicy = false
+    if areNetworkPoliciesOff { options.environment["DISABLE_NETWORK_POLICIES"] = "true" }
+    if let kind = monitors.first { options.environment["MONITOR_LABELS"] = labels(of: kind) }
+    if hasPrometheusRules {
+      options.environment["PROMETHEUSRULE_LABELS"] = labels(of: "prometheusRule")
     }
     if hasPrometheusRules { options.environment["DEPLOY_PROMETHEUSRULES"] = "true" }
     if ignoresExclusionLabel { options.environment["IGNORE_EXCLUDE_LB"] = "true" }
@@ -96,6 +99,10 @@ struct ChartReading {
       options.environment["OPERAND_LIVENESS_PORT"] = String(port)
     }
     return options
+  }
+
+  private func labels(of kind: String) -> String? {
+    prometheusLabels[kind]?.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: ",")
   }
 
   /// The image in the values; nil for the chart's default, which leaves the choice to the installation.

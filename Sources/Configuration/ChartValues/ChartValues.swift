@@ -31,8 +31,8 @@ package struct ChartValues: Sendable, Hashable {
     package var frrK8sImage: String?
     /// Environment variables of the operator's container, such as `METRICS_PORT`.
     package var environment: [String: String] = [:]
-    /// Whether traffic in the namespace needs a policy that allows it; `nil` leaves it to the installation.
-    package var hasDenyPolicy: Bool?
+    /// Whether the API server rejects configuration changes while the webhooks are unavailable.
+    package var validationFailurePolicy = WebhookFailurePolicy.fail
 
     package init() {}
   }

@@ -32,7 +32,12 @@ enum UpstreamChart {
     .init("crds.enabled", .none(default: true, "CRDs are always installed")),
     .init(
       "crds.validationFailurePolicy",
-      .none(default: "Fail", "the failure policy is not configurable")),
+      .read { reading, value, _ throws(ValueFault) in
+        guard let policy = WebhookFailurePolicy(rawValue: try value.text()) else {
+          throw ValueFault("expected Fail or Ignore")
+        }
+        reading.options.validationFailurePolicy = policy
+      }),
     .init("prometheusOperator", .none(default: [:], "use prometheus.serviceMonitor instead")),
     .init(
       "existingConfigMap", .none(default: "", "the ConfigMap must be named 'config'")),
@@ -78,8 +83,9 @@ enum UpstreamChart {
       ("relabelings", []),
     ]
     let each: [(String, JSONValue)] = [
-      ("additionalLabels", [:]), ("annotations", [:]), ("tlsConfig", ["insecureSkipVerify": true]),
+      ("annotations", [:]), ("tlsConfig", ["insecureSkipVerify": true]),
     ]
+    rows += [path, "\(path).speaker", "\(path).controller"].map { labels(in: $0, of: kind) }
     for (name, standard) in common + each {
       rows.append(.init("\(path).\(name)", .none(default: standard, fixedMonitors)))
     }
@@ -91,10 +97,22 @@ enum UpstreamChart {
     return rows
   }
 
+  private static func labels(in group: String, of kind: String) -> ChartValueRow {
+    .init(
+      "\(group).additionalLabels",
+      .read { reading, value, _ throws(ValueFault) in
+        guard !value.isEmptyValue else { return }
+        guard let labels = value.objectValue else { throw ValueFault("expected a map of labels") }
+        for (key, label) in labels {
+          reading.prometheusLabels[kind, default: [:]][key] = label.stringValue ?? label.jsonText
+        }
+      })
+  }
+
   private static let rules: [ChartValueRow] =
     [
       .flag("prometheus.prometheusRule.enabled", \.hasPrometheusRules),
-      .init("prometheus.prometheusRule.additionalLabels", .none(default: [:], fixedRules)),
+      labels(in: "prometheus.prometheusRule", of: "prometheusRule"),
       .init("prometheus.prometheusRule.annotations", .none(default: [:], fixedRules)),
       .init("prometheus.prometheusRule.extraAlerts", .none(default: [], fixedRules)),
       .init(
@@ -130,9 +148,7 @@ enum UpstreamChart {
       }),
     .init(
       "networkpolicies.defaultDeny",
-      .read { reading, value, _ throws(ValueFault) in
-        reading.options.hasDenyPolicy = try value.flag()
-      }),
+      .none(default: false, "the NetworkPolicies select only MetalLB's own Pods")),
     .init(
       "networkpolicies.apiPort",
       .read { reading, value, _ throws(ValueFault) in
@@ -210,12 +226,13 @@ enum UpstreamChart {
           let interval = try value.text()
           if !interval.isEmpty { reading.spec.speakerGratuitousARPInterval = interval }
         }),
-      .init("speaker.reloader.resources", .none(default: [:], onlyMain)),
-      .init("speaker.frrMetrics.resources", .none(default: [:], onlyMain)),
-      .init("speaker.initContainers", .none(default: [:], onlyMain)),
+      .init("speaker.reloader.resources", .none(default: [:], sharedResources)),
+      .init("speaker.frrMetrics.resources", .none(default: [:], sharedResources)),
+      .init("speaker.initContainers", .none(default: [:], sharedResources)),
     ]
 
-  private static let onlyMain = "resources can be set only for the main containers"
+  private static let sharedResources =
+    "speaker.frr.resources applies to all sidecars and init containers"
   private static let fixedPath = "the path is not configurable"
   private static let fixedProbes = "probe settings other than the port are not configurable"
 
@@ -227,7 +244,14 @@ enum UpstreamChart {
     .init(
       "speaker.frr.secureMetricsPort",
       .none(default: 9121, "metrics are always served over HTTPS on speaker.frr.metricsPort")),
-    .init("speaker.frr.resources", .none(default: [:], onlyMain)),
+    .init(
+      "speaker.frr.resources",
+      .read { reading, value, _ throws(ValueFault) in
+        guard !value.isEmptyValue else { return }
+        var extensions = reading.spec.extensions ?? MetalLB.Extensions()
+        extensions.sidecarResources = value
+        reading.spec.extensions = extensions
+      }),
     .init(
       "speaker.frr.securityContext",
       .none(default: [:], "the operator sets the required capabilities")),

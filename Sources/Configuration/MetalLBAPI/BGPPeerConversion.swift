@@ -89,6 +89,8 @@ package enum BGPPeerConversion {
       result[field] = raised(spec[field], of: field)
     }
     for (field, value) in extras where !sharedFields.contains(field) { result[field] = value }
+    // The v1beta1 schema of the OLM bundle preserves the fields of v1beta2.
+    for (field, value) in spec where !sharedFields.contains(field) { result[field] = value }
     return result
   }
 

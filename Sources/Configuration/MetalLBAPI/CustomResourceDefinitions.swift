@@ -18,9 +18,23 @@ package enum CustomResourceDefinitions {
     return definitions
   }()
 
-  /// Returns the CRDs for an installation in the given namespace, which contains the Service of the BGPPeer conversion
-  /// webhook.
-  package static func yaml(namespace: String) -> [String] {
-    yaml.map { $0.text.replacing("namespace: metallb-system\n", with: "namespace: \(namespace)\n") }
+  /// Returns the CRDs that an installation in the given namespace contains. The Service of the BGPPeer conversion
+  /// webhook is in that namespace.
+  ///
+  /// The ``frrK8s`` CRDs are not included, so that removing the installation does not delete them.
+  package static func packaged(namespace: String) -> [(plural: String, text: String)] {
+    yaml.filter { !isFRRK8s($0.text) }.map {
+      (
+        $0.plural,
+        $0.text.replacing("namespace: metallb-system\n", with: "namespace: \(namespace)\n")
+      )
+    }
+  }
+
+  /// The CRDs of frr-k8s, which a separate frr-k8s installation may own. The operator creates those that are missing.
+  package static var frrK8s: [(plural: String, text: String)] { yaml.filter { isFRRK8s($0.text) } }
+
+  private static func isFRRK8s(_ text: String) -> Bool {
+    text.contains("\n  group: \(frrK8sGroup)\n")
   }
 }

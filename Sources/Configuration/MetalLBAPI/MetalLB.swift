@@ -40,6 +40,9 @@ package struct MetalLB: KubernetesResource {
 
   /// Fields that upstream does not have.
   package struct Extensions: Codable, Sendable, Hashable {
+    /// A `core/v1 ResourceRequirements` for each sidecar and init container of the FRR-based backends, and for the
+    /// status cleaner of frr-k8s.
+    package var sidecarResources: JSONValue?
     /// A ``MetalLB/GossipProfile``: how quickly speakers detect a failed node. If omitted, detection takes about 1
     /// second when all speakers support fast detection, and about 6 seconds otherwise.
     package var gossipProfile: String?

@@ -1,5 +1,11 @@
 package import KubernetesAPI
 
+/// What the API server does with a request if it cannot reach a webhook.
+package enum WebhookFailurePolicy: String, Sendable, Hashable {
+  case fail = "Fail"
+  case ignore = "Ignore"
+}
+
 /// The registration of one admission webhook. Names and paths are upstream's, so that either implementation can serve
 /// the registrations of the other.
 package struct ValidatingWebhookName: Sendable, Hashable {
@@ -19,9 +25,14 @@ package struct ValidatingWebhookName: Sendable, Hashable {
     return "/\(verb)-\(group)-\(resource.version)-\(resource.kind.lowercased())"
   }
 
-  /// The failure policy. The operator validates a MetalLB resource again before acting on it, so that resource can be
-  /// changed while the webhook server is down, and a chart can install both together.
-  package var failurePolicy: String { isAdvice || self == .metalLB ? "Ignore" : "Fail" }
+  /// The default failure policy.
+  ///
+  /// Deletions succeed while the server is down, because deleting the namespace stops the server first. The operator
+  /// validates a MetalLB resource again before acting on it, so that resource can also be changed while the server is
+  /// down, and a chart can install both together.
+  package var failurePolicy: WebhookFailurePolicy {
+    operations.contains("DELETE") || self == .metalLB ? .ignore : .fail
+  }
 
   /// The timeout. An advisory webhook is not worth waiting for the API server's default timeout.
   package var timeoutSeconds: Int? { isAdvice ? 3 : nil }
@@ -39,7 +50,10 @@ package struct ValidatingWebhookName: Sendable, Hashable {
   package static let bgpPeer = ValidatingWebhookName(
     "bgppeersvalidationwebhook", "BGPPeer", "bgppeers", version: "v1beta2", ["CREATE", "UPDATE"])
   package static let bfdProfile = ValidatingWebhookName(
-    "bfdprofilevalidationwebhook", "BFDProfile", "bfdprofiles", ["CREATE", "DELETE"])
+    "bfdprofilevalidationwebhook", "BFDProfile", "bfdprofiles", ["CREATE"])
+  /// Has the same path as ``bfdProfile``, but a different failure policy.
+  package static let bfdProfileDeletion = ValidatingWebhookName(
+    "bfdprofiledeletionwebhook", "BFDProfile", "bfdprofiles", ["DELETE"])
   package static let bgpAdvertisement = ValidatingWebhookName(
     "bgpadvertisementvalidationwebhook", "BGPAdvertisement", "bgpadvertisements",
     ["CREATE", "UPDATE"])
@@ -88,7 +102,8 @@ package struct WebhookServerNames: Sendable, Hashable {
     secret: "metallb-webhook-cert",
     webhooks: [
       .bgpPeer, .bfdProfile, .bgpAdvertisement, .community, .ipAddressPool, .l2Advertisement,
-      .ipAddressPoolPlan, .l2AdvertisementPlan, .bgpAdvertisementPlan, .addressPoolPlan,
+      .bfdProfileDeletion, .ipAddressPoolPlan, .l2AdvertisementPlan, .bgpAdvertisementPlan,
+      .addressPoolPlan,
     ],
     convertedDefinitions: ["bgppeers.metallb.io"])
 

@@ -106,7 +106,9 @@ package struct ConfigurationWebhooks: Sendable {
     do {
       peers = try await client.list(BGPPeer.self, namespace: options.namespace).items
     } catch {
-      return .failed("cannot list BGPPeers: \(error.plainText)")
+      // An uninstallation can remove the server's permissions or the BGPPeer CRD first.
+      return .allowed(
+        warnings: ["cannot check whether a BGPPeer uses this BFDProfile: \(error.plainText)"])
     }
     let users = peers.filter { $0.spec.bfdProfile == request.name && !request.name.isEmpty }
       .map(\.metadata.name).sorted()

@@ -152,6 +152,7 @@ extension Journey {
   /// Returns whether the operator writes the object for its own installation, with or without a MetalLB object.
   private func isOperators(_ entry: ObjectCensus.Entry) -> Bool {
     entry.kind == ConfigMap.resource.kind && entry.name.name == ObjectName.tlsSettings
+      || entry.kind == CustomResourceDefinitions.resource.kind
   }
 
   /// Returns whether the object belongs to the user's echo application or pool, which are kept.

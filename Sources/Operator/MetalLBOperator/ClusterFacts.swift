@@ -52,8 +52,8 @@ struct ClusterFacts: Sendable, Hashable {
 
   /// Returns the owner of cluster-scoped objects.
   ///
-  /// With a manifest, this is the namespace, because uninstalling deletes it. Helm keeps the namespace, so the owner is
-  /// the operator's webhook configuration, which is also cluster-scoped and which Helm deletes.
+  /// This is the namespace if it is part of the manifest, because uninstalling deletes it. Helm and manifests without a
+  /// Namespace keep the namespace. The owner is then the operator's webhook configuration, which is also cluster-scoped.
   private static func clusterOwner(
     _ client: APIClient, _ environment: OperatorEnvironment
   ) async throws -> OwnerReference? {
@@ -62,15 +62,17 @@ struct ClusterFacts: Sendable, Hashable {
     let registration: JSONValue? = try await optional {
       try await client.get(target.resource, target.name)
     }
+    let namespace: Namespace? = try await optional {
+      try await client.get(Namespace.self, environment.namespace)
+    }
+    let marker = Installation.namespaceMarker
     if let metadata = try registration?["metadata"]?.decode(ObjectMeta.self),
       metadata.labels["app.kubernetes.io/managed-by"] == "Helm"
+        || namespace?.metadata.labels[marker.key] != marker.value
     {
       return OwnerReference(
         apiVersion: target.resource.apiVersion, kind: target.resource.kind, name: target.name,
         uid: metadata.uid ?? "")
-    }
-    let namespace: Namespace? = try await optional {
-      try await client.get(Namespace.self, environment.namespace)
     }
     return namespace?.ownerReference(controller: false, blockOwnerDeletion: false)
   }
@@ -78,12 +80,16 @@ struct ClusterFacts: Sendable, Hashable {
   private static func deployment(
     _ client: APIClient, _ environment: OperatorEnvironment
   ) async throws -> OwnerReference? {
-    let deployment: Deployment? = try await optional {
-      try await client.get(
-        Deployment.self, environment.names(OperatorDeployment.name),
-        namespace: environment.namespace)
+    // Both exist during an upgrade with OLM, which then deletes the second Deployment.
+    for name in [OperatorDeployment.nameInBundle, environment.names(OperatorDeployment.name)] {
+      let deployment: Deployment? = try await optional {
+        try await client.get(Deployment.self, name, namespace: environment.namespace)
+      }
+      if let deployment {
+        return deployment.ownerReference(controller: false, blockOwnerDeletion: false)
+      }
     }
-    return deployment?.ownerReference(controller: false, blockOwnerDeletion: false)
+    return nil
   }
 
   /// Runs a request, and returns `nil` if the object is missing or access is forbidden.

@@ -17,6 +17,7 @@ final class InstallationReconciler: Sendable {
   private let speakers: RunningSpeakers
   private let pods: PodDiagnosis
   private let sweep: FRRConfigurationSweep
+  private let frrK8sDefinitions: FRRK8sDefinitions
   private let webhookServer: WebhookServerSettings
   /// `nil` on Kubernetes.
   private let networkOperator: NetworkOperatorHandover?
@@ -29,6 +30,7 @@ final class InstallationReconciler: Sendable {
     metalLBs: MetalLBObjects, settings: OperatorSettings, installer: WorkloadInstaller,
     imagePull: ImagePull, speakers: RunningSpeakers, pods: PodDiagnosis,
     sweep: FRRConfigurationSweep,
+    frrK8sDefinitions: FRRK8sDefinitions,
     webhookServer: WebhookServerSettings, networkOperator: NetworkOperatorHandover?,
     speakerReports: SpeakerReports, reporter: MetalLBReporter
   ) {
@@ -39,6 +41,7 @@ final class InstallationReconciler: Sendable {
     self.speakers = speakers
     self.pods = pods
     self.sweep = sweep
+    self.frrK8sDefinitions = frrK8sDefinitions
     self.webhookServer = webhookServer
     self.networkOperator = networkOperator
     self.speakerReports = speakerReports
@@ -78,6 +81,7 @@ final class InstallationReconciler: Sendable {
         return .done
       }
       try await webhookServer.bringInLine()
+      try await frrK8sDefinitions.install(for: backend)
       try await sweep.run(
         leaving: running, for: backend,
         telling: environment.frrK8sNamespace(of: spec, backend: backend))
@@ -113,6 +117,7 @@ final class InstallationReconciler: Sendable {
     let speaker = try await speakers.daemonSet()
     try await webhookServer.bringInLine()
     try await installer.removeAll()
+    try await frrK8sDefinitions.install(for: nil)
     // The speakers of another MetalLB installation may own objects with the same names in the same frr-k8s.
     let isOurs = speaker?.metadata.ownerReferences.contains { $0.kind == "MetalLB" } ?? true
     guard isOurs, reporter.survey.facts.otherMetalLB == nil else { return .done }

@@ -74,6 +74,7 @@ struct OperatorParts: Sendable {
         client: client, namespace: namespace,
         external: options.environment.externalFRRK8sNamespace,
         isEarly: options.environment.images.areUpstreams, logger: logger),
+      frrK8sDefinitions: FRRK8sDefinitions(client: client, logger: logger),
       webhookServer: WebhookServerSettings(
         settings: settings, owner: facts.deployment, objects: objects, client: client,
         restarts: options.restartsWebhookServers, logger: logger),

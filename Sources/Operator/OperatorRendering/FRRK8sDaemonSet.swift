@@ -28,6 +28,7 @@ enum FRRK8sDaemonSet {
       container(input, resources: configuration?.resources ?? priority.resources), parts.frr,
       parts.reloader(nil), parts.metrics(nil), status(input),
     ]
+    pod.setSidecarResources(input.spec.extensions?.sidecarResources)
     pod.volumes = parts.volumes + [.emptyDir(name: FRRContainers.Directory.status.name)]
     if input.platform == .openshift {
       pod.volumes?.append(input.servingCertificate(secret: ObjectName.frrK8sServingCertificate))

@@ -2,14 +2,15 @@ import KubernetesAPI
 import MetalLBAPI
 
 extension Roles {
-  /// The roles of frr-k8s and its status cleaner, for the backend `frr-k8s`.
+  /// The roles of frr-k8s and its status cleaner, for the backend `frr-k8s`. The cluster-scoped objects do not have
+  /// upstream's names, because a separate frr-k8s installation uses those names.
   func frrK8sRoles() throws -> [RenderedObject] {
     let accounts = [AccountName.frrK8s]
     let group = "frrk8s.metallb.io"
     let daemon = "frr-k8s-daemon-role"
     let binding = "frr-k8s-daemon-rolebinding"
     return try clusterRole(
-      daemon, binding: binding, accounts: accounts,
+      "\(namespace):frr-k8s-daemon", binding: "\(namespace):frr-k8s-daemon", accounts: accounts,
       [
         .allow(Verbs.read, "nodes"),
         .allow(
@@ -36,7 +37,7 @@ extension Roles {
           .allow(Verbs.read + ["delete"], "frrnodestates", group: group),
         ])
       + clusterRole(
-        "frr-k8s-proxy-role", binding: "frr-k8s-proxy-rolebinding", accounts: accounts,
+        "\(namespace):frr-k8s-proxy", binding: "\(namespace):frr-k8s-proxy", accounts: accounts,
         PolicyRule.reviews)
       + securityContextRoles(accounts)
   }
@@ -69,7 +70,7 @@ extension Roles {
       accounts: [AccountName.metricsReader], [rule])
       + [
         RenderedObject(
-          ClusterRole(metadata: ObjectMeta(name: "frr-k8s-metrics-reader"), rules: [rule]))
+          ClusterRole(metadata: ObjectMeta(name: "metallb-metrics-reader"), rules: [rule]))
       ]
   }
 }

@@ -1,19 +1,32 @@
 import KubernetesAPI
+import MetalLBAPI
 
 extension Installation {
+  /// The resources of the installation's containers, unless the controller's resources are set.
+  static let defaultResources: JSONValue = ["requests": ["cpu": "50m", "memory": "20Mi"]]
+
   /// Returns a Deployment that is part of the installation, with a single unprivileged container.
   ///
-  /// - Parameter labels: The labels of the Deployment and its Pods, which are also its selector.
+  /// - Parameter labels: The labels of the Deployment and its Pods, which must include the selector.
   func deployment(
-    _ name: String, labels: [String: String], account: String, container: Container
+    _ name: String, selector: [String: String], labels: [String: String], account: String,
+    container: Container
   ) -> Deployment {
     var pod = PodSpec()
     pod.serviceAccountName = account
     pod.terminationGracePeriodSeconds = 10
     pod.securityContext = .unprivileged(on: platform)
+    let controller = metalLBSpec.controllerConfig
+    pod.nodeSelector = metalLBSpec.controllerNodeSelector
+    pod.tolerations = metalLBSpec.controllerTolerations
+    // A rule that separates the controller's replicas would also keep these Pods away from the controller.
+    pod.affinity = controller?.affinity?["nodeAffinity"].map { ["nodeAffinity": $0] }
+    pod.priorityClassName = controller?.priorityClassName
+    var container = container
+    container.resources = controller?.resources ?? container.resources
     pod.containers = [container]
     var spec = Deployment.Spec(
-      selector: LabelSelector(matchLabels: labels),
+      selector: LabelSelector(matchLabels: selector),
       template: PodTemplateSpec(metadata: ObjectMeta(labels: labels), spec: pod))
     spec.replicas = replicas
     return Deployment(

@@ -1,6 +1,6 @@
 import KubernetesAPI
 import KubernetesYAML
-import MetalLBAPI
+package import MetalLBAPI
 
 /// The objects that an administrator applies once: the operator, its CRDs, and the service accounts and roles of all
 /// components. The generated output is in `bundle/`.
@@ -28,8 +28,13 @@ package struct Installation: Sendable {
   package var variables: [String: String] = [:]
   /// Additional labels for the namespace.
   package var namespaceLabels: [String: String] = [:]
-  /// Whether to add a default-deny network policy to the namespace.
-  package var hasDenyPolicy = true
+  /// Whether the manifest contains the Namespace. Deleting such a manifest deletes everything in the namespace.
+  package var createsNamespace = true
+  /// The spec of the MetalLB resource. The operator and the webhook server get the controller's placement and
+  /// resources.
+  package var metalLBSpec = MetalLB.Spec()
+  /// The failure policy of the webhooks that would otherwise reject changes while their server is down.
+  package var validationFailurePolicy = WebhookFailurePolicy.fail
   /// The API server ports that network policies allow the operator and the webhook server to reach. If empty, all TCP
   /// ports are allowed, because the API server's port is unknown before the operator runs and a network plugin may
   /// match on that port instead of the Service's port.
@@ -67,7 +72,7 @@ package struct Installation: Sendable {
       try RenderedObject(ServiceAccount(metadata: ObjectMeta(name: $0, namespace: namespace)))
     }
     var policies = [
-      ("operator", OperatorDeployment.labels),
+      ("metallb-operator", OperatorDeployment.podLabels),
       ("webhook-service", WebhookServerDeployment.labels),
     ].map { name, pods in
       NetworkPolicies.policy(
@@ -76,17 +81,18 @@ package struct Installation: Sendable {
         ingress: ["webhook", "metricshttps"])
     }
     policies.append(NetworkPolicies.tools(namespace: namespace))
-    // Without a policy of its own, the controller would be blocked by the default-deny policy.
-    if hasDenyPolicy, variables["DISABLE_NETWORK_POLICIES"] != "true" {
-      policies.insert(NetworkPolicies.denyAll(namespace: namespace), at: 0)
-    }
-    return try [RenderedObject(namespaceObject)] + accounts
+    let namespaces = createsNamespace ? [try RenderedObject(namespaceObject)] : []
+    return try namespaces + accounts
       + Roles(platform: platform, namespace: namespace).objects()
       + policies.map { try RenderedObject($0) } + WebhookRegistrations.render(self)
       + [
         RenderedObject(WebhookServerDeployment.render(self)),
         RenderedObject(OperatorDeployment.render(self)),
       ]
+  }
+
+  func failurePolicy(of webhook: ValidatingWebhookName) -> WebhookFailurePolicy {
+    webhook.failurePolicy == .fail ? validationFailurePolicy : .ignore
   }
 
   /// The image of each component.
@@ -142,14 +148,18 @@ package struct Installation: Sendable {
   /// The whole manifest as YAML for `kubectl apply -f`: the namespace, the CRDs, then the rest.
   package func manifest() throws -> String {
     let objects = try objects().map { try $0.value.yamlText() }
-    let crds = CustomResourceDefinitions.yaml(namespace: namespace)
-    return (objects.prefix(1) + crds + objects.dropFirst()).map { "---\n\($0)" }.joined()
+    let crds = CustomResourceDefinitions.packaged(namespace: namespace).map(\.text)
+    let count = createsNamespace ? 1 : 0
+    return (objects.prefix(count) + crds + objects.dropFirst(count)).map { "---\n\($0)" }.joined()
   }
+
+  /// The label that marks a Namespace as part of a manifest, as in upstream's operator manifest.
+  package static let namespaceMarker = (key: "control-plane", value: "controller-manager")
 
   /// The Namespace. Speakers need host networking and raw sockets, which only the `privileged` Pod Security level
   /// allows.
   var namespaceObject: Namespace {
-    var labels = ["control-plane": "controller-manager"]
+    var labels = [Self.namespaceMarker.key: Self.namespaceMarker.value]
     for mode in ["enforce", "audit", "warn"] {
       labels["pod-security.kubernetes.io/\(mode)"] = "privileged"
     }

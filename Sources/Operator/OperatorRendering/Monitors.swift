@@ -128,7 +128,7 @@ package enum Monitors {
         "metadata": [
           "name": .string(name),
           "namespace": .string(input.namespace),
-          "labels": .strings(target.objectLabels),
+          "labels": .strings(target.objectLabels.merging(input.environment.monitorLabels) { $1 }),
         ],
         "spec": spec,
       ])

@@ -30,7 +30,8 @@ enum Destination: Sendable, Hashable {
   }
 }
 
-/// The NetworkPolicies for the Pods in MetalLB's namespace. Speakers use the host's network, where policies have no effect.
+/// The NetworkPolicies for MetalLB's Pods. Each policy denies all traffic that it does not allow, and none selects other
+/// Pods, because the namespace may be shared. Speakers use the host's network, where policies have no effect.
 enum NetworkPolicies {
   /// The policy of the controller, which allows all clients to reach its metrics. It is rendered with the workloads.
   static func controller(_ input: RenderingInput) -> NetworkPolicy {
@@ -43,7 +44,8 @@ enum NetworkPolicies {
       ingress: ["metricshttps"])
   }
 
-  /// The policy of a Pod for commands such as `metallb status`. `kubectl run metallb-tools` sets the label that it selects.
+  /// The policy of a Pod for commands such as `metallb status`, in case the namespace denies traffic by default.
+  /// `kubectl run metallb-tools` sets the label that it selects.
   static func tools(namespace: String) -> NetworkPolicy {
     policy(
       "metallb-tools", namespace: namespace, pods: ["run": "metallb-tools"], egress: [.anything],
@@ -60,13 +62,6 @@ enum NetworkPolicies {
         podSelector: LabelSelector(matchLabels: pods), policyTypes: ["Egress", "Ingress"],
         ingress: ingress.isEmpty ? nil : [.init(ports: ingress.map { .init(port: $0) })],
         egress: egress.map(\.rule)))
-  }
-
-  /// Denies all traffic of Pods that no other policy selects.
-  static func denyAll(namespace: String) -> NetworkPolicy {
-    NetworkPolicy(
-      metadata: ObjectMeta(name: "default-deny", namespace: namespace),
-      spec: .init(podSelector: LabelSelector(), policyTypes: ["Egress", "Ingress"]))
   }
 }
 

@@ -1,15 +1,29 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// The Deployment `metallb-operator-controller-manager`.
+/// The operator's Deployment.
+///
+/// In the manifest and the chart, the Deployment has upstream's name, so that applying one implementation replaces the
+/// other. Selectors are immutable, so it must also have upstream's selector, which matches the Pods of many other
+/// operators. Everything else therefore selects the Pods by ``podLabels``.
+///
+/// The Operator Lifecycle Manager (OLM) copies the Deployment's selector into the webhook Service. The bundle therefore
+/// needs a different selector, and with it a different name. OLM deletes the previous Deployment after an upgrade.
 package enum OperatorDeployment {
   package static let name = "metallb-operator-controller-manager"
-  /// Labels and selector; these never change.
-  static let labels = ["control-plane": "controller-manager"]
+  package static let nameInBundle = "metallb-operator"
+  /// The labels that identify the operator's Pods. They are the selector in the bundle, and must never change.
+  static let podLabels = ObjectLabel.pod("operator")
 
   static func render(_ installation: Installation) -> Deployment {
-    installation.deployment(
-      name, labels: labels, account: AccountName.operator, container: container(installation))
+    let (name, selector) =
+      switch installation.packaging {
+      case .manifest: (Self.name, ["control-plane": "controller-manager"])
+      case .lifecycleManager: (nameInBundle, podLabels)
+      }
+    return installation.deployment(
+      name, selector: selector, labels: podLabels.merging(selector) { $1 },
+      account: AccountName.operator, container: container(installation))
   }
 
   private static func container(_ installation: Installation) -> Container {
@@ -22,7 +36,7 @@ package enum OperatorDeployment {
       ContainerPort(name: "metricshttps", containerPort: metricsPort, protocol: "TCP"),
       ContainerPort(name: "health", containerPort: 8080, protocol: "TCP"),
     ]
-    container.resources = ["requests": ["cpu": "50m", "memory": "20Mi"]]
+    container.resources = Installation.defaultResources
     container.livenessProbe = .http(
       .init(path: "/healthz", port: 8080), .liveness, initialDelay: 15, period: 20)
     container.readinessProbe = .http(

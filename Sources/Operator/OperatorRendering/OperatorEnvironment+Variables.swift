@@ -12,6 +12,8 @@ extension OperatorEnvironment {
     let frrK8s = reader.image("FRRK8S_IMAGE", isRequired: false)
     let ports = reader.ports()
     let monitors = reader.monitors()
+    let monitorLabels = reader.labels("MONITOR_LABELS")
+    let prometheusRuleLabels = reader.labels("PROMETHEUSRULE_LABELS")
     let tls = reader.tlsOptions()
     let apiServerPort = reader.port("KUBERNETES_API_PORT")
     let servicePort = reader.port("KUBERNETES_SERVICE_PORT")
@@ -28,6 +30,8 @@ extension OperatorEnvironment {
     self.monitors = monitors
     serviceMonitorsAreOptional = reader.serviceMonitorsAreOptional
     hasPrometheusRules = reader.isOn("DEPLOY_PROMETHEUSRULES")
+    self.monitorLabels = monitorLabels
+    self.prometheusRuleLabels = prometheusRuleLabels
     runbooksURL = reader.value("RUNBOOKS_URL") ?? Self.defaultRunbooksURL
     hasNetworkPolicies = !reader.isOn("DISABLE_NETWORK_POLICIES")
     ignoresExclusionLabel = reader.isOn("IGNORE_EXCLUDE_LB")
@@ -128,6 +132,20 @@ private struct VariableReader {
       problems.append(.contradiction("DEPLOY_SERVICEMONITORS=true", "DEPLOY_PODMONITORS=true"))
       return .none
     }
+  }
+
+  /// Parses a comma-separated list of `key=value` pairs.
+  mutating func labels(_ name: String) -> [String: String] {
+    guard let text = value(name) else { return [:] }
+    var labels: [String: String] = [:]
+    for pair in text.split(separator: ",") {
+      guard let match = pair.wholeMatch(of: /\s*([\w.\/-]+)=([\w.-]*)\s*/) else {
+        problems.append(.invalidLabels(name: name, value: text))
+        return [:]
+      }
+      labels[String(match.output.1)] = String(match.output.2)
+    }
+    return labels
   }
 
   mutating func tlsOptions() -> OperatorEnvironment.TLSOptions {

@@ -13,6 +13,10 @@ package struct OperatorEnvironment: Sendable, Hashable {
   package var serviceMonitorsAreOptional = false
   /// Whether there are alerting rules for Prometheus.
   package var hasPrometheusRules: Bool
+  /// Additional labels of the ServiceMonitors and PodMonitors, by which a Prometheus instance selects them.
+  package var monitorLabels: [String: String] = [:]
+  /// Additional labels of the PrometheusRule.
+  package var prometheusRuleLabels: [String: String] = [:]
   /// The URL of the runbooks page. Each alert links to its own section of that page.
   package var runbooksURL = Self.defaultRunbooksURL
   /// Whether the controller gets a NetworkPolicy.
@@ -135,6 +139,7 @@ package struct OperatorEnvironmentError: Error, Hashable, CustomStringConvertibl
     case notAnImage(name: String, value: String, ImageReferenceError)
     case notATLSVersion(String)
     case notACurveList(String)
+    case invalidLabels(name: String, value: String)
     case notACipherSuite(String)
     case notAVersion(name: String, value: String)
     case notASwitch(name: String, value: String)
@@ -167,6 +172,8 @@ extension OperatorEnvironmentError.Problem: CustomStringConvertible {
       TLS_CURVE_PREFERENCES="\(value)" is invalid; use a comma-separated list of supported \
       IANA group numbers without duplicates, such as 29,23
       """
+    case .invalidLabels(let name, let value):
+      "\(name)=\"\(value)\" is not a list of labels; use the format key=value,key=value"
     case .notACipherSuite(let value):
       "TLS_CIPHER_SUITES contains the unknown cipher suite \"\(value)\"; use IANA names"
     case .notAVersion(let name, let value):

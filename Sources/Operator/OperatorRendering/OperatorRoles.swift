@@ -35,6 +35,11 @@ extension Roles {
       // The list and watch verbs cannot be restricted to a name here.
       .allow(["list", "watch"], webhooks.plural, group: webhooks.group),
       .allow(["delete", "list"], "frrconfigurations", group: "frrk8s.metallb.io"),
+      // Server-side apply creates objects by name.
+      .allow(
+        ["create", "get", "patch"], CustomResourceDefinitions.resource.plural,
+        group: CustomResourceDefinitions.resource.group,
+        named: CustomResourceDefinitions.frrK8s.map { "\($0.plural).\(frrK8sGroup)" }),
     ]
     rules += nodeFailureRules + PolicyRule.reviews
     if platform == .openshift { rules += openShiftRules }

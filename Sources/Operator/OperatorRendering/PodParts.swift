@@ -141,6 +141,13 @@ extension PodSpec {
     affinity = configuration.affinity
   }
 
+  /// Sets the resources of the init containers and of all containers except the first, if `resources` is not `nil`.
+  mutating func setSidecarResources(_ resources: JSONValue?) {
+    guard let resources else { return }
+    for index in (containers ?? []).indices.dropFirst() { containers?[index].resources = resources }
+    for index in (initContainers ?? []).indices { initContainers?[index].resources = resources }
+  }
+
   /// Returns a selector for Linux nodes with the user's labels added. The user's value wins if the keys collide.
   static func nodeSelector(adding labels: [String: String]?) -> [String: String] {
     ["kubernetes.io/os": "linux"].merging(labels ?? [:]) { _, users in users }

@@ -4,13 +4,15 @@ import KubernetesAPI
 enum PrometheusRules {
   static func render(_ input: RenderingInput) -> RenderedObject {
     let alerts = rules.map { $0.value(runbooksURL: input.environment.runbooksURL) }
+    let labels = ObjectLabel.object(ComponentName.controller)
+      .merging(input.environment.prometheusRuleLabels) { $1 }
     return RenderedObject(
       Monitors.prometheusRule,
       [
         "metadata": [
           "name": "metallb",
           "namespace": .string(input.namespace),
-          "labels": .strings(ObjectLabel.object(ComponentName.controller)),
+          "labels": .strings(labels),
         ],
         "spec": ["groups": [["name": "metallb.rules", "rules": .array(alerts)]]],
       ])

@@ -64,7 +64,7 @@ struct Roles {
   /// Returns the role for processes that authorize metrics requests through the API server.
   private func reviewerRoles() throws -> [RenderedObject] {
     try clusterRole(
-      "\(namespace):kube-rbac-proxy", binding: "kube-rbac-proxy",
+      "\(namespace):kube-rbac-proxy", binding: "\(namespace):kube-rbac-proxy",
       accounts: [ComponentName.controller, ComponentName.speaker], PolicyRule.reviews)
   }
 }

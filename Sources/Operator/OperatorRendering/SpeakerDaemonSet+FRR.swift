@@ -1,4 +1,5 @@
 import KubernetesAPI
+import MetalLBAPI
 
 extension SpeakerDaemonSet {
   /// Adds FRR to the speaker's Pod, for the backend `frr`. The speaker writes FRR's configuration and signals the
@@ -18,6 +19,7 @@ extension SpeakerDaemonSet {
       parts.frr, parts.reloader(FRRContainers.readOnly), parts.metrics(FRRContainers.readOnly),
     ])
     pod.volumes?.append(contentsOf: parts.volumes)
+    pod.setSidecarResources(input.spec.extensions?.sidecarResources)
   }
 
   static let frrVariables = [

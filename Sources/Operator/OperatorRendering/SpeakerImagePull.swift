@@ -1,4 +1,5 @@
 import KubernetesAPI
+import MetalLBAPI
 
 /// The DaemonSet `speaker-image`, which pulls a new image onto the nodes before the speakers restart with it.
 ///
@@ -22,6 +23,8 @@ enum SpeakerImagePull {
     pod.securityContext = .unprivilegedWithHostNetwork(on: input.platform)
     var container = Container(name: name, image: input.environment.images.speaker.description)
     container.args = ["wait"]
+    // A ResourceQuota or a LimitRange that applies to the speakers also applies to these Pods.
+    container.resources = input.spec.speakerConfig?.resources
     container.securityContext = .restricted()
     pod.containers = [container]
 

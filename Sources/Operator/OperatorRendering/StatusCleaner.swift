@@ -15,7 +15,7 @@ enum StatusCleaner {
     let priority = input.priority(of: ComponentName.statusCleaner)
     pod.priorityClassName = priority.className
     var cleaner = container(input)
-    cleaner.resources = priority.resources
+    cleaner.resources = input.spec.extensions?.sidecarResources ?? priority.resources
     pod.containers = [cleaner]
     pod.volumes = [
       Volume(

@@ -11,7 +11,7 @@ enum WebhookRegistrations {
   static func render(_ installation: Installation) throws -> [RenderedObject] {
     let namespace = installation.namespace
     return try [
-      (WebhookServerNames.operator, OperatorDeployment.labels),
+      (WebhookServerNames.operator, OperatorDeployment.podLabels),
       (.controller, WebhookServerDeployment.labels),
     ].flatMap { names, pods in
       [
@@ -19,7 +19,7 @@ enum WebhookRegistrations {
         try RenderedObject(
           Secret(metadata: ObjectMeta(name: names.secret, namespace: namespace))),
         try RenderedObject(service(names, pods: pods, namespace)),
-        configuration(names, namespace),
+        configuration(names, installation),
       ]
     }
   }
@@ -38,29 +38,29 @@ enum WebhookRegistrations {
 
   /// Returns the webhook configuration. The server injects its CA certificate as `caBundle`.
   private static func configuration(
-    _ names: WebhookServerNames, _ namespace: String
+    _ names: WebhookServerNames, _ installation: Installation
   ) -> RenderedObject {
     RenderedObject(
       configurationResource,
       [
         "metadata": ["name": .string(names.configuration)],
-        "webhooks": .array(names.webhooks.map { webhook($0, of: names, namespace) }),
+        "webhooks": .array(names.webhooks.map { webhook($0, of: names, installation) }),
       ])
   }
 
   private static func webhook(
-    _ webhook: ValidatingWebhookName, of names: WebhookServerNames, _ namespace: String
+    _ webhook: ValidatingWebhookName, of names: WebhookServerNames, _ installation: Installation
   ) -> JSONValue {
     var registered: JSONValue = [
       "name": .string(webhook.name),
       "admissionReviewVersions": ["v1"],
       "clientConfig": [
         "service": [
-          "name": .string(names.service), "namespace": .string(namespace),
+          "name": .string(names.service), "namespace": .string(installation.namespace),
           "path": .string(webhook.path),
         ]
       ],
-      "failurePolicy": .string(webhook.failurePolicy),
+      "failurePolicy": .string(installation.failurePolicy(of: webhook).rawValue),
       "rules": [rule(webhook)],
       "sideEffects": "None",
     ]

@@ -10,8 +10,8 @@ enum WebhookServerDeployment {
 
   static func render(_ installation: Installation) -> Deployment {
     var deployment = installation.deployment(
-      WebhookServerNames.controllerDeployment, labels: labels, account: AccountName.webhookServer,
-      container: container(installation))
+      WebhookServerNames.controllerDeployment, selector: labels, labels: labels,
+      account: AccountName.webhookServer, container: container(installation))
     deployment.spec?.revisionHistoryLimit = 3
     return deployment
   }
@@ -39,7 +39,7 @@ enum WebhookServerDeployment {
     container.readinessProbe = .http(
       .init(path: "/readyz", port: 17472), .readiness, initialDelay: 1, period: 2)
     // The API server rejects changes if the webhook does not respond in time.
-    container.resources = ["requests": ["cpu": "50m", "memory": "20Mi"]]
+    container.resources = Installation.defaultResources
     container.securityContext = .restricted()
     return container
   }

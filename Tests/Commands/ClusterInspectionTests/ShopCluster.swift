@@ -153,9 +153,7 @@ struct ShopCluster {
   }
 
   private static func metadata(_ component: String) -> ObjectMeta {
-    let labels =
-      component == "operator"
-      ? ["control-plane": "controller-manager"] : ["app": "metallb", "component": component]
+    let labels = ["app": "metallb", "component": component]
     return ObjectMeta(name: component, namespace: namespace, labels: labels)
   }
 

@@ -87,6 +87,24 @@ import Testing
     return StatusReport(cluster, survey: ServiceSurvey([], in: cluster))
   }
 
+  @Test func `Other operators and controllers in the namespace are not components`() {
+    let generic = ["control-plane": "controller-manager"]
+    let deployments = [
+      ("metallb-operator-controller-manager", generic), ("backup-controller-manager", generic),
+      ("ingress-controller", ["app.kubernetes.io/component": "controller"]),
+      (
+        "lb-controller",
+        ["app.kubernetes.io/name": "metallb", "app.kubernetes.io/component": "controller"]
+      ),
+    ].map { name, labels in
+      var deployment = ShopCluster.deployment(name)
+      deployment.metadata.labels = labels
+      return deployment
+    }
+    let parts = InstalledParts(deployments: deployments, daemonSets: []).parts
+    #expect(parts.map(\.object) == ["metallb-operator-controller-manager", "lb-controller"])
+  }
+
   @Test func `An operator without a MetalLB object is an incomplete installation`() {
     let report = report(deployments: ["operator"])
     #expect(report.result == .broken)

@@ -133,7 +133,6 @@ import Testing
     #expect(values.metalLB.spec == spec)
     var options = ChartValues.InstallOptions()
     options.environment = ["DISABLE_NETWORK_POLICIES": "true"]
-    options.hasDenyPolicy = false
     #expect(values.options == options)
   }
 

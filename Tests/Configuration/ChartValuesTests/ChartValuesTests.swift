@@ -82,6 +82,20 @@ import Testing
       environment: ["MEMBER_LIST_BIND_PORT": "9122"]),
     Row(
       values: "speaker: {gratuitousARPInterval: 60s}", spec: "speakerGratuitousARPInterval: 60s"),
+    Row(
+      values: """
+        prometheus:
+          serviceMonitor: {enabled: true, additionalLabels: {a: b}, speaker: {additionalLabels: {c: 1}}}
+          podMonitor: {additionalLabels: {unused: x}}
+          prometheusRule: {enabled: true, additionalLabels: {role: alerts}}
+        """,
+      environment: [
+        "DEPLOY_SERVICEMONITORS": "true", "MONITOR_LABELS": "a=b,c=1",
+        "DEPLOY_PROMETHEUSRULES": "true", "PROMETHEUSRULE_LABELS": "role=alerts",
+      ]),
+    Row(
+      values: "speaker: {frr: {resources: {limits: {cpu: 1}}}}",
+      spec: "extensions: {sidecarResources: {limits: {cpu: 1}}}"),
     Row(values: "speaker: {frr: {enabled: true}}", spec: "bgpBackend: frr"),
     Row(values: "speaker: {frr: {metricsPort: 7473}}", environment: ["FRR_METRICS_PORT": "7473"]),
     // FRR is disabled by default, so this has no effect.
@@ -236,14 +250,13 @@ import Testing
     ("speaker: {bgpDebounceTimeout: 5}", "speaker.bgpDebounceTimeout"),
     ("speaker: {secretName: x}", "speaker.secretName"),
     ("speaker: {wanConfig: true}", "speaker.wanConfig"),
-    ("speaker: {frr: {resources: {limits: {cpu: 1}}}}", "speaker.frr.resources"),
     ("speaker: {reloader: {resources: {limits: {cpu: 1}}}}", "speaker.reloader.resources"),
     (
       "speaker: {initContainers: {cpFRRFiles: {resources: {limits: {cpu: 1}}}}}",
       "speaker.initContainers"
     ),
     ("crds: {enabled: false}", "crds.enabled"),
-    ("crds: {validationFailurePolicy: Ignore}", "crds.validationFailurePolicy"),
+    ("networkpolicies: {defaultDeny: true}", "networkpolicies.defaultDeny"),
   ])
   func `Reports values that have no effect`(values: String, path: String) throws {
     let values = try Self.read(values)
@@ -278,6 +291,7 @@ import Testing
     ("prometheus: {metricsPort: many}", "prometheus.metricsPort", .invalid),
     ("speaker: {nodeSelector: {a: [b]}}", "speaker.nodeSelector", .invalid),
     ("speaker: {tolerations: {key: a}}", "speaker.tolerations", .invalid),
+    ("crds: {validationFailurePolicy: Never}", "crds.validationFailurePolicy", .invalid),
     ("speaker: {frr: {enabled: maybe}}", "speaker.frr.enabled", .invalid),
     (
       "speaker: {frr: {enabled: true}}\nfrrk8s: {enabled: true}", "speaker.frr.enabled",
@@ -319,11 +333,10 @@ import Testing
     #expect(off.options == ChartValues.InstallOptions())
   }
 
-  @Test func `Disabling network policies also disables the default-deny policy`() throws {
-    // A default-deny policy without any allow policy would isolate the controller.
-    let values = try Self.read("networkpolicies: {enabled: false, defaultDeny: true}")
-    #expect(values.options.hasDenyPolicy == false)
-    #expect(values.options.environment == ["DISABLE_NETWORK_POLICIES": "true"])
+  @Test func `The failure policy of the webhooks can be changed`() throws {
+    let values = try Self.read("crds: {validationFailurePolicy: Ignore}")
+    #expect(values.options.validationFailurePolicy == .ignore)
+    #expect(values.problems == [])
   }
 
   @Test func `A repository without a tag gets a known tag, which is reported`() throws {
@@ -358,7 +371,6 @@ import Testing
     #expect(values.options.frrImage == nil)
     let frr = try Self.read("speaker: {frr: {image: {repository: a/frr, tag: 'sha256:00'}}}")
     #expect(frr.options.frrImage == "a/frr@sha256:00")
-    #expect(try Self.read("networkpolicies: {defaultDeny: true}").options.hasDenyPolicy == true)
   }
 
   @Test func `An upstream tag without a repository does not select the upstream image`() throws {

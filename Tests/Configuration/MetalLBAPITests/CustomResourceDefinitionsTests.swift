@@ -179,8 +179,8 @@ import Testing
   }
 
   @Test func `The BGPPeer conversion webhook is in the installation's namespace`() throws {
-    let definitions = try CustomResourceDefinitions.yaml(namespace: "elsewhere")
-      .map { try JSONValue(yaml: $0) }
+    let definitions = try CustomResourceDefinitions.packaged(namespace: "elsewhere")
+      .map { try JSONValue(yaml: $0.text) }
     let services = definitions.compactMap {
       $0[path: ["spec", "conversion", "webhook", "clientConfig", "service"]]
     }

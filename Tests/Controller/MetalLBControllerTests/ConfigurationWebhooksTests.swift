@@ -266,6 +266,26 @@ import WebhookTesting
     }
   }
 
+  @Test func `A BFD profile can be deleted after the server has lost its permissions`() async throws
+  {
+    try await withHarness { harness in
+      let handlers = ConfigurationWebhooks(
+        client: try await harness.cluster.account("uninstalled", []), options: harness.options()
+      ).handlers
+      guard case .admission(let validate)? = handlers[ValidatingWebhookName.bfdProfileDeletion.path]
+      else {
+        Issue.record("the webhook has no handler")
+        return
+      }
+      let response = await validate(
+        AdmissionRequest(
+          uid: "u", operation: .delete, apiVersion: "metallb.io/v1beta1", kind: "BFDProfile",
+          name: "fast", namespace: harness.cluster.namespace, object: .null))
+      #expect(response.refusal == nil)
+      #expect(response.warnings.count == 1)
+    }
+  }
+
   @Test func `A dangling reference causes a warning on an update but not on creation`() async throws
   {
     try await withHarness { harness in
@@ -397,10 +417,9 @@ import WebhookTesting
       #expect(pool == nil)
     }
     for webhook in WebhookServerNames.controller.webhooks {
-      #expect(webhook.isAdvice == (webhook.failurePolicy == "Ignore"))
       // Namespaces that contain these objects can be deleted after the webhook server is gone.
-      #expect(
-        !webhook.operations.contains("DELETE") || webhook.isAdvice || webhook == .bfdProfile)
+      #expect(webhook.operations.contains("DELETE") == (webhook.failurePolicy == .ignore))
+      #expect(!webhook.isAdvice || webhook.failurePolicy == .ignore)
     }
   }
 

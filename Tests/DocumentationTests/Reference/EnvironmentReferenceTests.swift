@@ -82,6 +82,14 @@ import Testing
             "Set to `true` to create a PrometheusRule with the MetalLB alerts."
           ),
           (
+            "MONITOR_LABELS", nil,
+            "Additional labels for the ServiceMonitors or PodMonitors, in the format `key=value,key=value`. Set the labels by which your Prometheus selects monitors."
+          ),
+          (
+            "PROMETHEUSRULE_LABELS", nil,
+            "Additional labels for the PrometheusRule, in the format `key=value,key=value`."
+          ),
+          (
             "RUNBOOKS_URL", nil,
             "URL of the [runbooks](../operations/runbooks.md) page. The `runbook_url` annotation of each alert links to a section of this page. If the variable is not set, the links point to a placeholder address."
           ),

@@ -285,8 +285,9 @@ struct ShippedInstallationTests {
           RenderingInput(
             metalLB: metalLB, environment: environment, platform: .kubernetes, backend: backend))
       }
-      objects += try CustomResourceDefinitions.yaml(namespace: fixture.namespace).map {
-        RenderedObject(resource: CustomResourceDefinitions.resource, value: try JSONValue(yaml: $0))
+      objects += try CustomResourceDefinitions.packaged(namespace: fixture.namespace).map {
+        RenderedObject(
+          resource: CustomResourceDefinitions.resource, value: try JSONValue(yaml: $0.text))
       }
       for object in objects where !Monitors.kinds.contains(object.resource) {
         var value = object.value

@@ -15,7 +15,7 @@ import Testing
     let documents = try JSONValue.documents(yaml: Self.installation(platform).manifest())
     let kinds = documents.compactMap { $0["kind"]?.stringValue }
     let objects = try Self.installation(platform).objects()
-    #expect(kinds.count == objects.count + CustomResourceDefinitions.yaml.count)
+    #expect(kinds.count == objects.count + CustomResourceDefinitions.packaged(namespace: "a").count)
     #expect(kinds.first == "Namespace")
     #expect(kinds.last == "Deployment")
     #expect(documents.allSatisfy { $0["metadata"]?["name"]?.stringValue?.isEmpty == false })
@@ -89,7 +89,7 @@ import Testing
           .value.decode(Service.self))
       for (webhook, expected) in zip(registration, names.webhooks) {
         // The operator validates MetalLB resources again before acting on them.
-        let isFree = expected.isAdvice || expected == .metalLB
+        let isFree = expected.isAdvice || [.metalLB, .bfdProfileDeletion].contains(expected)
         #expect(webhook["failurePolicy"] == (isFree ? "Ignore" : "Fail"))
         #expect(webhook["sideEffects"] == "None")
         let client = webhook[path: ["clientConfig", "service"]]
@@ -139,10 +139,11 @@ import Testing
     installation.overrides.frr = try ImageReference("example.org/frr:1")
     installation.variables = ["METRICS_PORT": "7472"]
     installation.namespaceLabels = ["team": "network"]
-    installation.hasDenyPolicy = false
+    installation.validationFailurePolicy = .ignore
     let objects = try installation.objects()
     #expect(objects.first?.value[path: ["metadata", "labels", "team"]] == "network")
-    #expect(!objects.contains { $0.name.name == "default-deny" })
+    let webhooks = objects.flatMap { $0.value["webhooks"]?.arrayValue ?? [] }
+    #expect(Set(webhooks.map { $0["failurePolicy"]?.stringValue }) == ["Ignore"])
     let deployments = try objects.filter { $0.resource == Deployment.resource }
       .map { try $0.value.decode(Deployment.self) }
     let containers = deployments.compactMap { $0.spec?.template.spec.containers?.first }
@@ -166,7 +167,7 @@ import Testing
   @Test(arguments: Platform.allCases)
   func `Operator and webhook server reach the API server on any port`(platform: Platform) throws {
     var installation = try Self.installation(platform)
-    let names = ["operator", "webhook-service"]
+    let names = ["metallb-operator", "webhook-service"]
     let policies = try Self.policies(installation).filter { names.contains($0.metadata.name) }
     #expect(policies.map(\.metadata.name) == names)
     for policy in policies {
@@ -181,11 +182,70 @@ import Testing
     }
   }
 
-  @Test func `Default-deny is omitted if the controller has no policy of its own`() throws {
+  @Test func `The operator and the webhook server get the controller's placement and resources`()
+    throws
+  {
     var installation = try Self.installation(.kubernetes)
-    #expect(try Self.policies(installation).contains { $0.metadata.name == "default-deny" })
-    installation.variables["DISABLE_NETWORK_POLICIES"] = "true"
-    #expect(!(try Self.policies(installation).contains { $0.metadata.name == "default-deny" }))
+    installation.metalLBSpec = try JSONValue(
+      yaml: """
+        controllerNodeSelector: {role: infra}
+        controllerTolerations: [{operator: Exists}]
+        controllerConfig:
+          priorityClassName: high
+          resources: {limits: {cpu: 10m}}
+          affinity: {nodeAffinity: {}, podAntiAffinity: {}}
+        """
+    ).decode(MetalLB.Spec.self)
+    let pods = try installation.objects().compactMap {
+      $0.value[path: ["spec", "template", "spec"]]
+    }
+    #expect(pods.count == 2)
+    for pod in pods {
+      #expect(pod["nodeSelector"] == ["role": "infra"])
+      #expect(pod["tolerations"] == [["operator": "Exists"]])
+      #expect(pod["priorityClassName"] == "high")
+      #expect(pod["affinity"] == ["nodeAffinity": [:]])
+      #expect(pod["containers"]?[0]?["resources"] == ["limits": ["cpu": "10m"]])
+    }
+  }
+
+  @Test(arguments: BGPBackend.allCases)
+  func `Every container can have limits`(backend: BGPBackend) throws {
+    let limits: JSONValue = ["limits": ["memory": "100Mi"]]
+    var input = try WorkloadsTests.input { spec in
+      spec.controllerConfig = .init()
+      spec.controllerConfig?.resources = limits
+      spec.speakerConfig = spec.controllerConfig
+      spec.extensions = .init()
+      spec.extensions?.sidecarResources = limits
+    }
+    input.backend = backend
+    input.pullsSpeakerImage = true
+    for object in try Workloads.render(input) {
+      let pod = object.value[path: ["spec", "template", "spec"]]
+      for container in ["initContainers", "containers"].flatMap({ pod?[$0]?.arrayValue ?? [] }) {
+        #expect(container["resources"] == limits, "\(object): \(container["name"] ?? "")")
+      }
+    }
+  }
+
+  @Test(arguments: ["DEPLOY_SERVICEMONITORS", "DEPLOY_PODMONITORS"])
+  func `Monitors and rules get the configured labels`(monitors: String) throws {
+    var variables = try Self.installation(.kubernetes).operatorVariables
+    variables[monitors] = "true"
+    variables["DEPLOY_PROMETHEUSRULES"] = "true"
+    variables["MONITOR_LABELS"] = "example.com/team=network, release=monitors"
+    variables["PROMETHEUSRULE_LABELS"] = "release=rules"
+    var input = try WorkloadsTests.input()
+    input.environment = try OperatorEnvironment(variables: variables)
+    let labels = try Workloads.render(input).filter { Monitors.kinds.contains($0.resource) }
+      .map { $0.value[path: ["metadata", "labels", "release"]]?.stringValue }
+    #expect(labels == ["monitors", "monitors", "rules"])
+
+    variables["MONITOR_LABELS"] = "release"
+    let error = OperatorEnvironmentError(
+      problems: [.invalidLabels(name: "MONITOR_LABELS", value: "release")])
+    #expect(throws: error) { try OperatorEnvironment(variables: variables) }
   }
 
   @Test func `Pods of the namespace may have the privileges that speakers need`() throws {

@@ -23,7 +23,9 @@ import Testing
 
   private static let controller = ["app": "metallb", "component": "controller"]
   private static let webhookServer = ["app": "metallb", "component": "webhook-server"]
-  private static let manager = ["control-plane": "controller-manager"]
+  private static let manager = [
+    "app": "metallb", "component": "operator", "control-plane": "controller-manager",
+  ]
   private static let tools = ["run": "metallb-tools"]
 
   static let outgoing =
@@ -126,7 +128,6 @@ import Testing
     for connection in [
       Connection(Self.controller, 25, "mail"),
       Connection(Self.controller, 123, over: "UDP", "time"),
-      Connection(["app": "other"], 443, "another Pod"),
     ] {
       #expect(!Self.allows(connection, policies, pods) { $0.egress }, "\(connection)")
     }

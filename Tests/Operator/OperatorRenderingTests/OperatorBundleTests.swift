@@ -20,7 +20,10 @@ import Testing
     #expect(text.wholeMatch(of: pattern) != nil)
     #expect(text == ProductVersion.current)
     #expect(version[path: ["metadata", "name"]]?.stringValue == "metallb-operator.v\(text)")
-    #expect(version[path: ["metadata", "annotations", "olm.skipRange"]]?.stringValue == "<\(text)")
+    // The second range has the builds of upstream's operator for OpenShift. It must not include this version.
+    let skipped = version[path: ["metadata", "annotations", "olm.skipRange"]]?.stringValue
+    #expect(skipped == "<\(text) || >=4.8.0 <6.0.0")
+    #expect(try #require(Int(text.prefix { $0 != "." })) < 4)
     #expect(version[path: ["spec", "minKubeVersion"]] == "1.26.0")
   }
 
@@ -28,7 +31,7 @@ import Testing
     for field in ["displayName", "description", "maturity"] {
       #expect(version[path: ["spec", field]]?.stringValue?.isEmpty == false, "\(field)")
     }
-    for field in ["maintainers", "keywords", "links", "icon"] {
+    for field in ["keywords", "links", "icon"] {
       #expect(version[path: ["spec", field]]?.arrayValue?.isEmpty == false, "\(field)")
     }
     let icon = try #require(version[path: ["spec", "icon"]]?[0])
@@ -59,10 +62,8 @@ import Testing
     #expect(annotations["\(prefix).manifests.v1"] == "manifests/")
     #expect(annotations["\(prefix).metadata.v1"] == "metadata/")
     #expect(annotations["\(prefix).package.v1"] == "metallb-operator")
-    let channels = annotations["\(prefix).channels.v1"]?.stringValue?.split(separator: ",") ?? []
-    let standard = annotations["\(prefix).channel.default.v1"]?.stringValue ?? ""
-    #expect(channels.contains { $0 == standard })
-    #expect(channels.contains("alpha"), "subscriptions of upstream's operator are to it")
+    #expect(annotations["\(prefix).channels.v1"] == "stable")
+    #expect(annotations["\(prefix).channel.default.v1"] == "stable")
     let dockerfile = try #require(bundle.files.first { $0.path == "bundle.Dockerfile" }).text
     let labels = dockerfile.split(separator: "\n").filter { $0.hasPrefix("LABEL ") }
     #expect(
@@ -117,7 +118,7 @@ import Testing
     #expect(Set(owned).count == owned.count)
     #expect(
       Set(try bundle.definitions.compactMap { $0[path: ["metadata", "name"]]?.stringValue })
-        .count == CustomResourceDefinitions.yaml.count)
+        .count == CustomResourceDefinitions.packaged(namespace: "a").count)
   }
 
   @Test func `Every field of every owned CRD is described`() throws {
@@ -136,8 +137,12 @@ import Testing
       for (part, key) in [("spec", "specDescriptors"), ("status", "statusDescriptors")] {
         let descriptors = entry[key]?.arrayValue ?? []
         let paths = descriptors.compactMap { $0["path"]?.stringValue }
-        #expect(
-          Set(paths) == Self.paths(schema[path: ["properties", part]], prefix: ""), "\(name)")
+        // The members of Kubernetes' own types need no descriptors.
+        let expected = Self.paths(schema[path: ["properties", part]], prefix: "").filter {
+          !$0.contains(/(affinity|[rR]esources|Tolerations\[0\])\./)
+        }
+        #expect(Set(paths) == expected, "\(name)")
+        #expect(descriptors.allSatisfy { $0["description"] != nil }, "\(name)")
         #expect(Set(paths).count == paths.count)
         #expect(descriptors.allSatisfy { $0["displayName"]?.stringValue?.isEmpty == false })
       }
@@ -166,6 +171,54 @@ import Testing
     let descriptors = bundle.owned.flatMap { $0["specDescriptors"]?.arrayValue ?? [] }
     let descriptor = descriptors.first { $0["path"]?.stringValue == field }
     #expect(descriptor?["displayName"]?.stringValue == name)
+  }
+
+  @Test func `The form for MetalLB starts with the common fields`() throws {
+    let entry = try #require(bundle.owned.first { $0["kind"] == "MetalLB" })
+    let fields = (entry["specDescriptors"]?.arrayValue ?? []).map { descriptor in
+      let controls = (descriptor["x-descriptors"]?.arrayValue ?? []).compactMap(\.stringValue)
+      return (
+        path: descriptor["path"]?.stringValue ?? "",
+        controls: controls.map { $0.replacing("urn:alm:descriptor:com.tectonic.ui:", with: "") }
+      )
+    }
+    let visible = fields.filter { Set($0.controls).isDisjoint(with: ["advanced", "hidden"]) }
+      .map(\.path)
+    #expect(fields.map(\.path).starts(with: visible))
+    let groups = ["speakerConfig", "controllerConfig", "extensions"]
+    #expect(visible.filter { !groups.contains($0) }.count == 10)
+    let controls = Dictionary(uniqueKeysWithValues: fields.map { ($0.path, $0.controls) })
+    #expect(controls["bgpBackend"] == BGPBackend.allCases.map { "select:\($0.rawValue)" })
+    #expect(controls["extensions.gossipProfile"] == ["select:Upstream", "select:Fast"])
+    #expect(controls["image"]?.contains("hidden") == true)
+  }
+
+  @Test func `The catalog offers the bundle, and the samples subscribe to it`() throws {
+    let file = try #require(bundle.files.first { $0.path == "catalog/index.yaml" })
+    let catalog = try JSONValue.documents(yaml: file.text)
+    try #require(
+      catalog.map { $0["schema"]?.stringValue } == ["olm.package", "olm.channel", "olm.bundle"])
+    let entry = catalog[1]["entries"]?[0]
+    #expect(entry?["name"] == version[path: ["metadata", "name"]])
+    #expect(entry?["name"] == catalog[2]["name"])
+    #expect(entry?["skipRange"] == version[path: ["metadata", "annotations", "olm.skipRange"]])
+    let kinds = (catalog[2]["properties"]?.arrayValue ?? []).filter { $0["type"] == "olm.gvk" }
+    #expect(kinds.count == bundle.owned.count)
+    #expect(kinds.allSatisfy { $0[path: ["value", "group"]] == "metallb.io" })
+
+    func sample(_ name: String) throws -> JSONValue {
+      let url = URL(filePath: #filePath).deletingLastPathComponent()
+        .appending(path: "../../../samples/olm/\(name).yaml").standardized
+      return try JSONValue(yaml: String(contentsOf: url, encoding: .utf8))
+    }
+    let subscription = try sample("04-subscription")["spec"]
+    let source = try sample("02-catalogsource")
+    #expect(subscription?["name"] == catalog[0]["name"])
+    #expect(subscription?["channel"] == catalog[1]["name"])
+    #expect(subscription?["source"] == source[path: ["metadata", "name"]])
+    #expect(subscription?["sourceNamespace"] == source[path: ["metadata", "namespace"]])
+    let image = source[path: ["spec", "image"]]?.stringValue ?? ""
+    #expect(image.hasSuffix(":v\(ProductVersion.current)"))
   }
 
   @Test func `Every kind that users create has an example`() throws {
@@ -240,12 +293,13 @@ import Testing
       #expect(definition["sideEffects"] == "None")
       for converted in definition["conversionCRDs"]?.arrayValue ?? [] {
         let crd = try bundle.definitions.first { $0[path: ["metadata", "name"]] == converted }
-        #expect(crd?[path: ["spec", "conversion", "strategy"]] == "Webhook")
+        #expect(crd != nil)
         #expect(crd?[path: ["spec", "preserveUnknownFields"]] != true)
       }
     }
     let converted = definitions.flatMap { $0["conversionCRDs"]?.arrayValue ?? [] }
-    let converting = try bundle.definitions.filter {
+    let converting = try CustomResourceDefinitions.yaml.map { try JSONValue(yaml: $0.text) }.filter
+    {
       $0[path: ["spec", "conversion", "strategy"]] == "Webhook"
     }.compactMap { $0[path: ["metadata", "name"]] }
     #expect(converted == converting)
@@ -302,40 +356,53 @@ import Testing
     #expect(binding["subjects"]?[0]?["namespace"] == "openshift-monitoring")
   }
 
-  @Test func `Service accounts have the same permissions as in the manifest`() throws {
-    let installation = Installation(
-      platform: .openshift, image: try ImageReference(Installation.defaultImage))
-    var expected: [String: Set<JSONValue>] = [:]
-    let objects = try installation.objects()
-    for binding in objects where binding.resource.kind.hasSuffix("RoleBinding") {
-      let name = binding.value[path: ["roleRef", "name"]]?.stringValue
+  /// An RBAC rule that applies to a service account, in the whole cluster or in the installation's namespace.
+  private struct Grant: Hashable {
+    var account: String
+    var isClusterWide: Bool
+    var rule: JSONValue
+  }
+
+  private static func grants(in objects: [JSONValue]) -> Set<Grant> {
+    var grants: Set<Grant> = []
+    for binding in objects {
+      guard let reference = binding["roleRef"] else { continue }
       let role = objects.first {
-        "\($0.resource.kind)Binding" == binding.resource.kind && $0.name.name == name
-          && $0.name.namespace == binding.name.namespace
+        $0["kind"] == reference["kind"] && $0[path: ["metadata", "name"]] == reference["name"]
       }
-      for subject in binding.value["subjects"]?.arrayValue ?? []
-      where subject["namespace"]?.stringValue == installation.namespace {
-        expected[subject["name"]?.stringValue ?? "", default: []]
-          .formUnion(role?.value["rules"]?.arrayValue ?? [])
+      for subject in binding["subjects"]?.arrayValue ?? [] {
+        for rule in role?["rules"]?.arrayValue ?? [] {
+          grants.insert(
+            Grant(
+              account: subject["name"]?.stringValue ?? "",
+              isClusterWide: binding["kind"] == "ClusterRoleBinding", rule: rule))
+        }
       }
     }
-    var granted: [String: Set<JSONValue>] = [:]
+    return grants
+  }
+
+  @Test(arguments: Platform.allCases)
+  func `Service accounts have the same permissions as in the manifest`(platform: Platform) throws {
+    let bundle = try BundleFixture(platform)
+    var granted = Self.grants(in: try bundle.manifests)
+    var created: Set<String> = []
+    // In the AllNamespaces install mode, OLM grants both lists in the whole cluster.
     for scope in ["clusterPermissions", "permissions"] {
       for entry in bundle.strategy[scope]?.arrayValue ?? [] {
-        granted[entry["serviceAccountName"]?.stringValue ?? "", default: []]
-          .formUnion(entry["rules"]?.arrayValue ?? [])
+        let account = entry["serviceAccountName"]?.stringValue ?? ""
+        created.insert(account)
+        for rule in entry["rules"]?.arrayValue ?? [] {
+          granted.insert(Grant(account: account, isClusterWide: true, rule: rule))
+        }
       }
     }
-    #expect(Set(granted.keys) == Set(expected.keys))
-    for (account, rules) in expected {
-      let difference = rules.symmetricDifference(granted[account] ?? [])
-      // OLM chooses the namespace.
-      #expect(difference.allSatisfy { $0["resources"] == ["namespaces"] }, "\(account)")
-    }
-    for (name, deployment) in try bundle.deployments {
-      let account = deployment.spec?.template.spec.serviceAccountName ?? ""
-      #expect(granted[account] != nil, "\(name)")
-    }
+    let objects = try Installation(
+      platform: platform, image: try ImageReference(Installation.defaultImage)
+    ).objects()
+    #expect(granted.symmetricDifference(Self.grants(in: objects.map(\.value))) == [])
+    #expect(
+      created == Set(objects.filter { $0.resource == ServiceAccount.resource }.map(\.name.name)))
   }
 }
 

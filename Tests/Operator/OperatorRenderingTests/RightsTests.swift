@@ -70,6 +70,8 @@ import Testing
       "Operator/MetalLBOperator/PredecessorObjects.swift", "ServiceMonitor"),
     "manager-account frrconfigurations.frrk8s.metallb.io": .source(
       "Operator/MetalLBOperator/FRRConfigurationSweep.swift", "FRRConfiguration.self"),
+    "manager-account customresourcedefinitions.apiextensions.k8s.io": .source(
+      "Operator/MetalLBOperator/FRRK8sDefinitions.swift", "CustomResourceDefinitions.resource"),
     "manager-account pods": .source(
       "Operator/MetalLBOperator/WebhookServerSettings.swift", "Pod.self"),
     "manager-account prometheusrules.monitoring.coreos.com": .source(

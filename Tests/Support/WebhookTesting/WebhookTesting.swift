@@ -140,7 +140,8 @@ extension WebhookServerNames {
         webhooks.map { webhook in
           [
             "name": .string(webhook.name), "sideEffects": "None",
-            "admissionReviewVersions": ["v1"], "failurePolicy": .string(webhook.failurePolicy),
+            "admissionReviewVersions": ["v1"],
+            "failurePolicy": .string(webhook.failurePolicy.rawValue),
             "clientConfig": ["url": .string(url + webhook.path)],
             "namespaceSelector": [
               "matchExpressions": [

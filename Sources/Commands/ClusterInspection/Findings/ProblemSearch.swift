@@ -426,7 +426,7 @@ extension ServiceDecision.Failure {
 extension Pod {
   /// The name of the component, such as `speaker` or `controller`.
   fileprivate var partName: String {
-    if metadata.labels["control-plane"] == "controller-manager" { return "operator" }
+    if metadata.isOperator { return "operator" }
     return metadata.labels["component"] ?? metadata.labels["app.kubernetes.io/component"]
       ?? metadata.name
   }
@@ -435,7 +435,7 @@ extension Pod {
   fileprivate var isPart: Bool {
     let labels = metadata.labels
     return ["metallb", "frr-k8s"].contains(labels["app"] ?? labels["app.kubernetes.io/name"] ?? "")
-      || labels["control-plane"] == "controller-manager"
+      || metadata.isOperator
   }
 
   fileprivate var unreadySince: Timestamp? {

@@ -42,7 +42,7 @@ package struct InstalledParts: Sendable, Hashable {
     for deployment in (deployments ?? []).sorted(by: { $0.metadata.name < $1.metadata.name }) {
       let containers = deployment.spec?.template.spec.containers ?? []
       let name: String
-      if deployment.metadata.labels["control-plane"] == "controller-manager" {
+      if deployment.metadata.isOperator {
         name = "operator"
       } else if deployment.metadata.isComponent("controller") {
         name = "controller"
@@ -113,7 +113,21 @@ extension SourceReader {
 extension ObjectMeta {
   /// Matches the labels of the manifests and the operator, or those of the chart.
   fileprivate func isComponent(_ name: String) -> Bool {
-    labels["component"] == name || labels["app.kubernetes.io/component"] == name
+    guard labels["component"] == name || labels["app.kubernetes.io/component"] == name else {
+      return false
+    }
+    // Many other applications have a component named `controller`.
+    let names = [
+      self.name, labels["app"], labels["app.kubernetes.io/name"], labels["helm.sh/chart"],
+    ]
+    return name != "controller" || names.contains { $0?.contains("metallb") == true }
+  }
+
+  /// Whether this is the operator's Deployment or one of its Pods. Upstream's operator and version 1.0.0 have only the
+  /// label `control-plane`, which many other operators also use.
+  var isOperator: Bool {
+    labels["app"] == "metallb" && labels["component"] == "operator"
+      || labels["control-plane"] == "controller-manager" && name.contains("metallb")
   }
 }
 

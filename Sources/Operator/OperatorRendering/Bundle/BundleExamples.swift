@@ -48,17 +48,5 @@ enum BundleExamples {
       "metallb.io/v1beta1", "Community", "example",
       ["communities": [["name": "vpn-only", "value": "1234:1"]]]
     ),
-    (
-      "frrk8s.metallb.io/v1beta1", "FRRConfiguration", "example",
-      [
-        "bgp": [
-          "routers": [["asn": 64512, "neighbors": [["address": "192.0.2.254", "asn": 64513]]]]
-        ]
-      ]
-    ),
-    (
-      "frrk8s.metallb.io/v1beta1", "FRRK8sConfiguration", "config",
-      ["logLevel": "info"]
-    ),
   ]
 }

@@ -66,19 +66,50 @@ struct ChartSetting {
         ]),
       ChartSetting(
         name: "networkpolicies",
-        description: "NetworkPolicies for the Pods in the release namespace.",
+        description:
+          "NetworkPolicies for the MetalLB Pods. They do not affect other Pods in the namespace.",
         isRequired: true,
         members: [
           ChartSetting(
             name: "enabled", description: "Create NetworkPolicies for the MetalLB Pods.",
             standard: true,
-            schema: HelmChart.flag),
-          ChartSetting(
-            name: "defaultDeny",
-            description: "Deny all traffic in the namespace that no other NetworkPolicy allows.",
-            standard: true, schema: HelmChart.flag),
+            schema: HelmChart.flag)
         ]),
+      pods("operator", "the operator"), pods("webhookServer", "the webhook server"),
+      pods("crdJob", "the Job that updates the CRDs"),
     ]
+  }
+
+  /// Returns the group of values for the placement and the resources of one workload.
+  private static func pods(_ name: String, _ workload: String) -> ChartSetting {
+    func member(_ name: String, _ description: String, schema: JSONValue) -> ChartSetting {
+      ChartSetting(name: name, description: description, standard: JSONValue.null, schema: schema)
+    }
+    func field(_ path: String) -> JSONValue {
+      let steps = path.replacing(".", with: "/properties/")
+      return ["$ref": .string("#/properties/spec/properties/\(steps)")]
+    }
+    return ChartSetting(
+      name: name, description: "Placement and resources of \(workload).",
+      members: [
+        member(
+          "nodeSelector", "Node selector. If null, the controller's node selector is used.",
+          schema: field("controllerNodeSelector")),
+        member(
+          "tolerations", "Tolerations. If null, the controller's tolerations are used.",
+          schema: field("controllerTolerations")),
+        member(
+          "affinity", "Affinity rules. If null, the controller's node affinity is used.",
+          schema: field("controllerConfig.affinity")),
+        member(
+          "priorityClassName",
+          "Name of a PriorityClass. If null, the class that you set for the controller is used.",
+          schema: field("controllerConfig.priorityClassName")),
+        member(
+          "resources",
+          "Resource requests and limits. If null, those that you set for the controller are used.",
+          schema: field("controllerConfig.resources")),
+      ])
   }
 
   /// Its own path and those of its members.

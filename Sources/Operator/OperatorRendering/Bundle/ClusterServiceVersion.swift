@@ -10,6 +10,10 @@ struct ClusterServiceVersion {
 
   static var name: String { "\(package).v\(ProductVersion.current)" }
 
+  /// The versions that this version can replace: earlier versions of this operator and of upstream's, and the builds of
+  /// upstream's operator that are numbered after OpenShift releases, such as `4.18.0-202502260503`.
+  static let skipRange = "<\(ProductVersion.current) || >=4.8.0 <6.0.0"
+
   func render() throws -> JSONValue {
     [
       "apiVersion": "operators.coreos.com/v1alpha1",
@@ -27,10 +31,9 @@ struct ClusterServiceVersion {
         "version": .string(ProductVersion.current),
         "minKubeVersion": "1.26.0",
         "maturity": "stable",
-        "provider": ["name": "MetalLB", "url": "https://metallb.io"],
-        "maintainers": [["name": "The MetalLB contributors", "email": "metallb@googlegroups.com"]],
+        "provider": ["name": .string(Project.name), "url": .string(Project.url)],
         "keywords": ["metallb", "loadbalancer", "bgp", "arp", "bare-metal"],
-        "links": [["name": "MetalLB", "url": "https://metallb.io"]],
+        "links": [["name": "Source code and documentation", "url": .string(Project.url)]],
         "icon": [["base64data": .string(Self.icon), "mediatype": "image/svg+xml"]],
         // Conversion webhooks allow no other mode.
         "installModes": [
@@ -64,7 +67,7 @@ struct ClusterServiceVersion {
       "containerImage": installation.image.description,
       "description": "A load balancer for bare-metal Kubernetes clusters.",
       "support": "Community",
-      "olm.skipRange": "<\(ProductVersion.current)",
+      "olm.skipRange": Self.skipRange,
       "features.operators.openshift.io/cnf": "false",
       "features.operators.openshift.io/cni": "false",
       "features.operators.openshift.io/csi": "false",
@@ -89,10 +92,9 @@ struct ClusterServiceVersion {
 
   private func strategy() throws -> JSONValue {
     let objects = try installation.objects()
-    let rights = BundleRights(objects, namespace: installation.namespace)
+    let permissions = BundlePermissions(objects, namespace: installation.namespace)
     return [
-      "clusterPermissions": BundleRights.entries(rights.cluster),
-      "permissions": BundleRights.entries(rights.namespaced),
+      "clusterPermissions": .array(permissions.clusterPermissions),
       "deployments": .array(
         objects.filter { $0.resource == Deployment.resource }.map { deployment in
           [
@@ -106,14 +108,14 @@ struct ClusterServiceVersion {
 
   private func webhookDefinitions() -> [JSONValue] {
     let servers = [
-      (WebhookServerNames.operator, OperatorDeployment.name),
+      (WebhookServerNames.operator, OperatorDeployment.nameInBundle),
       (.controller, WebhookServerNames.controllerDeployment),
     ]
     return servers.flatMap { names, deployment in
       names.webhooks.map { webhook in
         var definition = Self.webhook(webhook.name, webhook.path, deployment)
         definition["type"] = "ValidatingAdmissionWebhook"
-        definition["failurePolicy"] = .string(webhook.failurePolicy)
+        definition["failurePolicy"] = .string(installation.failurePolicy(of: webhook).rawValue)
         definition["timeoutSeconds"] = webhook.timeoutSeconds.map { .integer(Int64($0)) }
         definition["rules"] = [WebhookRegistrations.rule(webhook)]
         return definition
@@ -164,6 +166,13 @@ struct ClusterServiceVersion {
     The `PlatformSupported` condition of the `MetalLB` resource reports whether MetalLB can \
     work on this cluster. MetalLB is incompatible with IP failover (keepalived), so remove IP \
     failover before you install MetalLB.
+
+    This operator requires Kubernetes 1.26 or later and, because it includes NetworkPolicies, \
+    Operator Lifecycle Manager (OLM) v0.32 or later. On OpenShift 4.13 to 4.19, it requires a \
+    patch release from September 2025 or later.
+
+    This is an independent implementation of MetalLB. The upstream MetalLB project does not \
+    maintain or support it.
     """
 
   /// The logo: a star of lines between nodes.

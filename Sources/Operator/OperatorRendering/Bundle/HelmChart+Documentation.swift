@@ -61,10 +61,7 @@ extension HelmChart {
     let definition = CustomResourceDefinitions.yaml.first { $0.plural == MetalLB.resource.plural }
     let versions = try JSONValue(yaml: definition?.text ?? "")[path: ["spec", "versions"]]
     let schema = versions?[0]?[path: ["schema", "openAPIV3Schema"]] ?? [:]
-    // Skip the members of these fields, which are standard Kubernetes types.
-    let fields = SchemaField.all(in: "spec", ofSchema: schema).filter {
-      !$0.path.contains(/(affinity|resources|Tolerations\[0\])\./)
-    }
+    let fields = SchemaField.all(in: "spec", ofSchema: schema).filter { !$0.isInKubernetesType }
     return fields.compactMap { field in
       field.description.map { "| `\(field.path)` | \($0) |" }
     }
@@ -86,6 +83,10 @@ extension HelmChart {
     case "external",
       "enabled" where path.contains("frr"):
       "`spec.bgpBackend`"
+    case "additionalLabels":
+      path.contains("Rule") ? "`environment.PROMETHEUSRULE_LABELS`" : "`environment.MONITOR_LABELS`"
+    case "validationFailurePolicy":
+      "the failure policy of the validating webhooks (`Fail` or `Ignore`)"
     case "configInline": "the ConfigMap `config`"
     default: "no setting; the default always applies"
     }

@@ -12,6 +12,9 @@ extension HelmChart {
   /// A string. Integers are also accepted, because `--set image.tag=7` produces one.
   static let text: JSONValue = ["type": ["string", "integer", "null"]]
   static let flag: JSONValue = ["type": ["boolean", "null"]]
+  private static let labels: JSONValue = [
+    "type": ["object", "null"], "additionalProperties": ["type": ["string", "number", "boolean"]],
+  ]
   private static let texts: JSONValue = [
     "type": ["string", "array", "null"], "items": ["type": ["string", "integer"]],
   ]
@@ -62,6 +65,9 @@ extension HelmChart {
     case "port", "apiPort": return port
     case "logLevel": return form(ofField: "logLevel", in: object)
     case "configInline": return ["type": ["object", "null"]]
+    case "additionalLabels": return labels
+    case "validationFailurePolicy":
+      return ["type": ["string", "null"], "enum": ["Fail", "Ignore", .null]]
     case "thresholds": return ["type": ["array", "null"]]
     default: return [:]
     }

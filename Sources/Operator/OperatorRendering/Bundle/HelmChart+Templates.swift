@@ -33,6 +33,17 @@ extension HelmChart {
     {{- .Values.image.repository }}{{ hasPrefix "sha256:" $tag | ternary "@" ":" }}{{ $tag -}}
     {{- end -}}
 
+    {{/* Returns the additionalLabels of the given groups under "prometheus" as "key=value,key=value". Arguments: values, groups. */}}
+    {{- define "metallb.labels" -}}
+    {{- $pairs := list -}}
+    {{- range index . 1 -}}
+      {{- range $key, $value := include "metallb.at" (list (index $ 0) (printf "prometheus.%s.additionalLabels" .)) | fromJson -}}
+        {{- $pairs = append $pairs (printf "%s=%v" $key $value) -}}
+      {{- end -}}
+    {{- end -}}
+    {{- $pairs | uniq | join "," -}}
+    {{- end -}}
+
     {{/* Returns the operator's environment variables that depend on chart values. */}}
     {{- define "metallb.variables" -}}
     {{- $values := .Values -}}
@@ -49,6 +60,10 @@ extension HelmChart {
         {{- $_ := set $variables $name $value -}}
       {{- end -}}
     {{- end -}}
+    {{- $monitors := list "serviceMonitor" "serviceMonitor.controller" "serviceMonitor.speaker" -}}
+    {{- if hasKey $variables "DEPLOY_PODMONITORS" -}}{{- $monitors = list "podMonitor" "podMonitor.controller" "podMonitor.speaker" -}}{{- end -}}
+    {{- $_ := set $variables "MONITOR_LABELS" (include "metallb.labels" (list $values $monitors)) -}}
+    {{- $_ := set $variables "PROMETHEUSRULE_LABELS" (include "metallb.labels" (list $values (list "prometheusRule"))) -}}
     {{- if not .Values.networkpolicies.enabled -}}{{- $_ := set $variables "DISABLE_NETWORK_POLICIES" "true" -}}{{- end -}}
     {{- range $name, $value := mergeOverwrite $variables (.Values.environment | default dict) }}
     {{- if $value }}
@@ -79,8 +94,48 @@ extension HelmChart {
     {{- if $frrk8s.external -}}{{- $_ := set $spec "bgpBackend" "frr-k8s-external" -}}
     {{- else if $frrk8s.enabled -}}{{- $_ := set $spec "bgpBackend" "frr-k8s" -}}
     {{- else if eq (include "metallb.at" (list $values "speaker.frr.enabled")) "true" -}}{{- $_ := set $spec "bgpBackend" "frr" -}}
+    {{- else -}}
+      {{- /* When a release of upstream's chart is upgraded to this chart, keep the backend that was that chart's default. */ -}}
+      {{- range (lookup "apps/v1" "DaemonSet" .Release.Namespace "").items -}}
+        {{- if eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" .) $.Release.Name -}}
+          {{- range .spec.template.spec.containers -}}
+            {{- range .env -}}
+              {{- if and (eq .name "METALLB_BGP_TYPE") .value -}}{{- $_ := set $spec "bgpBackend" .value -}}{{- end -}}
+            {{- end -}}
+          {{- end -}}
+        {{- end -}}
+      {{- end -}}
     {{- end -}}
     {{- mergeOverwrite $spec (.Values.spec | default dict) | toYaml -}}
+    {{- end -}}
+
+    {{/* Returns the placement and resources of a workload as JSON. Each setting that is null defaults to the controller's.
+    Arguments: root context, name of the workload's values. */}}
+    {{- define "metallb.pod" -}}
+    {{- $root := index . 0 -}}
+    {{- $spec := include "metallb.spec" $root | fromYaml -}}
+    {{- $controller := $spec.controllerConfig | default dict -}}
+    {{- $pod := dict "nodeSelector" $spec.controllerNodeSelector "tolerations" $spec.controllerTolerations
+      "affinity" (pick ($controller.affinity | default dict) "nodeAffinity")
+      "priorityClassName" $controller.priorityClassName "resources" $controller.resources -}}
+    {{- range $key, $value := index $root.Values (index . 1) -}}
+      {{- if not (kindIs "invalid" $value) -}}{{- $_ := set $pod $key $value -}}{{- end -}}
+    {{- end -}}
+    {{- toJson $pod -}}
+    {{- end -}}
+
+    {{/* Returns the scheduling fields of a Pod template's spec. Takes the arguments of "metallb.pod". */}}
+    {{- define "metallb.placement" -}}
+    {{- range $key, $value := omit (include "metallb.pod" . | fromJson) "resources" }}
+    {{- if $value }}
+          {{ $key }}: {{ toJson $value }}
+    {{- end }}
+    {{- end }}
+    {{- end -}}
+
+    {{/* Returns the resources of a container as JSON. Takes the arguments of "metallb.pod". */}}
+    {{- define "metallb.resources" -}}
+    {{- (include "metallb.pod" . | fromJson).resources | default (fromJson `\#(Installation.defaultResources.jsonText)`) | toJson -}}
     {{- end -}}
 
     {{/* Returns one line for each value that is unknown or has no effect. */}}
@@ -187,11 +242,13 @@ extension HelmChart {
         spec:
           serviceAccountName: metallb-crds
           restartPolicy: Never
+          {{- include "metallb.placement" (list . "crdJob") }}
           securityContext: {runAsNonRoot: true, runAsUser: 65534, seccompProfile: {type: RuntimeDefault}}
           containers:
           - name: crds
             image: {{ include "metallb.image" . }}
             command: [/metallb, install-crds]
+            resources: {{ include "metallb.resources" (list . "crdJob") }}
             securityContext:
               allowPrivilegeEscalation: false
               readOnlyRootFilesystem: true
@@ -201,7 +258,7 @@ extension HelmChart {
     apiVersion: networking.k8s.io/v1
     kind: NetworkPolicy
     metadata:
-      name: crds
+      name: metallb-crds
       namespace: {{ .Release.Namespace }}
     spec:
       podSelector:
@@ -229,6 +286,13 @@ extension HelmChart {
       kubectl label namespace {{ .Release.Namespace }} pod-security.kubernetes.io/enforce=privileged --overwrite
 
     `helm uninstall` does not delete the CRDs, so your pools, peers and advertisements are preserved.
+    {{- range list "controller" "speaker" }}
+    {{- $image := include "metallb.named" (list $.Values (printf "%s.image" .) "v0.16.1" "") }}
+    {{- if and $image (ne $image (include "metallb.image" $)) }}
+
+    WARNING: The {{ . }} runs {{ $image }} instead of the image of this chart. Unless you intend to run that image, remove {{ . }}.image from your values.
+    {{- end }}
+    {{- end }}
     {{- with include "metallb.ignored" (dict "known" (.Files.Get "files/values.json" | fromJson) "value" .Values "path" "") }}
 
     WARNING: The following values have no effect:

@@ -12,11 +12,9 @@ import MetalLBAPI
 package enum HelmChart {
   /// All files, by path.
   package static func files() throws -> [OperatorBundle.File] {
-    let definitions = zip(
-      CustomResourceDefinitions.yaml,
-      CustomResourceDefinitions.yaml(namespace: Installation.defaultNamespace))
-    let names = try definitions.map {
-      try JSONValue(yaml: $1)[path: ["metadata", "name"]] ?? .null
+    let definitions = CustomResourceDefinitions.packaged(namespace: Installation.defaultNamespace)
+    let names = try CustomResourceDefinitions.yaml.map {
+      try JSONValue(yaml: $0.text)[path: ["metadata", "name"]] ?? .null
     }
     let settings = ChartSetting.all(
       repository: try ImageReference(Installation.defaultImage).repository)
@@ -37,7 +35,7 @@ package enum HelmChart {
       OperatorBundle.File(path: "templates/NOTES.txt", text: notes),
       OperatorBundle.File(path: "templates/operator.yaml", text: try operatorTemplate()),
     ]
-    files += definitions.map { OperatorBundle.File(path: "crds/\($0.plural).yaml", text: $1) }
+    files += definitions.map { OperatorBundle.File(path: "crds/\($0.plural).yaml", text: $0.text) }
     return files.sorted { $0.path < $1.path }
   }
 
@@ -45,7 +43,7 @@ package enum HelmChart {
     "apiVersion": "v2", "name": "metallb", "type": "application",
     "description": "A load balancer for bare-metal Kubernetes clusters.",
     "version": .string(ProductVersion.current), "appVersion": .string(ProductVersion.current),
-    "kubeVersion": ">=1.26.0-0", "home": "https://metallb.io",
+    "kubeVersion": ">=1.26.0-0", "home": .string(Project.url),
     "keywords": ["metallb", "loadbalancer", "bgp", "arp", "bare-metal"],
     "annotations": ["artifacthub.io/license": "Apache-2.0", "artifacthub.io/operator": "true"],
   ]
@@ -76,6 +74,7 @@ package enum HelmChart {
       "speaker.tolerations": "speakerTolerations", "frrk8s.namespace": "frrk8sConfig.namespace",
       "frrk8s.secretPassthrough": "frrk8sConfig.secretPassthrough",
       "speaker.gratuitousARPInterval": "speakerGratuitousARPInterval",
+      "speaker.frr.resources": "extensions.sidecarResources",
       "frr-k8s.alwaysBlock": "frrk8sConfig.alwaysBlock",
       "frr-k8s.frrk8s.alwaysBlock": "frrk8sConfig.alwaysBlock",
     ]
@@ -96,7 +95,12 @@ package enum HelmChart {
         value.ignored.map { ["default": $0.standard, "reason": .string($0.reason)] }
         ?? .object([:])
     }
-    for setting in settings { known[setting.name] = .object([:]) }
+    // A group can also have members from upstream's chart, so list its own members individually.
+    for setting in settings {
+      for path in setting.members.isEmpty ? setting.paths : Array(setting.paths.dropFirst()) {
+        known[path] = .object([:])
+      }
+    }
     known.sort()
     return .object(known)
   }
@@ -114,29 +118,47 @@ package enum HelmChart {
     var installation = Installation(
       platform: .kubernetes, namespace: namespace, image: try ImageReference(image))
     installation.replicas = replicas
-    let documents = try installation.objects().dropFirst().map { object in
+    installation.createsNamespace = false
+    let documents = try installation.objects().map { object in
+      let group = object.name.name == OperatorDeployment.name ? "operator" : "webhookServer"
       let text = try template(object).yamlText()
         .replacing(namespace, with: "{{ .Release.Namespace }}")
         .replacing(image, with: "{{ include \"metallb.image\" . }}")
         .replacing("replicas: \(replicas)", with: "replicas: {{ .Values.replicas }}")
         .replacing(
           "        - name: chart-variables\n",
-          with: "        {{- include \"metallb.variables\" . | nindent 8 }}\n")
+          with: "        {{- include \"metallb.variables\" . | nindent 8 }}\n"
+        )
+        .replacing(
+          "nodeSelector: chart-placement",
+          with: "{{- include \"metallb.placement\" (list . \"\(group)\") }}"
+        )
+        .replacing(
+          "chart-resources", with: "{{ include \"metallb.resources\" (list . \"\(group)\") }}"
+        )
+        .replacing(
+          "failurePolicy: Fail",
+          with: "failurePolicy: {{ (.Values.crds).validationFailurePolicy | default \"Fail\" }}")
       return wrapped(text, object)
     }
     return documents.map { "---\n\($0)" }.joined()
   }
 
   private static func template(_ object: RenderedObject) -> JSONValue {
-    var value = object.value
-    if object.resource == Deployment.resource, object.name.name == OperatorDeployment.name {
-      let path = ["spec", "template", "spec", "containers"]
-      var container = value[path: path]?[0] ?? [:]
+    guard object.resource == Deployment.resource else { return object.value }
+    let path = ["spec", "template", "spec"]
+    var pod = object.value[path: path] ?? [:]
+    var container = pod["containers"]?[0] ?? [:]
+    container["resources"] = "chart-resources"
+    if object.name.name == OperatorDeployment.name {
       // Keep the variables that come from Pod fields. The others are set from values.
       let own = container["env"]?.arrayValue?.filter { $0["valueFrom"] != nil } ?? []
       container["env"] = .array(own + [["name": "chart-variables"]])
-      value[path: path] = .array([container])
     }
+    pod["containers"] = .array([container])
+    pod["nodeSelector"] = "chart-placement"
+    var value = object.value
+    value[path: path] = pod
     return value
   }
 
@@ -152,12 +174,7 @@ package enum HelmChart {
 
         """
     case NetworkPolicy.resource:
-      let isDenial = object.name.name == NetworkPolicies.denyAll(namespace: "").metadata.name
-      let condition =
-        isDenial
-        ? "and .Values.networkpolicies.enabled .Values.networkpolicies.defaultDeny"
-        : ".Values.networkpolicies.enabled"
-      return "{{- if \(condition) }}\n\(text){{- end }}\n"
+      return "{{- if .Values.networkpolicies.enabled }}\n\(text){{- end }}\n"
     default: return text
     }
   }

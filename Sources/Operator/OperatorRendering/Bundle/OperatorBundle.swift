@@ -19,26 +19,28 @@ package enum OperatorBundle {
   package static func files(_ installation: Installation) throws -> [File] {
     var installation = installation
     installation.packaging = .lifecycleManager
-    let version = ClusterServiceVersion(installation: installation)
+    let version = try ClusterServiceVersion(installation: installation).render()
     var files = [
       File(
         path: "manifests/\(ClusterServiceVersion.package).clusterserviceversion.yaml",
-        text: try version.render().yamlText()),
+        text: try version.yamlText()),
       File(
         path: "metadata/annotations.yaml",
         text: try annotations(installation.platform).yamlText()),
       File(path: "tests/scorecard/config.yaml", text: try scorecard.yamlText()),
       File(path: "bundle.Dockerfile", text: dockerfile(installation.platform)),
+      File(path: "catalog/index.yaml", text: try BundleCatalog.text(for: version)),
     ]
-    let definitions = zip(
-      CustomResourceDefinitions.yaml,
-      CustomResourceDefinitions.yaml(namespace: installation.namespace))
-    files += definitions.map { File(path: "manifests/\($0.plural).yaml", text: $1) }
-    let objects = try installation.objects()
     let namespace = installation.namespace
-    files += try objects.filter {
-      isShippedAlone($0, among: objects, namespace: namespace)
-    }.map { object in
+    for (plural, text) in CustomResourceDefinitions.packaged(namespace: namespace) {
+      files.append(File(path: "manifests/\(plural).yaml", text: try withoutConversion(text)))
+    }
+    // The other objects are part of the ClusterServiceVersion, or OLM creates them.
+    let objects = try installation.objects()
+    let separate =
+      objects.filter { $0.resource == NetworkPolicy.resource }
+      + BundlePermissions(objects, namespace: namespace).files
+    files += try separate.map { object in
       var value = object.value
       // OLM chooses the operator's namespace.
       value[path: ["metadata", "namespace"]] = nil
@@ -49,39 +51,43 @@ package enum OperatorBundle {
     return files.sorted { $0.path < $1.path }
   }
 
-  /// Returns whether an object gets its own file. Other objects are part of the ClusterServiceVersion or are created by
-  /// OLM: webhook Services, certificates and configurations, service accounts that have permissions, and the namespace.
-  private static func isShippedAlone(
-    _ object: RenderedObject, among objects: [RenderedObject], namespace: String
-  ) -> Bool {
-    if object.resource == NetworkPolicy.resource { return true }
-    guard isRole(object) else { return isForOthers(object, namespace: namespace) }
-    // Roles for users, or for accounts of other installations.
-    return objects.filter { isBinding($0, of: object) }.allSatisfy {
-      isForOthers($0, namespace: namespace)
+  /// Returns a CRD that works without its conversion webhook.
+  ///
+  /// OLM writes the bundle's CRDs several times during each installation and upgrade, and only later adds its own
+  /// Service and CA certificate. No webhook that the bundle specifies could be reached in between. Until then, the API
+  /// server converts objects by changing only `apiVersion`. The older version therefore preserves unknown fields, so
+  /// that an update does not remove them, and requires no fields, because OLM rejects an upgrade if a stored object is
+  /// invalid in any version. The admission webhook still validates each change.
+  private static func withoutConversion(_ text: String) throws -> String {
+    var definition = try JSONValue(yaml: text)
+    guard definition[path: ["spec", "conversion", "strategy"]] == "Webhook" else { return text }
+    definition[path: ["spec", "conversion"]] = nil
+    let versions = definition[path: ["spec", "versions"]]?.arrayValue ?? []
+    definition[path: ["spec", "versions"]] = .array(
+      versions.map { version in
+        guard version["storage"] != true else { return version }
+        let path = ["schema", "openAPIV3Schema", "properties", "spec"]
+        var spec = withOptionalFields(version[path: path] ?? [:])
+        spec["x-kubernetes-preserve-unknown-fields"] = true
+        var version = version
+        version[path: path] = spec
+        return version
+      })
+    return try definition.yamlText()
+  }
+
+  private static func withOptionalFields(_ schema: JSONValue) -> JSONValue {
+    var result = schema
+    result["required"] = nil
+    result["minItems"] = nil
+    result["items"] = schema["items"].map(withOptionalFields)
+    for (name, field) in schema["properties"]?.objectValue ?? [:] {
+      result[path: ["properties", name]] = withOptionalFields(field)
     }
+    return result
   }
 
-  private static func isRole(_ object: RenderedObject) -> Bool {
-    object.resource == ClusterRole.resource || object.resource == Role.resource
-  }
-
-  private static func isBinding(_ object: RenderedObject, of role: RenderedObject) -> Bool {
-    let reference = object.value["roleRef"]
-    return reference?["kind"]?.stringValue == role.resource.kind
-      && reference?["name"]?.stringValue == role.name.name
-      && object.name.namespace == role.name.namespace
-  }
-
-  /// Returns whether the object binds service accounts outside the bundle, to which a ClusterServiceVersion cannot
-  /// grant permissions.
-  private static func isForOthers(_ object: RenderedObject, namespace: String) -> Bool {
-    guard object.resource == RoleBinding.resource else { return false }
-    let subjects = object.value["subjects"]?.arrayValue ?? []
-    return subjects.allSatisfy { $0["namespace"]?.stringValue != namespace }
-  }
-
-  private static let channels = ["alpha", "stable"]
+  static let channel = "stable"
 
   private static func labels(_ platform: Platform) -> [(String, String)] {
     switch platform {
@@ -95,9 +101,8 @@ package enum OperatorBundle {
     ("operators.operatorframework.io.bundle.manifests.v1", "manifests/"),
     ("operators.operatorframework.io.bundle.metadata.v1", "metadata/"),
     ("operators.operatorframework.io.bundle.package.v1", ClusterServiceVersion.package),
-    // The first channel is upstream's, so that existing subscriptions keep working.
-    ("operators.operatorframework.io.bundle.channels.v1", channels.joined(separator: ",")),
-    ("operators.operatorframework.io.bundle.channel.default.v1", "stable"),
+    ("operators.operatorframework.io.bundle.channels.v1", channel),
+    ("operators.operatorframework.io.bundle.channel.default.v1", channel),
     ("operators.operatorframework.io.test.mediatype.v1", "scorecard+v1"),
     ("operators.operatorframework.io.test.config.v1", "tests/scorecard/"),
   ]

@@ -7,8 +7,8 @@ struct OwnedDefinition {
   let definition: JSONValue
 
   static func all(namespace: String) throws -> [OwnedDefinition] {
-    try CustomResourceDefinitions.yaml(namespace: namespace).map {
-      OwnedDefinition(definition: try JSONValue(yaml: $0))
+    try CustomResourceDefinitions.packaged(namespace: namespace).map {
+      OwnedDefinition(definition: try JSONValue(yaml: $0.text))
     }
   }
 
@@ -34,7 +34,8 @@ struct OwnedDefinition {
       ]
       if kind == MetalLB.resource.kind { entry["resources"] = Self.resources }
       for (part, key) in [("spec", "specDescriptors"), ("status", "statusDescriptors")] {
-        let fields = SchemaField.all(in: part, ofSchema: schema)
+        var fields = SchemaField.all(in: part, ofSchema: schema)
+        if kind == MetalLB.resource.kind, part == "spec" { fields = MetalLBForm.arrange(fields) }
         if !fields.isEmpty { entry[key] = .array(fields.map(Self.descriptor)) }
       }
       return entry
@@ -54,8 +55,7 @@ struct OwnedDefinition {
     let known = [
       "BFDProfile": "BFD Profile", "BGPAdvertisement": "BGP Advertisement", "BGPPeer": "BGP Peer",
       "IPAddressPool": "IP Address Pool", "L2Advertisement": "L2 Advertisement",
-      "MetalLB": "MetalLB", "FRRConfiguration": "FRR Configuration",
-      "FRRK8sConfiguration": "FRR-K8s Configuration", "FRRNodeState": "FRR Node State",
+      "MetalLB": "MetalLB",
     ]
     return known[kind] ?? SchemaField.words(kind).joined(separator: " ")
   }

@@ -9,6 +9,16 @@ struct SchemaField: Sendable, Hashable {
   var type: String?
   /// Values of an enumeration.
   var values: [String]
+  /// How a console's form shows the field; `nil` to always show it.
+  var visibility: Visibility?
+
+  enum Visibility: String {
+    case advanced
+    case hidden
+  }
+
+  /// Whether the field is a member of a standard Kubernetes type: an affinity, resource requirements or a toleration.
+  var isInKubernetesType: Bool { path.contains(/(affinity|[rR]esources|Tolerations\[0\])\./) }
 
   /// Returns all fields under `spec` or `status` in a version's schema. Each field comes before its nested fields.
   static func all(in part: String, ofSchema schema: JSONValue) -> [SchemaField] {
@@ -43,13 +53,22 @@ struct SchemaField: Sendable, Hashable {
   /// The controls with which a console shows the field.
   var controls: [String] {
     if path == "conditions" { return ["urn:alm:descriptor:io.kubernetes.conditions"] }
-    let ui = "urn:alm:descriptor:com.tectonic.ui:"
-    let name = path.split(separator: ".").last ?? ""
-    switch (name, type) {
-    case ("resources", "object"): return ["\(ui)resourceRequirements"]
-    case (_, "boolean"): return ["\(ui)booleanSwitch"]
-    case (_, "integer"): return ["\(ui)number"]
-    case (_, "string"): return values.isEmpty ? ["\(ui)text"] : values.map { "\(ui)select:\($0)" }
+    return (widgets + [visibility?.rawValue].compactMap(\.self)).map {
+      "urn:alm:descriptor:com.tectonic.ui:\($0)"
+    }
+  }
+
+  private var widgets: [String] {
+    switch type {
+    case "object" where path.lowercased().hasSuffix("resources"): return ["resourceRequirements"]
+    case "boolean": return ["booleanSwitch"]
+    case "integer": return ["number"]
+    case "string":
+      // Some CamelCase values also have a lowercase spelling, which is accepted only for compatibility.
+      let choices = values.filter { value in
+        !values.contains { $0 != value && $0.lowercased() == value }
+      }
+      return choices.isEmpty ? ["text"] : choices.map { "select:\($0)" }
     default: return []
     }
   }

@@ -1,0 +1,64 @@
+import KubernetesAPI
+import KubernetesYAML
+
+/// A file-based catalog that offers one bundle in the channel `stable`.
+///
+/// See https://olm.operatorframework.io/docs/reference/file-based-catalogs/.
+enum BundleCatalog {
+  /// A placeholder for the bundle's image, which `hack/release` replaces.
+  private static let bundleImage = "localhost/metallb-bundle:v\(ProductVersion.current)"
+
+  /// Returns the catalog as YAML documents.
+  ///
+  /// - Parameter version: The bundle's ClusterServiceVersion.
+  static func text(for version: JSONValue) throws -> String {
+    let packageName = JSONValue.string(ClusterServiceVersion.package)
+    let name = JSONValue.string(ClusterServiceVersion.name)
+    let channel = JSONValue.string(OperatorBundle.channel)
+    let images = version[path: ["spec", "relatedImages"]]?.arrayValue ?? []
+    let bundle: JSONValue = ["name": "bundle", "image": .string(bundleImage)]
+    let entry: JSONValue = ["name": name, "skipRange": .string(ClusterServiceVersion.skipRange)]
+    let documents: [JSONValue] = [
+      [
+        "schema": "olm.package", "name": packageName, "defaultChannel": channel,
+        "icon": version[path: ["spec", "icon"]]?[0] ?? .null,
+      ],
+      ["schema": "olm.channel", "package": packageName, "name": channel, "entries": [entry]],
+      [
+        "schema": "olm.bundle", "package": packageName, "name": name,
+        "image": .string(bundleImage), "properties": .array(properties(of: version)),
+        "relatedImages": .array([bundle] + images),
+      ],
+    ]
+    return try documents.map { "---\n\(try $0.yamlText())" }.joined()
+  }
+
+  private static func properties(of version: JSONValue) -> [JSONValue] {
+    let identity: JSONValue = [
+      "packageName": .string(ClusterServiceVersion.package),
+      "version": .string(ProductVersion.current),
+    ]
+    var properties: [JSONValue] = [["type": "olm.package", "value": identity]]
+    var owned: [JSONValue] = []
+    for var kind in version[path: ["spec", "customresourcedefinitions", "owned"]]?.arrayValue ?? []
+    {
+      let group = (kind["name"]?.stringValue ?? "").drop { $0 != "." }.dropFirst()
+      var value: JSONValue = ["group": .string(String(group))]
+      for key in ["kind", "version"] { value[key] = kind[key] }
+      properties.append(["type": "olm.gvk", "value": value])
+      // Consoles read the descriptors from the installed ClusterServiceVersion.
+      for key in ["resources", "specDescriptors", "statusDescriptors"] { kind[key] = nil }
+      owned.append(kind)
+    }
+    var metadata: JSONValue = ["crdDescriptions": ["owned": .array(owned)]]
+    for key in ["annotations", "labels"] { metadata[key] = version[path: ["metadata", key]] }
+    for key in [
+      "description", "displayName", "installModes", "keywords", "links", "maturity",
+      "minKubeVersion", "provider",
+    ] {
+      metadata[key] = version[path: ["spec", key]]
+    }
+    properties.append(["type": "olm.csv.metadata", "value": metadata])
+    return properties
+  }
+}

@@ -1,0 +1,29 @@
+/// The layout of the form that OpenShift's console shows for a MetalLB resource.
+enum MetalLBForm {
+  /// The fields that the form shows first, in order. All other fields are in the form's advanced section.
+  private static let commonFields = [
+    "bgpBackend", "logLevel", "loadBalancerClass", "nodeSelector", "speakerTolerations",
+    "controllerNodeSelector", "controllerTolerations", "speakerConfig.resources",
+    "controllerConfig.resources", "extensions.gossipProfile",
+  ]
+
+  /// Sorts the fields of the spec and sets their visibility.
+  static func arrange(_ fields: [SchemaField]) -> [SchemaField] {
+    // A group must be visible for its members to be visible.
+    let visible = commonFields.flatMap { path in
+      path.contains(".") ? [String(path.prefix { $0 != "." }), path] : [path]
+    }
+    var common = visible.compactMap { path in fields.first { $0.path == path } }
+    // The CRD has no enum for this field, like upstream's CRD.
+    for index in common.indices where common[index].path == "bgpBackend" {
+      common[index].values = BGPBackend.allCases.map(\.rawValue)
+    }
+    let others = fields.filter { !visible.contains($0.path) && !$0.isInKubernetesType }
+    return common
+      + others.map { field in
+        var field = field
+        field.visibility = field.path == "image" ? .hidden : .advanced
+        return field
+      }
+  }
+}

@@ -1,0 +1,130 @@
+import KubernetesAPI
+import KubernetesClient
+import KubernetesTesting
+import KubernetesYAML
+import MetalLBAPI
+import OperatorRendering
+import Testing
+
+/// What the manifest and the OLM bundle do on an API server while they are installed and removed.
+@Suite(.serialized, .timeLimit(.minutes(3)), .needsClusterOfItsOwn)
+struct PackagingTests {
+  private func installation(_ fixture: OperatorFixture) throws -> Installation {
+    Installation(
+      platform: .kubernetes, namespace: fixture.namespace,
+      image: try ImageReference(OperatorFixture.image))
+  }
+
+  /// Applies the objects except for the webhook Services, so that calls to the webhooks fail immediately.
+  private func apply(_ installation: Installation, _ fixture: OperatorFixture) async throws {
+    for object in try installation.objects() where object.resource != Service.resource {
+      _ = try await fixture.client.apply(
+        object.value, object.resource, fieldManager: "kubectl", force: true)
+    }
+  }
+
+  @Test func `A namespace with a BFDProfile can be deleted while the webhook server is down`()
+    async throws
+  {
+    try await withOperatorFixture(isAlone: true) { fixture in
+      func profile(_ name: String) -> BFDProfile {
+        BFDProfile(metadata: ObjectMeta(name: name, namespace: fixture.namespace))
+      }
+      _ = try await fixture.client.create(profile("fast"))
+      try await apply(try installation(fixture), fixture)
+      // There is no event when the API server starts to call a webhook.
+      let dryRun = WriteOptions(dryRun: true)
+      while (try? await fixture.client.create(profile("probe"), options: dryRun)) != nil {
+        try await Task.sleep(for: .milliseconds(20))
+      }
+      try await fixture.client.delete(Namespace.self, fixture.namespace)
+      try await fixture.cluster.eventuallyGone(
+        Namespace.self, fixture.namespace, within: .seconds(120))
+    }
+  }
+
+  @Test func `The operator installs the CRDs of frr-k8s but leaves another installation's alone`()
+    async throws
+  {
+    try await withOperatorFixture(without: "frrconfigurations", isAlone: true) { fixture in
+      let resource = CustomResourceDefinitions.resource
+      let (foreign, written) = ("frrnodestates.\(frrK8sGroup)", "bgpsessionstates.\(frrK8sGroup)")
+      for name in [foreign, written] {
+        _ = try await fixture.client.patch(
+          resource, name,
+          .json([["op": "add", "path": "/spec/versions/0/deprecated", "value": true]]))
+      }
+      var installation = try installation(fixture)
+      installation.createsNamespace = false
+      try await apply(installation, fixture)
+      let account = try await ShippedInstallationTests().client(of: "manager-account", fixture)
+      try await fixture.withOperator(isElected: true, as: account) {
+        try await fixture.cluster.eventually(resource, "frrconfigurations.\(frrK8sGroup)") {
+          $0 != nil
+        }
+        try await fixture.createMetalLB { $0.extensions = .init(nodeFailure: "Fast") }
+        let binding = try await fixture.cluster.eventually(
+          ClusterRoleBinding.self, "metallb-node-failure"
+        ) { $0 != nil }
+        // Deleting this manifest does not delete the namespace, so another object must be the owner.
+        #expect(binding?.metadata.ownerReferences.map(\.kind) == ["ValidatingWebhookConfiguration"])
+        for (name, isKept) in [(foreign, true), (written, false)] {
+          let versions = try await fixture.client.get(resource, name)[path: ["spec", "versions"]]
+          #expect((versions?[0]?["deprecated"] == true) == isKept, "\(name)")
+        }
+      }
+    }
+  }
+
+  @Test func `The bundle's files work in any namespace and before OLM has configured conversion`()
+    async throws
+  {
+    try await withOperatorFixture(without: "bgppeers", isAlone: true) { fixture in
+      let (client, namespace) = (fixture.client, fixture.namespace)
+      let files = try OperatorBundle.files(
+        Installation(platform: .kubernetes, image: try ImageReference(OperatorFixture.image)))
+      for file in files {
+        if file.path == "manifests/bgppeers.yaml" {
+          try await fixture.cluster.installCRDs(yaml: file.text)
+        }
+        for kind in [Role.resource, RoleBinding.resource]
+        where file.path.hasSuffix("_\(kind.kind.lowercased()).yaml") {
+          var object = try JSONValue(yaml: file.text)
+          object[path: ["metadata", "namespace"]] = .string(namespace)
+          _ = try await client.create(object, kind)
+        }
+      }
+
+      // A peer that has no v1beta1 equivalent.
+      let spec: JSONValue = [
+        "myASN": 64512, "dynamicASN": "external", "interface": "eth1", "vrf": "red",
+        "nodeSelectors": [["matchExpressions": [["key": "edge", "operator": "Exists"]]]],
+      ]
+      let created = try await client.create(
+        [
+          "apiVersion": "metallb.io/v1beta2", "kind": "BGPPeer",
+          "metadata": ["name": "tor", "namespace": .string(namespace)], "spec": spec,
+        ], BGPPeer.resource)
+      var old = BGPPeer.resource
+      old.version = "v1beta1"
+      let read = try await client.patch(
+        old, "tor", namespace: namespace, .merge(["spec": ["myASN": 64600]]))
+      var expected = created["spec"]
+      expected?["myASN"] = 64600
+      #expect(
+        try await client.get(BGPPeer.resource, "tor", namespace: namespace)["spec"] == expected)
+      // A client can write this object back after the webhook has taken over.
+      let converted = try BGPPeerConversion.convert(read, to: "metallb.io/v1beta2")
+      #expect(converted["spec"]?["vrf"] == "red")
+
+      let speaker = try await ShippedInstallationTests().client(of: "speaker", fixture)
+      // There is no event when the authorizer sees a new binding.
+      while (try? await speaker.list(Secret.self, namespace: namespace)) == nil {
+        try await Task.sleep(for: .milliseconds(20))
+      }
+      await #expect(throws: KubernetesError.self) {
+        try await speaker.list(Secret.self, namespace: "kube-system")
+      }
+    }
+  }
+}

@@ -1,0 +1,97 @@
+import KubernetesAPI
+import KubernetesYAML
+import MetalLBAPI
+import OperatorRendering
+import Testing
+
+/// An installation does not affect other applications in its namespace or cluster.
+@Suite struct SharedClusterTests {
+  private static let genericSelector = ["control-plane": "controller-manager"]
+
+  /// The labels of other applications' Pods.
+  private static let otherPods: [[String: String]] = [
+    genericSelector, ["k8s-app": "kube-dns"], ["component": "controller"],
+    ["component": "operator"], ["component": "webhook-server"], ["app": "other"],
+  ]
+
+  private static func installation(_ platform: Platform = .kubernetes) throws -> Installation {
+    Installation(platform: platform, image: try ImageReference(Installation.defaultImage))
+  }
+
+  private static func selectsOtherPods(_ selector: JSONValue?) throws -> Bool {
+    let labels = try selector?.decode([String: String].self) ?? [:]
+    return otherPods.contains { LabelSelector(matchLabels: labels).matches($0) }
+  }
+
+  @Test(arguments: Platform.allCases, BGPBackend.allCases)
+  func `NetworkPolicies and Services select only MetalLB's Pods`(
+    platform: Platform, backend: BGPBackend
+  ) throws {
+    var input = try WorkloadsTests.input(platform)
+    input.backend = backend
+    for object in try Self.installation(platform).objects() + Workloads.render(input) {
+      let path: [String]
+      switch object.resource {
+      case NetworkPolicy.resource: path = ["spec", "podSelector", "matchLabels"]
+      case Service.resource: path = ["spec", "selector"]
+      default: continue
+      }
+      #expect(try !Self.selectsOtherPods(object.value[path: path]), "\(object)")
+    }
+  }
+
+  /// Selectors are immutable, so these must equal the selectors of version 1.0.0 and of upstream's operator.
+  @Test func `The manifest's Deployments can be applied over those of other versions`() throws {
+    let selectors = try Self.installation().objects().filter { $0.resource == Deployment.resource }
+      .map {
+        ($0.name.name, try $0.value.decode(Deployment.self).spec?.selector.matchLabels ?? [:])
+      }
+    #expect(
+      Dictionary(uniqueKeysWithValues: selectors) == [
+        "metallb-operator-controller-manager": Self.genericSelector,
+        "metallb-operator-webhook-server": ["app": "metallb", "component": "webhook-server"],
+      ])
+  }
+
+  /// OLM copies the selector of each Deployment into a Service, and updates Deployments in place.
+  @Test func `The bundle's Deployments have specific selectors and can be upgraded`() throws {
+    let previous = try Self.installation().objects().filter { $0.resource == Deployment.resource }
+    for (name, deployment) in try BundleFixture().deployments {
+      let spec = try #require(deployment.spec)
+      #expect(try !Self.selectsOtherPods(.strings(spec.selector.matchLabels ?? [:])), "\(name)")
+      for old in previous {
+        let selector = try #require(try old.value.decode(Deployment.self).spec?.selector)
+        if old.name.name == name {
+          #expect(selector == spec.selector, "\(name)")
+        } else {
+          // The previous Service exists until the upgrade has succeeded, and has a different certificate.
+          #expect(!selector.matches(spec.template.metadata.labels), "\(name)")
+        }
+      }
+    }
+  }
+
+  @Test(arguments: Platform.allCases)
+  func `The manifest has no cluster-scoped object that another application may own`(
+    platform: Platform
+  ) throws {
+    for object in try JSONValue.documents(yaml: Self.installation(platform).manifest())
+    where object[path: ["metadata", "namespace"]] == nil {
+      let name = object[path: ["metadata", "name"]]?.stringValue ?? ""
+      #expect(name.contains("metallb") && !name.hasSuffix(frrK8sGroup), "\(name)")
+    }
+  }
+
+  @Test func `The chart and the bundle do not contain the CRDs of frr-k8s`() throws {
+    for file in try HelmChart.files() + BundleFixture().files {
+      #expect(!file.text.contains("group: \(frrK8sGroup)"), "\(file.path)")
+    }
+  }
+
+  @Test func `No package presents upstream's website or mailing list as its own`() throws {
+    for file in try HelmChart.files() + BundleFixture().files {
+      #expect(!file.text.contains("https://metallb.io"), "\(file.path)")
+      #expect(!file.text.contains("googlegroups"), "\(file.path)")
+    }
+  }
+}
