@@ -491,7 +491,7 @@ let wings: [[Target]] = [
       name: "SpeakerSimulation",
       dependencies: [
         "NetworkAddresses", "Layer2", "Membership", "KubernetesAPI", "ClusterConfiguration",
-        "Announcement", "SeededRandomness",
+        "MetalLBAPI", "Announcement", "SeededRandomness",
       ],
       path: "Tests/Support/SpeakerSimulation", swiftSettings: settings),
     .target(

@@ -26,6 +26,8 @@ package enum EventReason: String, Sendable, Hashable, CaseIterable {
   // On a Node.
   case kernelAnswersARP
   case hostRulesRemoved
+  case kubeProxyFailed
+  case nodeNotServing
 
   // On the MetalLB resource.
   case available = "Available"

@@ -189,6 +189,8 @@ package struct ConfigurationState: KubernetesResource {
     /// The names of the nodes that the speaker considers dead. Set only on a speaker's object, with `nodeFailure:
     /// Fast`.
     package var deadNodes: [String]?
+    /// The nodes on which kube-proxy has failed. Set only on a speaker's object.
+    package var kubeProxyFailures: [FailedKubeProxy]?
 
     package init(quarantined: [Quarantine]? = nil, deadNodes: [String]? = nil) {
       self.quarantined = quarantined

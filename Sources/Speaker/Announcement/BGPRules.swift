@@ -6,7 +6,8 @@ package import NetworkAddresses
 ///
 /// Every node that an advertisement selects announces the Service, and routers spread the traffic across them. Two
 /// extensions reduce this set. `maxNextHops` keeps the first nodes in the layer 2 election order, which is the same on
-/// all speakers. `drainOn` removes nodes that are being drained, unless that would remove all nodes.
+/// all speakers. `drainOn` removes nodes that are being drained, unless that would remove all nodes. Nodes
+/// on which kube-proxy has failed are removed under the same condition.
 package struct BGPRules: Sendable, Hashable {
   /// The name of the node that the decisions apply to.
   package var node: String
@@ -129,9 +130,10 @@ package struct BGPRules: Sendable, Hashable {
     _ advertisement: ConfiguredBGPAdvertisement, _ service: EligibleService,
     _ endpoints: UsableEndpoints, _ cluster: ClusterView
   ) -> BGPWithholdReason? {
-    guard advertisement.maxNextHops != nil || !advertisement.drainTriggers.isEmpty else {
-      return nil
-    }
+    guard
+      advertisement.maxNextHops != nil || !advertisement.drainTriggers.isEmpty
+        || cluster.notServing.contains(node)
+    else { return nil }
     let able = cluster.members.union([node]).filter { name in
       guard let facts = cluster.nodes[name],
         cluster.refusals(of: facts, ignoresExclusionLabel: ignoresExclusionLabel).isEmpty,
@@ -139,7 +141,10 @@ package struct BGPRules: Sendable, Hashable {
       else { return false }
       return advertisement.selectsNode(labels: facts.labels)
     }
-    let candidates = cluster.staying(of: able, drainedBy: advertisement.drainTriggers)
+    let serving = able.subtracting(cluster.notServing)
+    guard serving.isEmpty || serving.contains(node) else { return .node(.notServing) }
+    let candidates = cluster.staying(
+      of: serving.isEmpty ? able : serving, drainedBy: advertisement.drainTriggers)
     guard candidates.contains(node) else { return .node(.draining) }
     guard let count = advertisement.maxNextHops, count < candidates.count else { return nil }
     let order = Layer2Election.order(

@@ -1,6 +1,7 @@
 package import ClusterConfiguration
 package import KubernetesAPI
 package import Layer2
+import MetalLBAPI
 package import NetworkAddresses
 
 /// The properties of a Node that affect announcement decisions.
@@ -69,6 +70,8 @@ package struct ClusterView: Sendable, Hashable {
   /// The members whose speaker is temporarily down while the node stays up and keeps its addresses. Another node
   /// answers on their behalf, using these MAC addresses.
   package var away: [String: LinkAddresses] = [:]
+  /// The members on which kube-proxy does not forward traffic. They announce only what no other node can announce.
+  package var notServing: Set<String> = []
   /// The Nodes' own addresses. A Service with such an address is announced only by the Node that has it.
   package var nodeAddresses = NodeAddresses()
   /// The tenure of members that are not settled yet.
@@ -120,9 +123,10 @@ package struct ClusterView: Sendable, Hashable {
   ///   - metadata: The gossip metadata of each member. Metadata from other implementations cannot be decoded.
   ///   - memory: The last known metadata of current and lost members.
   ///   - absentees: The members whose speaker is temporarily down.
+  ///   - suspects: The members that gossip suspects.
   package init(
     nodes: [String: NodeFacts], metadata: [String: [UInt8]], memory: PeerMemory = PeerMemory(),
-    absentees: Set<String> = []
+    absentees: Set<String> = [], suspects: Set<String> = []
   ) {
     let told = metadata.compactMapValues { SpeakerMetadata(decoding: $0) }
     let common = told.values.map(\.capabilities).reduce(SpeakerMetadata.Capabilities.known) {
@@ -133,7 +137,14 @@ package struct ClusterView: Sendable, Hashable {
       extensions: told.count == metadata.count ? common : [],
       interfaces: memory.interfaces.merging(told.mapValues(\.interfaces)) { _, told in told })
     tenures = told.mapValues(\.tenure).filter { $0.value != .settled }
-    for name in absentees {
+    let serving = ServingSummary(
+      Dictionary(uniqueKeysWithValues: metadata.keys.map { ($0, told[$0]) }), absentees: absentees,
+      suspects: suspects)
+    members.subtract(serving.failedOwners)
+    if extensions.contains(.servingChecks) {
+      notServing = Set(serving.proxyFailures.filter(\.value.movesAddresses).keys)
+    }
+    for name in absentees.subtracting(serving.failedOwners) {
       // Other nodes cannot answer for a node whose MAC addresses are unknown. A speaker that shuts down permanently
       // publishes none.
       guard extensions.contains(.gracefulRestart), let links = told[name]?.links,

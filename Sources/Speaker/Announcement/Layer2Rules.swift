@@ -124,6 +124,16 @@ package struct Layer2Rules: Sendable, Hashable {
         names.insert(name)
       }
     }
+    if !cluster.notServing.isEmpty {
+      // A node without an interface is no replacement.
+      let replacements = names.subtracting(cluster.notServing).filter { name in
+        !cluster.extensions.contains(.interfaceAvailability) || !advertisements.resolveAddresses
+          || !demand.families.isDisjoint(with: families(of: name, advertisements, cluster))
+      }
+      if !replacements.isEmpty {
+        names.prefer(otherwise: .notServing, &refusals) { !cluster.notServing.contains($0) }
+      }
+    }
     if cluster.extensions.contains(.interfaceAvailability), advertisements.resolveAddresses {
       let answered = names.reduce(into: [String: Set<AddressFamily>]()) { answered, name in
         // Assume that a node that answers on the link has an interface, unless its metadata shows otherwise.

@@ -18,6 +18,8 @@ package enum NodeRefusal: Sendable, Hashable, CaseIterable {
   case excluded
   /// `externalTrafficPolicy: Local`, and the node has no ready endpoint.
   case noLocalEndpoint
+  /// kube-proxy does not forward traffic on the node, but it does on other nodes.
+  case notServing
   /// The node has none of the advertisements' interfaces, but other nodes do.
   case noInterface
   /// The node can answer for only some of the addresses, but other nodes can answer for all of them.
@@ -47,6 +49,8 @@ package enum NodeRefusal: Sendable, Hashable, CaseIterable {
         "the node has no ready endpoint and externalTrafficPolicy is Local", .useAllNodes)
     case .noInterface:
       ReasonRow("noInterface", "the node has no interface to announce on", .repairNode)
+    case .notServing:
+      ReasonRow("kubeProxyFailed", "kube-proxy does not forward traffic on the node", .repairNode)
     case .someFamiliesOnly:
       ReasonRow(
         "someFamiliesOnly", "the node cannot announce all of the Service's IP families", .repairNode

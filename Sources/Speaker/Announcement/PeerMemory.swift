@@ -27,8 +27,8 @@ package struct PeerMemory: Sendable, Hashable {
     told = told.filter { nodes.contains($0.key) }
     for (node, bytes) in metadata where nodes.contains(node) {
       guard var new = SpeakerMetadata(decoding: bytes) else { continue }
-      // The tenure is meaningless once the node is lost.
-      new.tenure = .settled
+      // These fields are meaningless once the node is lost.
+      (new.tenure, new.serving) = (.settled, ServingStatus())
       told[node] = new
     }
   }

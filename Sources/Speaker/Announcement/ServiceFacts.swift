@@ -18,6 +18,22 @@ package struct ServiceFacts: Sendable, Hashable {
   package var hasSharingAnnotation: Bool
   /// Whether the Service requests several addresses per family, which are placed on different nodes.
   package var hasSeveralAddresses = false
+  package var ports = Ports()
+
+  /// The ports through which speakers probe the Service.
+  package struct Ports: Sendable, Hashable {
+    /// The first TCP port.
+    package var tcp: UInt16?
+    /// The `healthCheckNodePort`, which exists only with `externalTrafficPolicy: Local`.
+    package var healthCheck: UInt16?
+    /// The `loadBalancerSourceRanges`, which may exclude other nodes from the TCP port.
+    package var sourceRanges: [String] = []
+
+    package init(tcp: UInt16? = nil, healthCheck: UInt16? = nil) {
+      self.tcp = tcp
+      self.healthCheck = healthCheck
+    }
+  }
 
   package init(
     key: NamespacedName, labels: [String: String] = [:], isLoadBalancer: Bool = true,
@@ -43,8 +59,13 @@ package struct ServiceFacts: Sendable, Hashable {
     let annotations = ServiceAnnotations(service.metadata)
     hasSharingAnnotation = annotations.hasSharingKey
     hasSeveralAddresses = !hasSharingAnnotation && annotations.count ?? 1 > 1
+    let tcp = service.spec?.ports?.first { $0.protocol ?? "TCP" == "TCP" }
+    ports = Ports(
+      tcp: tcp.flatMap { UInt16(exactly: $0.port) },
+      healthCheck: service.spec?.healthCheckNodePort.flatMap { UInt16(exactly: $0) })
     addresses = []
     entriesWithoutAddress = []
+    ports.sourceRanges = service.spec?.loadBalancerSourceRanges ?? []
     for entry in service.status?.loadBalancer?.ingress ?? [] {
       if let address = entry.ip.flatMap({ IPAddress($0) })?.unmapped {
         addresses.append(address)

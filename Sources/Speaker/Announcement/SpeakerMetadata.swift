@@ -10,6 +10,7 @@ package import NetworkAddresses
 ///  | with `hardwareAddresses`: their number | each: 6 bytes
 ///  | with `balancedOwnership`: the tenure (a byte)
 ///  | with `gracefulRestart`: the number of interfaces, or 0 | each, in the same order: its MAC address (6 bytes)
+///  | with `servingChecks`: the ``ServingStatus``
 /// ```
 ///
 /// Numbers are big-endian, lengths and counts one byte. Later versions may append fields: readers ignore them.
@@ -27,6 +28,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
   /// The MAC addresses that other nodes use to answer on this speaker's behalf while it restarts. Empty if the speaker
   /// is shutting down permanently.
   package var links = LinkAddresses()
+  package var serving = ServingStatus()
 
   /// The age of a speaker, as a measure of its stability.
   package enum Tenure: UInt8, Sendable, Hashable {
@@ -64,12 +66,15 @@ package struct SpeakerMetadata: Sendable, Hashable {
     package static let gracefulRestart = Capabilities(rawValue: 256)
     /// Understands `Balanced` as a value of `ownership`, in addition to the lowercase spelling.
     package static let camelCaseValues = Capabilities(rawValue: 512)
+    /// Publishes a ``ServingStatus``, and moves addresses away from nodes that do not serve traffic.
+    package static let servingChecks = Capabilities(rawValue: 4096)
 
     /// The extensions that this version supports.
     package static let known: Capabilities = [
       NodeRefusal.capabilities,
       .interfaceAvailability, .draining, .familyAvailability, .hardwareAddresses,
       .drainConditions, .balancedOwnership, .nodeQuestions, .gracefulRestart, .camelCaseValues,
+      .servingChecks,
     ]
   }
 
@@ -105,6 +110,9 @@ package struct SpeakerMetadata: Sendable, Hashable {
     let endsWithLinks = capabilities.contains(.gracefulRestart)
     var room =
       Self.limit - Self.start.count - 4 - version.count - tenure.count - (endsWithLinks ? 1 : 0)
+    let serving = capabilities.contains(.servingChecks) ? serving.encoded : []
+    // Reserve the maximum size, so that a new status never displaces other fields.
+    if !serving.isEmpty { room -= ServingStatus.maximumSize }
     if names.count > 255 || listed.count > room {
       capabilities.subtract([.interfaceAvailability, .familyAvailability])
       (listed, families) = ([0], [])
@@ -130,7 +138,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
       capabilities.remove(.hardwareAddresses)
     }
     let flags = (0..<4).map { UInt8(truncatingIfNeeded: capabilities.rawValue >> (24 - 8 * $0)) }
-    return Self.start + flags + version + listed + families + addresses + tenure + links
+    return Self.start + flags + version + listed + families + addresses + tenure + links + serving
   }
 
   private static func text(_ bytes: [UInt8]) -> [UInt8] {
@@ -190,12 +198,18 @@ package struct SpeakerMetadata: Sendable, Hashable {
         links.append(address)
       }
     }
+    var serving = ServingStatus()
+    if capabilities.contains(.servingChecks) {
+      guard let status = ServingStatus(consuming: &rest) else { return nil }
+      serving = status
+    }
     self.init(
       version: version, capabilities: capabilities,
       interfaces: Dictionary(
         zip(names, families.map(Self.families)), uniquingKeysWith: { first, _ in first }),
       hardwareAddresses: addresses)
     self.tenure = tenure
+    self.serving = serving
     self.links = LinkAddresses(Dictionary(zip(names, links)) { first, _ in first })
   }
 

@@ -82,6 +82,8 @@ package struct LinkInquiry: Sendable {
   private let hosts: [IPAddress: MACAddress]
   /// Whether to stop requesting an address after the first reply.
   private let isSparing: Bool
+  /// Whether the ports are checked at a given node, without address resolution.
+  private let isDirect: Bool
   private let sequence: UInt32
   private let start: ContinuousClock.Instant
   private var questions = 0
@@ -107,10 +109,13 @@ package struct LinkInquiry: Sendable {
   ///   - links: The links on which to send requests. There must be at least one.
   ///   - hosts: The known host of each address. For such an address, only the last request goes to all hosts.
   ///   - isSparing: Whether to finish early, once each address has one reply.
+  ///   - node: The MAC addresses of a node. If set, no address is requested, and the ports are checked at that node on
+  ///     every link. The inquiry then finishes at the first response.
   ///   - generator: Chooses the source port and the sequence number.
   package init(
     _ addresses: [IPAddress], ports: [UInt16], on links: [Link],
-    hosts: [IPAddress: MACAddress] = [:], isSparing: Bool = false, now: ContinuousClock.Instant,
+    hosts: [IPAddress: MACAddress] = [:], isSparing: Bool = false, node: LinkAddresses? = nil,
+    now: ContinuousClock.Instant,
     using generator: inout some RandomNumberGenerator
   ) {
     self.addresses = addresses
@@ -123,6 +128,17 @@ package struct LinkInquiry: Sendable {
     sequence = UInt32.random(in: .min ... .max, using: &generator)
     start = now
     lastQuestion = now
+    isDirect = node != nil
+    guard let node else { return }
+    questions = Self.questionCount
+    for link in links {
+      guard let host = node.address(onLinkOf: link.interface.name) else { continue }
+      for address in addresses where link.source(address.family) != nil {
+        trials += ports.map {
+          Trial(address: address, port: $0, link: link, host: host, lastSent: now)
+        }
+      }
+    }
   }
 
   // MARK: Time
@@ -159,7 +175,8 @@ package struct LinkInquiry: Sendable {
       }
     }
     isAnswerTimeOver =
-      now >= start + Self.answerTime || isSparing && addresses.allSatisfy { isAnswered($0) }
+      isDirect || now >= start + Self.answerTime
+      || isSparing && addresses.allSatisfy { isAnswered($0) }
     for index in trials.indices where trials[index].outcome == nil {
       let isDue = now >= trials[index].lastSent + Self.segmentInterval
       guard trials[index].sent == 0 || isDue else { continue }
@@ -171,7 +188,9 @@ package struct LinkInquiry: Sendable {
       trials[index].lastSent = now
       frames += segment(for: trials[index], flags: .syn, sequence: sequence)
     }
-    isOver = isAnswerTimeOver && trials.allSatisfy { $0.outcome != nil }
+    isOver =
+      isAnswerTimeOver && trials.allSatisfy { $0.outcome != nil }
+      || isDirect && trials.contains { $0.outcome != nil }
     return frames
   }
 
@@ -225,7 +244,7 @@ package struct LinkInquiry: Sendable {
     let isKnown = replies.contains {
       $0.address == address && $0.hardwareAddress == host && $0.interface == link.interface.index
     }
-    guard !isKnown, !isAnswerTimeOver, replies.count < 64 else { return }
+    guard !isKnown, !isDirect, !isAnswerTimeOver, replies.count < 64 else { return }
     replies.append(
       Reply(
         address: address, interface: link.interface.index, hardwareAddress: host,
@@ -243,6 +262,7 @@ package struct LinkInquiry: Sendable {
     guard answer.destinationPort == sourcePort, answer.acknowledgement == sequence &+ 1,
       let index = trials.firstIndex(where: {
         $0.address == answer.source && $0.port == answer.sourcePort && $0.outcome == nil
+          && $0.link.source(answer.source.family) == answer.destination
       })
     else { return [] }
     let delay = now - trials[index].lastSent

@@ -34,7 +34,7 @@ extension AnnouncerLoop {
     let running = RunningInquiry(
       LinkInquiry(
         question.addresses, ports: question.ports, on: links, hosts: question.hosts,
-        isSparing: question.isSparing, now: now, using: &generator), answer)
+        isSparing: question.isSparing, node: question.node, now: now, using: &generator), answer)
     if !question.ports.isEmpty {
       for link in links {
         for family in Set(question.addresses.map(\.family)) where link.source(family) != nil {

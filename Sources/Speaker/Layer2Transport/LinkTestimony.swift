@@ -10,6 +10,8 @@ package struct LinkQuestion: Sendable, Hashable {
   package var hosts: [IPAddress: MACAddress] = [:]
   /// Whether to stop requesting an address after the first reply.
   package var isSparing = false
+  /// The MAC addresses of a node at which to check the ports, instead of resolving the addresses.
+  package var node: LinkAddresses?
 
   package init(addresses: [IPAddress], ports: [UInt16], interfaces: NameSelection) {
     self.addresses = addresses

@@ -92,6 +92,9 @@ package struct MembershipView: Sendable, Hashable {
   /// The names of members that are expected back soon and whose nodes still forward traffic.
   package var absentees: Set<String> { Set(verdicts.filter(\.value.isPresent).keys) }
 
+  /// The names of the members that have missed a probe and have not refuted the suspicion yet.
+  package var suspects: Set<String> { Set(members.filter { $0.state == .suspect }.map(\.name)) }
+
   /// The nodes whose kernels do not respond, by name, with the time of each node's last sign of life.
   ///
   /// A node is listed until its speaker or kernel responds again, for at most ten minutes.

@@ -33,6 +33,8 @@ actor MembershipLoop {
   private var firstJoinTimer: Scheduled<Void>?
   /// The events that have not been passed to the observer yet.
   private var news: [Memberlist.Event] = []
+  /// The suspected members in the last published view.
+  private var suspects: Set<String> = []
   private var peers: Set<MemberAddress>?
   /// The peers to which this member cannot send.
   private var peersOutOfReach: Set<MemberAddress> = []
@@ -247,7 +249,11 @@ actor MembershipLoop {
 
   private func perform(_ actions: [Memberlist.Action]?) {
     for action in actions ?? [] { perform(action) }
-    guard !news.isEmpty else { return }
+    // The state machine reports no event when a member refutes a suspicion, but the suspicion is part of the view.
+    let isRefuted =
+      !suspects.isEmpty
+      && core?.members.contains { $0.state == .alive && suspects.contains($0.name) } == true
+    guard !news.isEmpty || isRefuted else { return }
     publish()
   }
 
@@ -324,6 +330,7 @@ actor MembershipLoop {
     view.outOfReach = peersOutOfReach
     view.isSettled = firstJoin.isSettled
     view.healthScore = core.healthScore
+    suspects = view.suspects
     metrics.view(view)
     observer(view, events)
   }

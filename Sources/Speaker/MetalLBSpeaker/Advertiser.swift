@@ -111,4 +111,5 @@ struct AdvertiserContext: Sendable {
   let queue: WorkQueue<NamespacedName>
   /// The check to schedule when ``Advertiser/warnings(about:labels:)`` or ``Advertiser/problems`` may have changed.
   let check: ConfigurationCheck
+  let runProbe: TCPProbe.Runner
 }

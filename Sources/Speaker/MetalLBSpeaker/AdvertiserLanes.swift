@@ -80,6 +80,8 @@ struct AdvertiserLanes: ServiceLifecycle.Service {
   }
 
   private func end() async {
+    // The node may be shutting down, and finding the cause takes seconds if the API server is unreachable.
+    gossip.tell { $0.serving.isStopping = true }
     let cause = await ending.cause(view.current)
     // Other speakers take over while this node still answers.
     let timeout = view.current?.hasOtherMembers == true ? Self.handover : .zero

@@ -53,6 +53,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
   private let logger: Logger
   private let onReady: @Sendable (Check) -> Void
   private let askProxy: @Sendable () async -> ProxyReport?
+  private let runProbe: TCPProbe.Runner
 
   /// Creates the speaker. Throws if the excluded interfaces file or one of its regular expressions is invalid.
   ///
@@ -90,7 +91,8 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     options: SpeakerOptions, client: APIClient, metrics factory: any MetricsFactory,
     advertisers: [AdvertiserMaker], time: TimeSource = .system, logger: Logger,
     onReady: @escaping @Sendable (Check) -> Void = { _ in },
-    askProxy: @escaping @Sendable () async -> ProxyReport? = KubeProxy().report
+    askProxy: @escaping @Sendable () async -> ProxyReport? = KubeProxy().report,
+    runProbe: @escaping TCPProbe.Runner = { await $0.run() }
   ) {
     self.options = options
     self.client = client
@@ -99,6 +101,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     self.logger = logger
     self.onReady = onReady
     self.askProxy = askProxy
+    self.runProbe = runProbe
     metricsFactory = factory
     metrics = SpeakerMetrics(factory: factory, node: options.nodeName)
   }
@@ -137,7 +140,8 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       let context = AdvertiserContext(
         options: options, client: client, informers: informers, gossip: gossip, view: view,
         pod: pod, recorder: recorder, metrics: metrics, metricsFactory: metricsFactory,
-        time: time, logger: logger, changes: changes, queue: WorkQueue(time: time), check: check)
+        time: time, logger: logger, changes: changes, queue: WorkQueue(time: time), check: check,
+        runProbe: runProbe)
       return AdvertiserLane(
         try maker(context), queue: context.queue, informers: informers, view: view, proxy: proxy,
         changes: changes,
@@ -156,6 +160,13 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       ? DeadNodeReport(
         options, states: informers.states, gossip: gossip, client: client, time: time,
         logger: logger) : nil
+    let proxyFailures = ProxyFailureReporter(
+      options, informers: informers, gossip: gossip, client: client, recorder: recorder, time: time,
+      logger: logger)
+    let proxyMonitor = ProxyMonitor(
+      node: options.nodeName, informers: informers, time: time, runProbe: runProbe,
+      isAnnounced: { service in lanes.contains { $0.answer(about: service) == .announced } },
+      onChange: { proxyFailures.setOwnFailure($0) })
     recorder.makeWay { waiting in
       lanes.contains(where: \.isBusy)
         || waiting > AnnouncementChanges.backlog && changes.haveRightOfWay
@@ -198,6 +209,14 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       Controller(
         name: "proxy", queue: proxy.queue, logger: logger,
         reconcile: { _ in await proxy.reconcile() }),
+      Controller(
+        name: "proxyFailures", queue: proxyFailures.queue, logger: logger,
+        ready: { try await informers.waitForSync() },
+        reconcile: { _ in try await proxyFailures.reconcile() }),
+      Controller(
+        name: "proxyMonitor", queue: proxyMonitor.queue, logger: logger,
+        ready: { try await informers.waitForSync() },
+        reconcile: { _ in await proxyMonitor.reconcile() }),
       Controller(
         name: "view", queue: view.queue, logger: logger,
         ready: { try await informers.waitForSync() },

@@ -117,6 +117,23 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   /// ``MembershipView/deadNodes``.
   var deadNodes: [String: ContinuousClock.Instant] { state.withLock { $0.view?.deadNodes ?? [:] } }
 
+  /// The members that have missed a probe and have not refuted the suspicion yet.
+  var suspects: Set<String> { state.withLock { $0.view }?.suspects ?? [] }
+
+  /// What the members report about nodes that do not serve traffic, or nil without gossip.
+  var servingSummary: ServingSummary? {
+    guard let view = state.withLock({ $0.view }) else { return nil }
+    let members = view.present.map { ($0.name, SpeakerMetadata(decoding: $0.metadata)) }
+    return ServingSummary(
+      Dictionary(members) { first, _ in first }, absentees: view.absentees, suspects: view.suspects)
+  }
+
+  /// Returns the last metadata of a member, or nil if it is unknown.
+  func metadata(of node: String) -> SpeakerMetadata? {
+    state.withLock { $0.view }?.members.first { $0.name == node }
+      .flatMap { SpeakerMetadata(decoding: $0.metadata) }
+  }
+
   /// Turns kernel probes of silent nodes on or off. Turn them on only if all members support them.
   func watchNodes(_ isOn: Bool) { state.withLock { $0.node }?.watchNodes(isOn) }
 
@@ -157,9 +174,10 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     do {
       // Join only when ready to announce, because a member is assigned addresses immediately, even if it cannot reach
       // the API server.
-      try await cancelWhenGracefulShutdown { [informers, time, logger] in
+      try await cancelWhenGracefulShutdown { [informers, nodeName, time, logger] in
         try await informers.waitForSync()
-        try await ProxyStart(time: time, logger: logger).wait()
+        try await ProxyStart(time: time, logger: logger).wait(
+          otherNodes: informers.addressesOfSpeakerNodes(except: nodeName))
       }
     } catch is CancellationError {
       return

@@ -106,6 +106,13 @@ extension KubernetesAPI.Service {
       kept.externalIPs = spec?.externalIPs
       kept.loadBalancerSourceRanges = spec?.loadBalancerSourceRanges
     }
+    if spec?.type == "LoadBalancer" || namespacedName == ProxyMonitor.apiService {
+      // Probes need these fields.
+      kept.ports = spec?.ports
+      kept.clusterIP = spec?.clusterIP
+      kept.healthCheckNodePort = spec?.healthCheckNodePort
+      kept.loadBalancerSourceRanges = spec?.loadBalancerSourceRanges
+    }
     kept.loadBalancerClass = spec?.loadBalancerClass
     kept.externalTrafficPolicy = spec?.externalTrafficPolicy
     spec = kept
@@ -128,6 +135,7 @@ extension EndpointSlice {
     metadata.labels = metadata.labels.filter { $0.key == Self.serviceNameLabel }
     metadata.annotations = [:]
     metadata.ownerReferences = []
+    guard service != ProxyMonitor.apiService else { return }
     ports = nil
     endpoints = endpoints?.map {
       Endpoint(addresses: [], conditions: $0.conditions, nodeName: $0.nodeName)

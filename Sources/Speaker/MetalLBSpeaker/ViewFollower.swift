@@ -141,6 +141,7 @@ final class ViewFollower: Sendable {
     let facts = Dictionary(nodes.map { ($0.metadata.name, NodeFacts($0)) }) { first, _ in first }
     let knowledge = gossip.knowledge
     if case .joining = knowledge { return false }
+    let suspects = gossip.suspects
     let speakers = informers.speakers?.all
     let addresses = Dictionary(
       nodes.map { node in
@@ -171,7 +172,8 @@ final class ViewFollower: Sendable {
           absentees: absentees)
         state.lost.note(running: speakers == nil ? [] : running, members: metadata.keys, now: now)
         view = ClusterView(
-          nodes: facts, metadata: metadata, memory: state.memory, absentees: absentees)
+          nodes: facts, metadata: metadata, memory: state.memory, absentees: absentees,
+          suspects: suspects)
         view.cutOff = state.lost.proven(now: now).subtracting([node])
       }
       view.nodeAddresses = nodeAddresses

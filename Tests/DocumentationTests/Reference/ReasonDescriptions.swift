@@ -134,6 +134,16 @@ enum ReasonDescriptions {
         .node, "Warning",
         "The node's kernel responds to ARP requests for Service addresses, so clients might reach the wrong node. Run kube-proxy in nftables mode, or enable `strictARP` in IPVS mode."
       )
+    case .kubeProxyFailed:
+      (
+        .node, "Warning",
+        "kube-proxy on the node has lost its rules or is not responding. If the node no longer forwards traffic, other nodes take over its addresses. Restart kube-proxy on the node."
+      )
+    case .nodeNotServing:
+      (
+        .node, "Warning",
+        "The node's speaker is down and a Service no longer responds through the node, so other nodes take over its addresses without waiting for the speaker to return."
+      )
     case .hostRulesRemoved:
       (
         .node, "Warning",

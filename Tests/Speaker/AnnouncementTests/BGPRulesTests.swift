@@ -217,6 +217,18 @@ extension ConfiguredBGPAdvertisement {
     },
     BGPSituation("no endpoint", .withhold(.noEndpoints)) { $0.endpoints = .none },
     BGPSituation("no speaker is known to be alive", .announce(web)) { $0.cluster.members = [] },
+    BGPSituation("kube-proxy has failed", .leave(.node(.notServing))) {
+      $0.cluster.notServing = ["node1"]
+    },
+    BGPSituation("kube-proxy has failed on all nodes with an endpoint", .announce(web)) {
+      $0.service?.isLocal = true
+      $0.cluster.notServing = ["node1", "node2"]
+    },
+    BGPSituation("node is drained, and kube-proxy has failed on the others", .announce(web)) {
+      $0.advertisements = [.draining]
+      $0.cluster.nodes["node1"]?.drainTriggers = [.cordoned]
+      $0.cluster.notServing = ["node2", "node3"]
+    },
     BGPSituation("node is drained", .leave(.node(.draining))) {
       $0.advertisements = [.draining]
       $0.cluster.nodes["node1"]?.drainTriggers = [.cordoned]

@@ -309,6 +309,17 @@ extension ServiceFacts {
       $0.cluster.nodeAddresses = NodeAddresses(
         ["node1", "node2"].map { .node($0, "192.168.1.240") })
     },
+    Situation("kube-proxy has failed on this node", .withhold(.otherNodeLeads("node1"))) {
+      $0.cluster.notServing = ["node3"]
+    },
+    Situation("kube-proxy has failed on all nodes", Situation.announced()) {
+      $0.cluster.notServing = ["node1", "node2", "node3"]
+    },
+    Situation("kube-proxy has failed on the only node with an interface", Situation.announced()) {
+      $0.cluster.extensions = .interfaceAvailability
+      $0.cluster.interfaces = ["node3": .eth0]
+      $0.cluster.notServing = ["node3"]
+    },
     Situation("this node is drained", .withhold(.otherNodeLeads("node1"))) {
       $0.cluster.extensions = .draining
       $0.cluster.nodes["node3"]?.drainTriggers = [.cordoned, .outOfService]

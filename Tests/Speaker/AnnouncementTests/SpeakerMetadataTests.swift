@@ -13,9 +13,9 @@ struct SpeakerMetadataTests {
       interfaces: ["eth1": [.ipv4], "br0": .both],
       hardwareAddresses: [Self.second, Self.first])
     #expect(
-      metadata.encoded == Array("MLB".utf8) + [1, 0, 0, 3, 0xef, 3] + Array("1.0".utf8) + [2, 3]
+      metadata.encoded == Array("MLB".utf8) + [1, 0, 0, 0x13, 0xef, 3] + Array("1.0".utf8) + [2, 3]
         + Array("br0".utf8) + [4] + Array("eth1".utf8) + [3, 1] + [2] + Self.first.bytes
-        + Self.second.bytes + [0] + [0])
+        + Self.second.bytes + [0, 0, 0, 0])
   }
 
   @Test func `Decodes metadata from older speakers with both families for each interface`() {
@@ -49,7 +49,8 @@ struct SpeakerMetadataTests {
       version: "1", capabilities: .known, interfaces: ["eth1": [.ipv4], "br0": .both])
     metadata.links = LinkAddresses(["eth1": Self.first, "br0": Self.second])
     #expect(try #require(SpeakerMetadata(decoding: metadata.encoded)) == metadata)
-    #expect(metadata.encoded.suffix(13) == [2] + Self.second.bytes + Self.first.bytes)
+    let end: [UInt8] = [2] + Self.second.bytes + Self.first.bytes + [0, 0]
+    #expect(Array(metadata.encoded.suffix(end.count)) == end)
   }
 
   @Test(arguments: [SpeakerMetadata.Tenure.starting, .new, .settled])
@@ -78,7 +79,7 @@ struct SpeakerMetadataTests {
       read.capabilities
         == [
           .draining, .hardwareAddresses, .drainConditions, .balancedOwnership, .nodeQuestions,
-          .gracefulRestart, .camelCaseValues,
+          .gracefulRestart, .camelCaseValues, .servingChecks,
         ])
     #expect(read.interfaces == [:])
     #expect(read.version.count == 64)

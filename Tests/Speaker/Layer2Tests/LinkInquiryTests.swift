@@ -52,6 +52,20 @@ import Testing
     return bytes
   }
 
+  @Test func `An inquiry at a given node sends the SYN without resolving the address`() throws {
+    var generator = SeededGenerator(seed: 7)
+    var direct = LinkInquiry(
+      [target], ports: [80], on: inquiry().links, node: LinkAddresses(["eth0": owner]), now: start,
+      using: &generator)
+    let frames = direct.takeFrames(now: start).map(\.bytes)
+    #expect(frames.map(receiver(of:)) == [owner])
+    let reset = try answer(to: try #require(frames.first), [.rst, .ack])
+    _ = direct.receive(reset.span.bytes, arrivedOn: 2, now: start)
+    _ = direct.takeFrames(now: start)
+    #expect(direct.isOver)
+    #expect(direct.connections.map(\.outcome) == [.refused(after: .zero)])
+  }
+
   @Test func `An inquiry sends three requests and times out after half a second`() {
     var inquiry = inquiry()
     var sent: [Duration] = []

@@ -1,5 +1,7 @@
+import Announcement
 import Logging
 import ManualTime
+import NetworkAddresses
 import Testing
 import Timekeeping
 
@@ -19,20 +21,24 @@ import Timekeeping
 
   /// Returns how long a speaker waits if its node has been up for `uptime` and kube-proxy starts listening after
   /// `delay`.
-  private func waitingTime(_ uptime: Duration?, proxyAfter delay: Duration?) async throws
-    -> Duration
-  {
+  ///
+  /// - Parameter others: The results of probing kube-proxy's port on the other nodes.
+  private func waitingTime(
+    _ uptime: Duration?, proxyAfter delay: Duration?, others: [ProbeResult] = [.refused, .success]
+  ) async throws -> Duration {
+    let addresses = others.indices.map { IPAddress.v4(IPv4Address(rawValue: UInt32($0 + 1))) }
     let clock = ManualClock()
     let start = ProxyStart(
       time: TimeSource(clock: clock),
       logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() },
-      uptime: uptime
-    ) {
-      KernelConnections(
-        delay.map { clock.elapsed >= $0 } ?? false ? Self.tables.running : Self.tables.idle)
-    }
+      uptime: uptime,
+      connections: {
+        KernelConnections(
+          delay.map { clock.elapsed >= $0 } ?? false ? Self.tables.running : Self.tables.idle)
+      },
+      runProbe: { probe in addresses.firstIndex(of: probe.address).map { others[$0] } ?? .notSent })
     async let end: Void = {
-      try await start.wait()
+      try await start.wait(otherNodes: addresses)
       // This final sleep shows that the wait has finished.
       try await clock.sleep(until: clock.start + .seconds(1000))
     }()
@@ -49,12 +55,19 @@ import Timekeeping
 
   @Test func `After a boot, a speaker joins once kube-proxy has its rules`() async throws {
     #expect(
-      try await waitingTime(.seconds(20), proxyAfter: .seconds(10))
-        == .seconds(10) + ProxyStart.rulesDelay)
+      try await waitingTime(.seconds(20), proxyAfter: .seconds(5))
+        == .seconds(5) + ProxyStart.rulesDelay)
     #expect(try await waitingTime(.seconds(20), proxyAfter: .zero) == .zero)
   }
 
-  @Test func `The wait lasts at most 30 seconds and applies only after a boot`() async throws {
+  @Test(arguments: [[], [.refused, .refused], [.timedOut]] as [[ProbeResult]])
+  func `A speaker does not wait unless kube-proxy responds on another node`(others: [ProbeResult])
+    async throws
+  {
+    #expect(try await waitingTime(.seconds(20), proxyAfter: nil, others: others) == .zero)
+  }
+
+  @Test func `The wait times out and applies only after a boot`() async throws {
     #expect(try await waitingTime(.seconds(20), proxyAfter: nil) == ProxyStart.timeout)
     #expect(try await waitingTime(.seconds(300), proxyAfter: nil) == .zero)
     #expect(try await waitingTime(nil, proxyAfter: nil) == .zero)

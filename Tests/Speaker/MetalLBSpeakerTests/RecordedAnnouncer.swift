@@ -22,12 +22,14 @@ final class RecordedAnnouncer: AddressAnnouncing {
     var peers = Peers()
     /// The probes that were requested on the links.
     var questions: [LinkQuestion] = []
+    /// The number of SYN probes that were sent to other nodes.
+    var synProbes = 0
     var isStopped = false
 
     /// Whether no operation has been performed on any address.
     var isUntouched: Bool {
       var untouched = State()
-      untouched.peers = peers
+      (untouched.peers, untouched.synProbes) = (peers, synProbes)
       return self == untouched
     }
   }
@@ -139,6 +141,10 @@ final class RecordedAnnouncer: AddressAnnouncing {
   let testimony = Mutex(LinkTestimony())
 
   func inquire(_ question: LinkQuestion) async -> LinkTestimony {
+    guard question.node == nil else {
+      defer { change { $0.synProbes += 1 } }
+      return testimony.withLock { $0 }
+    }
     // Do not record the periodic owner checks, which no user requested.
     if !question.isSparing { change { $0.questions.append(question) } }
     return testimony.withLock { $0 }

@@ -69,11 +69,13 @@ extension Scene {
   /// - Parameters:
   ///   - others: Additional advertisers.
   ///   - askProxy: Returns the simulated kube-proxy report.
+  ///   - runProbe: Returns the simulated result of a probe.
   func withSpeaker<Announcer: AddressAnnouncing>(
     on node: String, announcer: Announcer,
     and others: [MetalLBSpeakerService.AdvertiserMaker] = [], client: APIClient? = nil,
     logger: Logger = Logger(label: "speaker"),
     askProxy: @escaping @Sendable () async -> ProxyReport? = { nil },
+    runProbe: @escaping TCPProbe.Runner = { _ in .notSent },
     change: (inout SpeakerOptions) -> Void = { _ in },
     _ body: (RunningSpeaker<Announcer>) async throws -> Void
   ) async throws {
@@ -84,7 +86,7 @@ extension Scene {
     let service = MetalLBSpeakerService(
       options: options, client: client ?? self.client, metrics: registry,
       advertisers: [{ Layer2Advertiser($0, announcer: announcer) }] + others, logger: logger,
-      onReady: { checks.tell($0) }, askProxy: askProxy)
+      onReady: { checks.tell($0) }, askProxy: askProxy, runProbe: runProbe)
     let group = ServiceGroup(
       configuration: ServiceGroupConfiguration(services: [service], logger: logger))
     try await withThrowingTaskGroup(of: Void.self) { tasks in

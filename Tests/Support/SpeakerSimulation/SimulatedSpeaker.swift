@@ -34,11 +34,12 @@ struct SimulatedSpeaker {
     case services(version: Int)
     /// The process completes a graceful shutdown.
     case terminate
+    case serving(SimulatedServingChecks.Step)
 
     var isGossip: Bool {
       switch self {
       case .datagram, .timer, .accept, .bytes, .closed, .answer: true
-      case .frame, .wake, .look, .joinIsOver, .proof, .services, .terminate: false
+      case .frame, .wake, .look, .joinIsOver, .proof, .services, .terminate, .serving: false
       }
     }
   }
@@ -61,6 +62,7 @@ struct SimulatedSpeaker {
   /// The simulated API server detects a dead node after five seconds.
   var lost = LostSpeakers(noticeTime: .seconds(6))
   var ownership: Layer2Ownership
+  var checks = SimulatedServingChecks()
   var services: [NamespacedName: SimulatedService] = [:]
   var version = 0
   /// The nodes whose speaker is ready, according to the last update from the API server.

@@ -36,6 +36,7 @@ extension SpeakerSimulation {
       }
     }
     schedule(.joinIsOver, at: index, after: Self.joinTimeout)
+    if workloads != nil { schedule(.serving(.checkProxy), at: index, after: .zero) }
     plan(.readiness(index), after: .seconds(1))
     tell(index) { core, now, generator in core.start(now: now, using: &generator) }
     tell(index) { core, now, generator in core.setPeers(peers, now: now, using: &generator) }
@@ -177,7 +178,7 @@ extension SpeakerSimulation {
   }
 
   /// Returns a member's gossip metadata, which reflects whether its interface works.
-  private func metadata(of index: Int) -> [UInt8] {
+  func metadata(of index: Int) -> [UInt8] {
     var metadata = SpeakerMetadata(
       version: "simulated",
       capabilities: isGraceful ? .known : .known.subtracting([.nodeQuestions, .gracefulRestart]),
@@ -185,6 +186,7 @@ extension SpeakerSimulation {
       hardwareAddresses: [speakers[index].hardwareAddress])
     metadata.links = LinkAddresses(
       network.isOnLink(index) ? ["eth0": speakers[index].hardwareAddress] : [:])
+    metadata.serving = speakers[index].checks.status
     return metadata.encoded
   }
 }

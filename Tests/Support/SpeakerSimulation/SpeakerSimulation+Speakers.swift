@@ -59,12 +59,15 @@ extension SpeakerSimulation {
       speakers[index].version = version
       speakers[index].services = services
       look(at: changed, index)
+    case .serving(let step): perform(step, at: index)
     case .terminate:
       let (commands, _) = speakers[index].ownership.stop()
       perform(commands, at: index)
       kill(index)
       return
     }
+    updateSuspects(index)
+    publishServingStatus(index)
     // Gossip that does not change the membership affects no other component.
     if occurrence.isGossip, !speakers[index].hasMemberNews { return }
     settle(index)
@@ -79,6 +82,7 @@ extension SpeakerSimulation {
       speakers[index].hasMemberNews = false
       let metadata = presentMetadata(index)
       updatePeers(index, metadata: metadata)
+      updateAbsences(index, metadata: metadata)
       var view = clusterView(of: index, metadata)
       speakers[index].lost.note(
         running: Set(speakers[index].readyNodes.map { speakers[$0].name }), members: metadata.keys,
@@ -169,7 +173,7 @@ extension SpeakerSimulation {
     guard speakers[index].isSettled else { return ClusterView(nodes: facts) }
     return ClusterView(
       nodes: facts, metadata: metadata, memory: speakers[index].memory,
-      absentees: absentees(of: index))
+      absentees: absentees(of: index), suspects: speakers[index].checks.suspects)
   }
 
   /// Returns the members that are silent in gossip but whose kernels respond.
@@ -181,14 +185,21 @@ extension SpeakerSimulation {
     guard let view = speakers[index].lastView, speakers[index].isSettled else { return }
     for key in keys {
       let service = speakers[index].services[key]
-      let facts = service.map { ServiceFacts(key: key, addresses: [$0.address]) }
-      let endpoints = UsableEndpoints(exist: service?.hasEndpoint ?? false, nodes: [])
+      var facts = service.map { ServiceFacts(key: key, addresses: [$0.address]) }
+      var endpoints = UsableEndpoints(exist: service?.hasEndpoint ?? false, nodes: [])
+      if workloads != nil {
+        facts?.isLocal = true
+        facts?.ports = .init(tcp: 80, healthCheck: 30_000)
+        endpoints.nodes = Set(speakers.map(\.name))
+      }
+      let situation = ServiceSituation(
+        key, facts, endpoints: endpoints, configuration: configuration)
       let change = speakers[index].ownership.reconcile(
-        ServiceSituation(key, facts, endpoints: endpoints, configuration: configuration),
-        cluster: view,
+        situation, cluster: view,
         interfaces: LocalInterfaces(
           network.missingInterfaces.contains(index) ? [:] : ["eth0": .answers([.ipv4])]), now: now)
       perform(change?.commands ?? [], at: index)
+      updateTarget(situation, view, index)
       if change?.checksAnswers == true {
         schedule(.look([key]), at: index, after: Layer2Ownership.answerTime)
       }

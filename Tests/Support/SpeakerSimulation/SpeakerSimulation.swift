@@ -12,6 +12,8 @@ package struct SpeakerSimulation {
   package let start = ContinuousClock.now
   package internal(set) var now: ContinuousClock.Instant
   package var network = SimulatedNetwork()
+  /// The Pods and kube-proxy on the nodes, or nil if they are not simulated.
+  package var workloads: SimulatedWorkloads?
   package var generator: SeededGenerator
   package internal(set) var services: [NamespacedName: SimulatedService] = [:]
   /// A log of when each node started answering for an address.

@@ -39,6 +39,7 @@ struct Layer2Advertiser: Advertiser {
   private let links: AnnouncingLinks
   private let writer: NodeStatusWriter<ServiceL2Status>
   private let owners: OwnerWatcher
+  private let prober: ServingProber
   private let tenure: TenureTeller
   private let firstPass = Gate()
 
@@ -68,6 +69,7 @@ struct Layer2Advertiser: Advertiser {
       announcer: announcer, serviceAnnouncer: serviceAnnouncer, gossip: gossip,
       check: context.check)
     let owners = OwnerWatcher(announcer: announcer, metrics: metrics, time: time)
+    let prober = ServingProber(context, announcer: announcer)
     let tenure = TenureTeller(gossip: gossip, time: time)
     let strictARPCheck = StrictARPCheck(
       node: options.nodeName, loadBalancerClass: options.handledClass, informers: informers,
@@ -119,7 +121,7 @@ struct Layer2Advertiser: Advertiser {
             try await links.waitUntilKnown()
           },
           reconcile: { _ in strictARPCheck.reconcile() }),
-      ]
+      ] + prober.services
     self.announcer = announcer
     self.moves = moves
     self.serviceAnnouncer = serviceAnnouncer
@@ -129,6 +131,7 @@ struct Layer2Advertiser: Advertiser {
     self.links = links
     self.writer = writer
     self.owners = owners
+    self.prober = prober
     self.tenure = tenure
   }
 
@@ -149,7 +152,9 @@ struct Layer2Advertiser: Advertiser {
   }
 
   func review(_ service: ServiceSituation, in view: SpeakerView) {
-    owners.follow(service, owner: serviceAnnouncer.review(service, cluster: view.cluster))
+    let owner = serviceAnnouncer.review(service, cluster: view.cluster)
+    owners.follow(service, owner: owner)
+    prober.follow(service, owner: owner, in: view.cluster)
   }
 
   func finishFirstPass() {

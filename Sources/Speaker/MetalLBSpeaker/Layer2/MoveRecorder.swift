@@ -40,8 +40,10 @@ final class MoveRecorder: Sendable {
       memory.note(
         change, of: situation.key, now: now,
         departure: { [gossip] node in
+          // A node without kube-proxy's rules counts as failed, although its speaker is running.
+          if cluster.notServing.contains(node) { return Takeover.Departure() }
           // A member that is temporarily down may hand its addresses to other nodes. See `onRestart`.
-          cluster.members.contains(node) && cluster.away[node] == nil
+          return cluster.members.contains(node) && cluster.away[node] == nil
             ? nil : gossip.departure(of: node)
         },
         isDrained: { [rules] node in

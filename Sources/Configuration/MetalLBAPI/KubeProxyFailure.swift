@@ -1,0 +1,45 @@
+/// A failure of kube-proxy, as detected by the speaker on the same node.
+package enum KubeProxyFailure: String, Codable, Sendable, Hashable, CaseIterable {
+  /// kube-proxy's health port has stopped responding. Its existing rules still work.
+  case notResponding = "NotResponding"
+  /// kube-proxy is not responding, and a Service that has changed since then fails on the node.
+  case rulesOutdated = "RulesOutdated"
+  /// The node cannot reach the API server through its cluster IP, but can reach it directly.
+  case rulesMissing = "RulesMissing"
+
+  /// Whether other nodes take over the node's addresses.
+  package var movesAddresses: Bool { self != .notResponding }
+
+  /// A clause that describes the failure without naming the node.
+  package var summary: String {
+    switch self {
+    case .notResponding: "kube-proxy is not responding"
+    case .rulesOutdated: "kube-proxy is not responding and its rules are out of date"
+    case .rulesMissing: "kube-proxy's rules are missing"
+    }
+  }
+}
+
+extension ConfigurationState {
+  /// A node on which kube-proxy has failed.
+  package struct FailedKubeProxy: Codable, Sendable, Hashable {
+    package var node: String
+    package var reason: KubeProxyFailure
+
+    package init(node: String, reason: KubeProxyFailure) {
+      self.node = node
+      self.reason = reason
+    }
+  }
+
+  /// Returns the kube-proxy failures that any speaker reports, keyed by node name.
+  ///
+  /// Pass the objects of all speakers. A node without kube-proxy's rules usually cannot reach the API server, so another
+  /// speaker reports the failure.
+  package static func kubeProxyFailures(in states: [ConfigurationState]) -> [String:
+    KubeProxyFailure]
+  {
+    let entries = states.flatMap { $0.status?.extensions?.kubeProxyFailures ?? [] }
+    return Dictionary(entries.map { ($0.node, $0.reason) }) { $0.movesAddresses ? $0 : $1 }
+  }
+}

@@ -1,0 +1,18 @@
+/// The result of a TCP or HTTP probe.
+package enum ProbeResult: Sendable, Hashable {
+  /// The connection was accepted. For an HTTP probe, a response with any status arrived.
+  case success
+  case refused
+  /// The kernel accepted the connection, but no process responded to the HTTP request.
+  case stalled
+  /// The connection attempt timed out, or the destination was reported as unreachable.
+  case timedOut
+  /// This node could not send the probe, so the result says nothing about the destination.
+  case notSent
+
+  /// How long to wait for a connection.
+  package static let connectTimeout = Duration.milliseconds(500)
+  /// How long to wait for an HTTP response. Gossip takes at least a second to suspect a node, so a node that hangs for
+  /// up to 3 seconds keeps its addresses.
+  package static let responseTimeout = Duration.milliseconds(2300)
+}

@@ -1,0 +1,105 @@
+package import MetalLBAPI
+
+/// The part of a speaker's gossip metadata that reports which nodes do not serve traffic.
+///
+/// ```
+/// flags (bits 0–3: kube-proxy failure, bit 7: stopping) | number of failed owners | each: FNV-1a hash of its name (4 bytes)
+/// ```
+package struct ServingStatus: Sendable, Hashable {
+  /// The failure of kube-proxy on the speaker's own node.
+  package var proxyFailure: KubeProxyFailure?
+  /// Whether the speaker has received SIGTERM. Other speakers then start probing its node before it leaves.
+  package var isStopping = false
+  /// The hashed names of the nodes that failed this speaker's ``ServingProbes``.
+  private var failedOwners: [UInt32] = []
+
+  private static let ownerLimit = 4
+  static let maximumSize = 2 + 4 * ownerLimit
+  /// The failures in the order of their codes, which start at 1.
+  private static let failures: [KubeProxyFailure] = [.notResponding, .rulesOutdated, .rulesMissing]
+
+  package init() {}
+
+  /// Sets the nodes that failed this speaker's probes. At most four are published.
+  package mutating func setFailedOwners(_ nodes: Set<String>) {
+    failedOwners = nodes.sorted().prefix(Self.ownerLimit).map(Self.hash)
+  }
+
+  fileprivate func reportsFailure(of node: String) -> Bool {
+    !failedOwners.isEmpty && failedOwners.contains(Self.hash(node))
+  }
+
+  private static func hash(_ name: String) -> UInt32 {
+    name.utf8.reduce(0x811c_9dc5) { ($0 ^ UInt32($1)) &* 0x0100_0193 }
+  }
+
+  var encoded: [UInt8] {
+    let code = Self.failures.firstIndex { $0 == proxyFailure }.map { UInt8($0 + 1) } ?? 0
+    var bytes = [code | (isStopping ? 0x80 : 0), UInt8(failedOwners.count)]
+    for hash in failedOwners {
+      bytes += [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: hash >> $0) }
+    }
+    return bytes
+  }
+
+  /// Decodes the status and removes it from `bytes`. Returns nil if it is truncated.
+  init?(consuming bytes: inout ArraySlice<UInt8>) {
+    guard let flags = bytes.popFirst(), let count = bytes.popFirst(), bytes.count >= 4 * Int(count)
+    else { return nil }
+    let index = Int(flags & 0x0f) - 1
+    // Later versions may define more codes.
+    proxyFailure = Self.failures.indices.contains(index) ? Self.failures[index] : nil
+    isStopping = flags & 0x80 != 0
+    for _ in 0..<count {
+      failedOwners.append(bytes.prefix(4).reduce(0) { $0 << 8 | UInt32($1) })
+      bytes = bytes.dropFirst(4)
+    }
+  }
+}
+
+/// The combined ``ServingStatus`` of all members.
+package struct ServingSummary: Sendable, Hashable {
+  /// Why a member's speaker cannot vouch for its node.
+  package enum Absence: Sendable, Hashable {
+    /// The speaker has missed a gossip probe. The cause may be a short network outage.
+    case suspected
+    /// The speaker is stopping or down, and the node's kernel responds.
+    case down
+  }
+
+  /// The members whose nodes have to be probed. Empty unless all members support the probes.
+  package private(set) var absences: [String: Absence] = [:]
+  /// The members in ``absences`` that have failed the probes of any speaker.
+  package private(set) var failedOwners: Set<String> = []
+  package private(set) var proxyFailures: [String: KubeProxyFailure] = [:]
+  /// The member that writes ``proxyFailures`` to the API server, or nil if no member is healthy.
+  package private(set) var reporter: String?
+
+  /// Combines the metadata of the members.
+  ///
+  /// - Parameters:
+  ///   - members: The metadata of each member, or nil for a member of another implementation.
+  ///   - absentees: The members whose speaker is temporarily down.
+  ///   - suspects: The members that gossip suspects.
+  package init(
+    _ members: [String: SpeakerMetadata?], absentees: Set<String>, suspects: Set<String>
+  ) {
+    let statuses = members.compactMapValues { metadata in
+      metadata?.capabilities.contains(.servingChecks) == true ? metadata?.serving : nil
+    }
+    proxyFailures = statuses.compactMapValues(\.proxyFailure)
+    reporter = statuses.filter { name, status in
+      status.proxyFailure == nil && !status.isStopping && !absentees.contains(name)
+    }.keys.min()
+    guard statuses.count == members.count else { return }
+    for (name, status) in statuses {
+      if absentees.contains(name) || status.isStopping {
+        absences[name] = .down
+      } else if suspects.contains(name) {
+        absences[name] = .suspected
+      }
+    }
+    failedOwners = Set(
+      absences.keys.filter { name in statuses.values.contains { $0.reportsFailure(of: name) } })
+  }
+}

@@ -1,0 +1,58 @@
+import Foundation
+import MetalLBAPI
+import Testing
+
+/// A node loses kube-proxy's rules, while kube-proxy and the speaker keep running.
+extension SharedLabTests {
+  @Suite struct KubeProxyTests {
+    @Test(.timeLimit(.minutes(8)))
+    func `An address leaves a node whose nftables rules were flushed, and returns with the rules`()
+      async throws
+    {
+      try await Shell.withInstallation { shell in
+        try await shell.quickStart()
+        let owners = "kubectl -n metallb-system get servicel2statuses -o jsonpath='{..status.node}'"
+        let node = try await shell.output(
+          "until [ $(\(owners) | wc -w) = 1 ]; do sleep 0.2; done; \(owners)")
+        let onNode = "nsenter --net=${CLIENT%client}\(node)"
+        let fetch = """
+          until nsenter --net=$CLIENT curl --silent --fail --noproxy '*' --max-time 1 \
+            "http://${ADDRESSES%%-*}/"; do sleep 0.1; done
+          """
+        let failures =
+          "kubectl -n metallb-system get configurationstates -o jsonpath='{range ..kubeProxyFailures[*]}{.node} {.reason},{end}'"
+        // The lab's own table is not restored automatically, and kube-proxy restores its rules only when it restarts.
+        let repair = """
+          set -e
+          \(onNode) nft -f $HOME/lab-pods.nft
+          for pid in $(ip netns pids $(basename ${CLIENT%client}\(node))); do
+            [ "$(cat /proc/$pid/comm 2>/dev/null)" != kube-proxy ] || kill $pid
+          done
+          """
+        try await shell("\(onNode) nft list table ip lab-pods >$HOME/lab-pods.nft")
+        do {
+          try await shell("\(onNode) nft flush ruleset")
+          try await shell(
+            "until \(failures) | grep -F '\(node) \(KubeProxyFailure.rulesMissing.rawValue),'; do sleep 0.2; done"
+          )
+          try await shell(
+            """
+            until \(owners) | tr ' ' '\\n' | grep -vx \(node); do sleep 0.2; done
+            \(fetch)
+            until kubectl get events -A -o name --field-selector \
+              reason=\(EventReason.kubeProxyFailed.rawValue),involvedObject.name=\(node) | grep .; do sleep 0.2; done
+            """)
+        } catch {
+          try? await shell(repair)
+          throw error
+        }
+        try await shell(repair)
+        try await shell(
+          """
+          until [ "$(\(owners))" = \(node) ] && [ -z "$(\(failures))" ]; do sleep 0.2; done
+          \(fetch)
+          """)
+      }
+    }
+  }
+}

@@ -1,0 +1,49 @@
+import Announcement
+import Layer2
+import MetalLBAPI
+import NetworkAddresses
+import Testing
+
+@Suite struct ServingStatusTests {
+  private func metadata(_ change: (inout SpeakerMetadata) -> Void = { _ in }) -> [UInt8] {
+    var metadata = SpeakerMetadata(
+      version: "1", capabilities: .known, interfaces: ["eth0": [.ipv4]])
+    metadata.links = LinkAddresses(["eth0": MACAddress(number: 0x0200_0000_0001) ?? .zero])
+    change(&metadata)
+    return metadata.encoded
+  }
+
+  private let nodes = ["a": NodeFacts(), "b": NodeFacts(), "c": NodeFacts()]
+
+  @Test(arguments: KubeProxyFailure.allCases)
+  func `Round-trips through gossip metadata`(failure: KubeProxyFailure) {
+    var status = ServingStatus()
+    (status.proxyFailure, status.isStopping) = (failure, true)
+    status.setFailedOwners(Set((0..<10).map { "node\($0)" }))
+    #expect(SpeakerMetadata(decoding: metadata { $0.serving = status })?.serving == status)
+  }
+
+  @Test func `A reported node stops being a member only while its speaker is absent`() {
+    var all = ["a": metadata(), "b": metadata { $0.serving.setFailedOwners(["a"]) }]
+    #expect(ClusterView(nodes: nodes, metadata: all).members == ["a", "b"])
+    #expect(ClusterView(nodes: nodes, metadata: all, suspects: ["a"]).members == ["b"])
+    let view = ClusterView(nodes: nodes, metadata: all, absentees: ["a"])
+    #expect(view.members == ["b"] && view.away.isEmpty)
+    all["a"] = metadata { $0.serving.isStopping = true }
+    #expect(ClusterView(nodes: nodes, metadata: all).members == ["b"])
+  }
+
+  @Test func `Reports do not affect the election while an older speaker is a member`() {
+    var all = [
+      "a": metadata { $0.serving.proxyFailure = .rulesMissing },
+      "b": metadata {
+        $0.serving.proxyFailure = .notResponding
+        $0.serving.setFailedOwners(["a"])
+      },
+    ]
+    #expect(ClusterView(nodes: nodes, metadata: all).notServing == ["a"])
+    all["c"] = metadata { $0.capabilities.remove(.servingChecks) }
+    let view = ClusterView(nodes: nodes, metadata: all, suspects: ["a"])
+    #expect(view.notServing == [] && view.members == ["a", "b", "c"])
+  }
+}

@@ -1,0 +1,144 @@
+import Membership
+import NetworkAddresses
+import SpeakerSimulation
+import Testing
+
+/// Tests nodes whose kernel responds although they do not serve traffic, and events that only look similar.
+@Suite struct ServingTests {
+  private struct Cluster {
+    var simulation: SpeakerSimulation
+    /// A node that owns an address.
+    var owner: Int
+
+    init(_ nodes: Int, seed: UInt64, rejectsProbes: Bool = false) throws {
+      simulation = try SpeakerSimulation(
+        nodes: nodes, services: 6, parameters: .lan, isGraceful: true, seed: seed)
+      simulation.workloads = SimulatedWorkloads()
+      simulation.workloads?.rejectsProbes = rejectsProbes
+      for node in 0..<nodes { try simulation.boot(node) }
+      simulation.run(for: .seconds(8) + .milliseconds(seed * 137 % 1000))
+      try #require(simulation.isAsItShouldBe)
+      let address = try #require(simulation.services.values.map(\.address).min())
+      owner = try #require(simulation.owners(of: address).first)
+    }
+
+    mutating func isServed(within limit: Duration) -> Bool {
+      !simulation.isEverythingServed && simulation.run(until: \.isEverythingServed, within: limit)
+    }
+
+    mutating func recovers() -> Bool {
+      simulation.run(until: \.isAsItShouldBe, within: .seconds(20))
+    }
+
+    /// Returns the moves to other nodes that `body` causes.
+    mutating func moves(
+      during body: (inout SpeakerSimulation, _ owner: Int) throws -> Void
+    ) rethrows -> [SpeakerSimulation.Move] {
+      let before = simulation
+      try body(&simulation, owner)
+      return simulation.moves.dropFirst(before.moves.count).filter {
+        before.owners(of: $0.address) != [$0.node]
+      }
+    }
+  }
+
+  private static let clusters: [(nodes: Int, seed: UInt64)] = [(2, 0), (3, 1), (3, 2), (5, 3)]
+
+  @Test(arguments: clusters, [true, false])
+  func `Addresses leave a node within a second after its containers stop`(
+    row: (nodes: Int, seed: UInt64), gracefully: Bool
+  ) throws {
+    var cluster = try Cluster(row.nodes, seed: row.seed)
+    cluster.simulation.stopContainers(cluster.owner, gracefully: gracefully)
+    #expect(cluster.isServed(within: .seconds(1)) == true)
+    cluster.simulation.run(for: .seconds(2))
+    cluster.simulation.workloads?.stoppedPods = []
+    try cluster.simulation.boot(cluster.owner)
+    #expect(cluster.recovers() == true)
+  }
+
+  @Test(arguments: 0..<12 as Range<UInt64>)
+  func `Addresses leave a node within 5 seconds after it hangs, and return when it recovers`(
+    seed: UInt64
+  ) throws {
+    var cluster = try Cluster(2 + Int(seed % 4), seed: seed)
+    cluster.simulation.setHung(cluster.owner, true)
+    #expect(cluster.isServed(within: .seconds(5)) == true)
+    cluster.simulation.run(for: .seconds(Int(seed % 3) * 3))
+    #expect(cluster.simulation.isEverythingServed)
+    cluster.simulation.setHung(cluster.owner, false)
+    #expect(cluster.recovers() == true)
+  }
+
+  @Test(arguments: clusters)
+  func `Short hangs, a stalled speaker and a speaker restart move no address`(
+    row: (nodes: Int, seed: UInt64)
+  ) throws {
+    var cluster = try Cluster(row.nodes, seed: row.seed)
+    let moves = try cluster.moves { simulation, owner in
+      simulation.setHung(owner, true)
+      simulation.run(for: .seconds(3))
+      simulation.setHung(owner, false)
+      simulation.run(for: .seconds(3))
+      simulation.pause(owner)
+      simulation.run(for: .seconds(10))
+      simulation.resume(owner)
+      simulation.run(for: .seconds(5))
+      simulation.terminate(owner, after: .milliseconds(300))
+      simulation.run(for: .seconds(6))
+      try simulation.boot(owner)
+      simulation.run(for: .seconds(3))
+    }
+    #expect(moves == [])
+  }
+
+  @Test func `Probes that a firewall has always rejected move no address`() throws {
+    var cluster = try Cluster(3, seed: 1, rejectsProbes: true)
+    let moves = cluster.moves { simulation, owner in
+      simulation.terminate(owner, after: .milliseconds(300))
+      simulation.run(for: .seconds(15))
+    }
+    #expect(moves == [])
+  }
+
+  @Test func `Failed Pods move no address while the speaker of their node is healthy`() throws {
+    var cluster = try Cluster(3, seed: 1)
+    let moves = cluster.moves { simulation, owner in
+      simulation.workloads?.stoppedPods = [owner]
+      simulation.run(for: .seconds(15))
+    }
+    #expect(moves == [])
+  }
+
+  @Test(arguments: clusters)
+  func `Addresses leave a node without kube-proxy's rules until the rules are back`(
+    row: (nodes: Int, seed: UInt64)
+  ) throws {
+    var cluster = try Cluster(row.nodes, seed: row.seed)
+    cluster.simulation.workloads?.missingRules = [cluster.owner]
+    #expect(cluster.isServed(within: .seconds(10)) == true)
+    cluster.simulation.workloads?.missingRules = []
+    #expect(cluster.recovers() == true)
+  }
+
+  @Test func `Every address keeps an owner when all nodes lose kube-proxy's rules`() throws {
+    var cluster = try Cluster(3, seed: 1)
+    cluster.simulation.workloads?.missingRules = [0, 1, 2]
+    cluster.simulation.run(for: .seconds(20))
+    #expect(cluster.simulation.isAsItShouldBe, "\(cluster.simulation.picture)")
+  }
+
+  @Test func `An API server outage moves no address, even if one kube-proxy catches up late`()
+    throws
+  {
+    var cluster = try Cluster(3, seed: 1)
+    let moves = cluster.moves { simulation, owner in
+      simulation.workloads?.isAPIServerDown = true
+      simulation.run(for: .seconds(12))
+      simulation.workloads?.isAPIServerDown = false
+      simulation.workloads?.missingRules = [owner]
+      simulation.run(for: .seconds(30))
+    }
+    #expect(moves == [])
+  }
+}

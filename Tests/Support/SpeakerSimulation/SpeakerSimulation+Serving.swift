@@ -1,0 +1,166 @@
+import Announcement
+import KubernetesAPI
+import Membership
+import MetalLBAPI
+import NetworkAddresses
+
+/// The state of the Pods and of kube-proxy on the simulated nodes. Every node runs a Pod of every Service, and all
+/// Services have the `Local` policy.
+package struct SimulatedWorkloads: Sendable {
+  /// The nodes whose Pods have exited, although their endpoints are still ready.
+  package var stoppedPods: Set<Int> = []
+  /// The nodes on which all processes hang, while the kernel still accepts connections.
+  package var hungNodes: Set<Int> = []
+  /// The nodes on which kube-proxy's rules have been flushed.
+  package var missingRules: Set<Int> = []
+  /// Whether a firewall rejects probes between nodes.
+  package var rejectsProbes = false
+  package var isAPIServerDown = false
+
+  package init() {}
+}
+
+/// The state of one speaker process for detecting nodes that do not serve traffic.
+struct SimulatedServingChecks {
+  enum Step {
+    /// A probe is due. The step is ignored if the probe has been scheduled again since, with a higher number.
+    case send(ServingProbes.Probe, number: Int)
+    case receive(ProbeResult, ServingProbes.Probe)
+    case checkProxy
+  }
+
+  var probes = ServingProbes()
+  var health = ProxyHealth()
+  var status = ServingStatus()
+  var suspects: Set<String> = []
+  var numbers: [ServingProbes.Probe: Int] = [:]
+  var inFlight: Set<ServingProbes.Probe> = []
+}
+
+/// Runs the real probe logic against ``SimulatedWorkloads``. Nothing happens unless `workloads` is set before the nodes
+/// boot.
+extension SpeakerSimulation {
+  /// Stops all containers of a node, including the speaker. The kernel keeps running.
+  package mutating func stopContainers(_ index: Int, gracefully: Bool) {
+    workloads?.stoppedPods.insert(index)
+    if gracefully { terminate(index, after: .milliseconds(300)) } else { kill(index) }
+  }
+
+  /// Freezes or thaws all processes of a node.
+  package mutating func setHung(_ index: Int, _ isHung: Bool) {
+    if isHung {
+      workloads?.hungNodes.insert(index)
+      pause(index)
+    } else {
+      workloads?.hungNodes.remove(index)
+      resume(index)
+    }
+  }
+
+  /// Whether the client sends the traffic of every Service to a node that serves it.
+  package var isEverythingServed: Bool {
+    let broken = workloads.map { $0.stoppedPods.union($0.hungNodes).union($0.missingRules) } ?? []
+    return services.values.allSatisfy { service in
+      nodeKnownToClient(for: service.address).map { !broken.contains($0) } ?? false
+    }
+  }
+
+  /// Records the members that a speaker suspects. Gossip reports no event when a suspicion is refuted.
+  mutating func updateSuspects(_ index: Int) {
+    guard workloads != nil else { return }
+    let members = speakers[index].core?.members ?? []
+    let suspects = Set(members.filter { $0.state == .suspect }.map(\.name))
+    guard suspects != speakers[index].checks.suspects else { return }
+    speakers[index].checks.suspects = suspects
+    speakers[index].hasMemberNews = true
+  }
+
+  mutating func updateAbsences(_ index: Int, metadata: [String: [UInt8]]) {
+    guard workloads != nil else { return }
+    let summary = ServingSummary(
+      metadata.mapValues { SpeakerMetadata(decoding: $0) }, absentees: absentees(of: index),
+      suspects: speakers[index].checks.suspects)
+    let due = speakers[index].checks.probes.setAbsences(summary.absences)
+    for probe in due { send(probe, from: index, after: .zero) }
+    // Publish a recovery in a separate step, because the caller is in the middle of an update.
+    schedule(.look([]), at: index, after: .zero)
+  }
+
+  mutating func updateTarget(_ situation: ServiceSituation, _ view: ClusterView, _ index: Int) {
+    guard workloads != nil else { return }
+    let owner = speakers[index].ownership.review(situation, cluster: view, now: now)
+    let target = owner.flatMap { ServingProbes.Target(situation, owner: $0) }
+    let due = speakers[index].checks.probes.setTarget(target, of: situation.key)
+    for probe in due { send(probe, from: index, after: .zero) }
+  }
+
+  /// Publishes a speaker's status through gossip if it has changed.
+  mutating func publishServingStatus(_ index: Int) {
+    guard workloads != nil else { return }
+    var status = ServingStatus()
+    status.setFailedOwners(speakers[index].checks.probes.failedOwners)
+    status.proxyFailure = speakers[index].checks.health.failure
+    guard status != speakers[index].checks.status else { return }
+    speakers[index].checks.status = status
+    speakers[index].hasMemberNews = true
+    let metadata = metadata(of: index)
+    tell(index) { core, now, generator in
+      (try? core.setMetadata(metadata, now: now, using: &generator)) ?? []
+    }
+  }
+
+  mutating func perform(_ step: SimulatedServingChecks.Step, at index: Int) {
+    guard let workloads else { return }
+    switch step {
+    case .send(let probe, let number):
+      guard speakers[index].checks.numbers[probe] == number,
+        speakers[index].checks.inFlight.insert(probe).inserted
+      else { return }
+      let result = result(of: probe, from: index, workloads)
+      let duration: Duration =
+        switch result {
+        case .timedOut: ProbeResult.connectTimeout
+        case .stalled: ProbeResult.responseTimeout
+        case .success, .refused, .notSent: .milliseconds(20)
+        }
+      schedule(.serving(.receive(result, probe)), at: index, after: duration)
+    case .receive(var result, let probe):
+      speakers[index].checks.inFlight.remove(probe)
+      // A node that has recovered in the meantime responds late.
+      if result == .stalled { result = self.result(of: probe, from: index, workloads) }
+      guard let delay = speakers[index].checks.probes.record(result, of: probe, now: now) else {
+        return
+      }
+      send(probe, from: index, after: delay)
+    case .checkProxy:
+      let isDown = workloads.isAPIServerDown || network.cutAPI.contains(index)
+      speakers[index].checks.health.recordClusterIP(
+        isDown || workloads.missingRules.contains(index) ? .timedOut : .success,
+        direct: [isDown ? .timedOut : .success], now: now)
+      schedule(.serving(.checkProxy), at: index, after: speakers[index].checks.health.interval)
+    }
+  }
+
+  private mutating func send(_ probe: ServingProbes.Probe, from index: Int, after delay: Duration) {
+    let number = speakers[index].checks.numbers[probe, default: 0] + 1
+    speakers[index].checks.numbers[probe] = number
+    schedule(.serving(.send(probe, number: number)), at: index, after: delay)
+  }
+
+  private func result(
+    of probe: ServingProbes.Probe, from index: Int, _ workloads: SimulatedWorkloads
+  ) -> ProbeResult {
+    guard let owner = speakers.firstIndex(where: { $0.name == probe.target.owner }),
+      speakers[owner].power != .off,
+      !network.cutGossip.contains(SimulatedNetwork.Pair(from: index, to: owner)),
+      !network.cutGossip.contains(SimulatedNetwork.Pair(from: owner, to: index))
+    else { return .timedOut }
+    guard !workloads.rejectsProbes else { return .refused }
+    switch probe.kind {
+    case .healthCheck: return workloads.hungNodes.contains(owner) ? .stalled : .success
+    case .syn:
+      guard !workloads.missingRules.contains(owner) else { return .timedOut }
+      return workloads.stoppedPods.contains(owner) ? .refused : .success
+    }
+  }
+}
