@@ -8,28 +8,27 @@ extension ConfigurationState.Status {
 
   /// Creates the status for an assessment, which is nil before the first assessment. A condition keeps its transition
   /// time while its status is unchanged.
-  ///
-  /// - Parameter reconciler: The name of the reconciler, used as the prefix of the condition types.
   init(
-    _ assessment: ConfigurationAssessment?, by reconciler: String, previous: Self?, now: Timestamp
+    _ assessment: ConfigurationAssessment?, by component: ConfigurationStateWriter.Component,
+    previous: Self?, now: Timestamp
   ) {
     guard let assessment else {
       self.init(result: "Unknown")
       return
     }
     var validity = Condition(
-      type: "\(reconciler)Valid", status: assessment.isValid ? "True" : "False",
+      type: "\(component.reconciler)Valid", status: assessment.isValid ? "True" : "False",
       lastTransitionTime: now, reason: assessment.isValid ? "Reconciled" : "ConfigurationError",
       message: Self.joined(assessment.problems.map(\.description)))
     // Warnings do not make the configuration invalid, so they have a condition of their own.
     let isClean = assessment.warnings.isEmpty
     var warnings = Condition(
-      type: "\(reconciler)Warnings", status: isClean ? "False" : "True",
+      type: "\(component.reconciler)Warnings", status: isClean ? "False" : "True",
       lastTransitionTime: now, reason: isClean ? "NoWarnings" : "LikelyMistakes",
       message: Self.joined(assessment.warnings.map(\.description)))
     validity.keepTime(of: previous)
     warnings.keepTime(of: previous)
-    var conditions = [validity, warnings]
+    var conditions = [validity]
     /// Adds a condition that is present only while there are messages to report.
     func add(_ type: String, _ reason: String, _ messages: [String]) {
       guard !messages.isEmpty else { return }
@@ -39,6 +38,12 @@ extension ConfigurationState.Status {
       condition.keepTime(of: previous)
       conditions.append(condition)
     }
+    if component.acceptsQueries {
+      add(
+        ConfigurationState.acceptsQueriesCondition, "Supported",
+        ["the speaker responds to queries from the metallb command"])
+    }
+    conditions.append(warnings)
     add(
       ConfigurationState.refusedByFRR, ConfigurationFault.Reason.refusedByFRR.rawValue,
       assessment.problems.filter { $0.fault.reason == .refusedByFRR }.map(\.description))

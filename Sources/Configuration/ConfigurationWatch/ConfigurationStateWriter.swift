@@ -19,6 +19,8 @@ package final class ConfigurationStateWriter: Sendable {
     package var labels: [String: String]
     /// Upstream's name for the validating reconciler. It is the field manager and the prefix of the condition types.
     package var reconciler: String
+    /// Whether the component responds to queries from the command-line tools.
+    package var acceptsQueries = false
 
     package static let controller = Component(
       name: "controller", labels: [StatusLabel.componentType: "controller"],
@@ -31,7 +33,7 @@ package final class ConfigurationStateWriter: Sendable {
           StatusLabel.componentType: "speaker",
           StatusLabel.nodeName: StatusLabel.value(ofNode: node),
         ],
-        reconciler: "configReconciler")
+        reconciler: "configReconciler", acceptsQueries: true)
     }
   }
 
@@ -109,7 +111,7 @@ package final class ConfigurationStateWriter: Sendable {
       return
     }
     let status = ConfigurationState.Status(
-      assessment, by: component.reconciler, previous: existing?.status, now: time.wall)
+      assessment, by: component, previous: existing?.status, now: time.wall)
     // Other writers own these fields.
     var known = existing?.status
     known?.extensions = nil

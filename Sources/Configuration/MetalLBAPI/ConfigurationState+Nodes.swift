@@ -6,6 +6,14 @@ extension ConfigurationState {
   package static let refusedByFRR = "refusedByFRR"
   /// The type of the condition that a speaker adds while `hostRules` is enabled but the node has no host rules.
   package static let withoutHostRules = "withoutHostRules"
+  /// The type of the condition that a speaker adds to indicate that it responds to a ``SpeakerQuestion``.
+  package static let acceptsQueriesCondition = "acceptsQueries"
+
+  /// Whether the component responds to queries. The controller and upstream's speakers do not.
+  package var acceptsQueries: Bool {
+    message(of: Self.acceptsQueriesCondition) != nil
+      || metadata.annotations[SpeakerAnswer.readiness] != nil
+  }
 
   /// The message with which FRR rejected the configuration on the speaker's node, if it did.
   package var refusalByFRR: String? { message(of: Self.refusedByFRR) }

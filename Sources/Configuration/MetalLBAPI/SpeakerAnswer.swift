@@ -3,7 +3,7 @@ package import KubernetesAPI
 /// A speaker's response to a ``SpeakerQuestion``. Fields may be added but must never be renamed.
 package struct SpeakerAnswer: Codable, Sendable, Hashable {
   package static let annotation = "metallb.io/answer"
-  /// The annotation that a speaker sets on its `ConfigurationState` to indicate that it responds to queries.
+  /// The annotation that 1.0.0 speakers set on their `ConfigurationState` instead of the `acceptsQueries` condition.
   package static let readiness = "metallb.io/answers"
   /// The largest size of the annotation in bytes.
   package static let limit = 32 << 10

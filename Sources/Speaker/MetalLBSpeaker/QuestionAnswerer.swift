@@ -67,9 +67,6 @@ final class QuestionAnswerer: Sendable {
     to object: ConfigurationState, _ view: SpeakerView
   ) async throws -> ReconcileResult {
     let annotations = object.metadata.annotations
-    if annotations[SpeakerAnswer.readiness] == nil {
-      try await annotate(object, [SpeakerAnswer.readiness: "1"])
-    }
     let question = annotations[SpeakerQuestion.annotation]
       .flatMap { SpeakerQuestion(annotation: $0) }
     let now = time.now

@@ -37,7 +37,7 @@ import Testing
     ),
     (
       "metallb.io/answers", "on ConfigurationState",
-      "Indicates that the speaker responds to such requests."
+      "Indicates that a 1.0.0 speaker responds to such requests. Later versions set the `acceptsQueries` condition instead."
     ),
     (
       "metallb.io/successors", "on ServiceL2Status",

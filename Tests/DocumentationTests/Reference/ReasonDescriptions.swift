@@ -426,6 +426,10 @@ enum ReasonDescriptions {
       "`True` if the speaker found likely mistakes. The message lists the warnings."
     ),
     (
+      "acceptsQueries", ["Supported"],
+      "Present if the speaker responds to queries from commands such as `metallb explain`. Upstream's speakers do not."
+    ),
+    (
       "refusedByFRR", ["RefusedByFRR"],
       "Present only while FRR rejects the configuration of the speaker's node."
     ),

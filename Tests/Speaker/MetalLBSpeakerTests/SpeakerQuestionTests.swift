@@ -128,9 +128,7 @@ extension Scene {
     _ node: String, about service: NamespacedName?, _ want: [SpeakerQuestion.Want]
   ) async throws -> SpeakerAnswer {
     let id = cluster.uniqueName("question")
-    let able = try await state(of: node) {
-      $0?.metadata.annotations[SpeakerAnswer.readiness] != nil
-    }
+    let able = try await state(of: node) { $0?.acceptsQueries == true }
     _ = try await client.patch(
       ConfigurationState.resource, able?.metadata.name ?? "", namespace: namespace,
       .merge([

@@ -62,15 +62,16 @@ import Testing
         #expect(good?.metadata.ownerReferences.map(\.name) == ["speaker-\(node)"])
         #expect(
           good?.status?.conditions?.map(\.type) == [
-            "configReconcilerValid", "configReconcilerWarnings",
+            "configReconcilerValid", "acceptsQueries", "configReconcilerWarnings",
           ])
-        #expect(good?.status?.conditions?.map(\.status) == ["True", "False"])
+        #expect(good?.status?.conditions?.map(\.status) == ["True", "True", "False"])
         _ = try await scene.client.create(
           IPAddressPool(
             metadata: ObjectMeta(name: "bad", namespace: scene.namespace),
             spec: IPAddressPool.Spec(addresses: ["no address"])))
         let bad = try await scene.state(of: node) { $0?.status?.result == "Invalid" }
         #expect(bad?.status?.errorSummary?.contains("bad") == true)
+        #expect(bad?.metadata.annotations == [:])
         #expect(speaker.announcer.current.announced[scene.address] == .all)
       }
     }

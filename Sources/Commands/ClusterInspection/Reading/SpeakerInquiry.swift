@@ -49,7 +49,7 @@ package struct SpeakerInquiry: Sendable {
 
   /// Returns the speakers that support queries, keyed by node name.
   package static func speakers(_ states: [ConfigurationState]) -> [String: ConfigurationState] {
-    let able = states.filter { $0.metadata.annotations[SpeakerAnswer.readiness] != nil }
+    let able = states.filter(\.acceptsQueries)
     return Dictionary(
       able.compactMap { state in
         state.metadata.labels[StatusLabel.nodeName].map { ($0, state) }
