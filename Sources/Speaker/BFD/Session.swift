@@ -233,8 +233,10 @@ struct Session: Sendable {
       detectMult: max(1, settings.detectMultiplier), myDiscr: localDiscr, yourDiscr: remote.discr,
       desiredMinTxInterval: timing.desiredMinTxInterval,
       requiredMinRxInterval: timing.requiredMinRxInterval,
-      requiredMinEchoRxInterval: settings.isEchoing && settings.returnsEchoes
-        && kind == .singleHop ? settings.echoInterval.wholeMicroseconds : 0)
+      // §6.4: each direction of the Echo function is independent. Like FRR, advertise the interval on multihop sessions
+      // too, where the peer must not send echo packets anyway (RFC 5883 §3).
+      requiredMinEchoRxInterval: settings.returnsEchoes
+        ? settings.echoInterval.wholeMicroseconds : 0)
     actions.append(.send(packet, session: localDiscr, kind: kind))
   }
 

@@ -46,8 +46,9 @@ package struct SessionSettings: Hashable, Sendable {
   package var transmitInterval: Duration = .milliseconds(300)
   /// The number of missing packets after which the peer takes the session down.
   package var detectMultiplier: UInt8 = 3
-  /// Whether to send echo packets (single-hop only), and to allow the peer to send them.
+  /// Whether to send echo packets (single-hop only).
   package var isEchoing = false
+  /// The shortest interval between echo packets, both those that this end sends and those that it loops back.
   package var echoInterval: Duration = .milliseconds(50)
   /// Whether this host loops back the peer's echo packets, which the kernel does if IP forwarding is enabled.
   package var returnsEchoes = true

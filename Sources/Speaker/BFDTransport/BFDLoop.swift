@@ -80,7 +80,6 @@ final class BFDLoop {
 
   /// Allows the peer to send echo packets only if IP forwarding is enabled, because the kernel loops them back.
   private func adapted(_ settings: SessionSettings) -> SessionSettings {
-    guard settings.isEchoing else { return settings }
     var settings = settings
     let parameter =
       settings.key.peer.family == .ipv4

@@ -385,6 +385,22 @@ struct SessionTests {
     #expect(!hasEcho(bench.advance()))
   }
 
+  @Test(arguments: [false, true], SessionKind.allCases)
+  func `The echo receive interval is advertised if the host loops back echo packets`(
+    isEchoing: Bool, kind: SessionKind
+  ) {
+    func advertised(_ change: (inout SessionSettings) -> Void) -> [UInt32] {
+      var bench = Bench {
+        ($0.isEchoing, $0.kind) = (isEchoing, kind)
+        change(&$0)
+      }
+      return bench.advance().packets.map(\.requiredMinEchoRxInterval)
+    }
+    #expect(advertised { _ in } == [50_000])
+    #expect(advertised { $0.echoInterval = .milliseconds(70) } == [70_000])
+    #expect(advertised { $0.returnsEchoes = false } == [0])
+  }
+
   @Test func `The session goes down when echo packets stop returning`() {
     var bench = echoing()
     bench.advance()

@@ -75,6 +75,23 @@ struct RouterNamespaceTests {
     }
   }
 
+  @Test func `FRR: only the router sends echo packets`() async throws {
+    try await BFDLink.with { link in
+      let peer = " peer 192.0.2.1\n  echo-mode\n  detect-multiplier 30"
+      try await RunningSpeaker.with(in: link.node, [try session()]) { node in
+        try await Router.frr(in: link.router, peer) { router in
+          #expect(await node.next() == .up)
+          try await TestProcess.until("FRR's echo packets return") {
+            let answer = try await router.ask("show bfd peers counters json")
+            let rest = answer.split(separator: "\"echo-packet-input\":").dropFirst().first ?? ""
+            return (Int(rest.prefix { $0.isNumber }) ?? 0) > 0
+          }
+          #expect(node.speaker.states.first?.counters.echoPacketsSent == 0)
+        }
+      }
+    }
+  }
+
   @Test func `FRR: multihop through a router`() async throws {
     try await BFDLink.with { link in
       try await TestNamespace.with { far in
