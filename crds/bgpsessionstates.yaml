@@ -66,8 +66,7 @@ spec:
               bfdStatus:
                 type: string
                 description: >-
-                  State of the BFD session: "up" or "down" (capitalized if reported by frr-k8s). The value is "N/A" if
-                  the session does not use BFD.
+                  State of the BFD session: "Up" or "Down". The value is "N/A" if the session does not use BFD.
               node:
                 type: string
                 description: Name of the node that the session belongs to. This field is immutable.

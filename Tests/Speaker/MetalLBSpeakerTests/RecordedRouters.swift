@@ -19,6 +19,8 @@ final class RecordedRouters: RouteAnnouncing {
     var away: [String: SessionFailure] = [:]
     var notifications: [String: NotificationMessage] = [:]
     var withheld: [String: Set<AddressFamily>] = [:]
+    /// The BFD state of each peer that uses BFD.
+    var isPathUp: [String: Bool] = [:]
     var ending: BGPShutdown?
     /// The reason why peers cannot connect to this node, if any.
     var listeningProblem: String?
@@ -81,6 +83,12 @@ final class RecordedRouters: RouteAnnouncing {
     }
   }
 
+  /// Simulates a change of a peer's BFD state.
+  func setPath(to peer: String, isUp: Bool) {
+    change { $0.isPathUp[peer] = isUp }
+    reporting.yield(PeerReport(peer: peer, event: .synchronized))
+  }
+
   /// Simulates another process using the port on which peers connect.
   func losePort(_ problem: String) {
     change { $0.listeningProblem = problem }
@@ -105,6 +113,7 @@ final class RecordedRouters: RouteAnnouncing {
         name: peer.name, port: peer.port, state: failure == nil ? .established : .active,
         since: start)
       status.lastFailure = failure
+      status.isPathUp = state.isPathUp[peer.name]
       status.listeningProblem = state.listeningProblem
       status.withheldFamilies = state.withheld[peer.name] ?? []
       status.lastNotification = state.notifications[peer.name]

@@ -116,6 +116,19 @@ import Testing
     }
   }
 
+  @Test func `The BFD state is written with the same values as in frr-k8s`() async throws {
+    try await withRouters { scene, _, routers in
+      var session = try await scene.object(BGPSessionState.self) { $0.status != nil }
+      #expect(session.status?.bfdStatus == "N/A")
+      for (isUp, expected) in [(true, "Up"), (false, "Down")] {
+        let previous = session.status?.bfdStatus
+        routers.setPath(to: "router", isUp: isUp)
+        session = try await scene.object(BGPSessionState.self) { $0.status?.bfdStatus != previous }
+        #expect(session.status?.bfdStatus == expected)
+      }
+    }
+  }
+
   @Test func `A port in use by another process is reported in the ConfigurationState`()
     async throws
   {

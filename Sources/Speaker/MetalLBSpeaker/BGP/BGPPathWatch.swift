@@ -48,7 +48,7 @@ final class BGPPathWatch: ServiceLifecycle.Service {
     if isNew { paths.setSessions(watched.map(\.1)) }
   }
 
-  /// `up` or `down`, as in objects of frr-k8s; nil for a peer whose path is not watched.
+  /// Returns `up` or `down`, or nil if BFD does not monitor the path to the peer.
   func status(of peer: String) -> String? {
     guard let key = key(of: peer) else { return nil }
     return paths.states.first { $0.key == key }?.state == .up ? "up" : "down"

@@ -120,7 +120,7 @@ final class BGPSessionReporter: ServiceLifecycle.Service, NodeStatusSource {
     contents.peer = peer.text
     contents.vrf = peer.vrf.isEmpty ? nil : peer.vrf
     contents.bgpStatus = status.state.isConnecting ? "Active" : session.state
-    contents.bfdStatus = session.bfd ?? "N/A"
+    contents.bfdStatus = session.bfd.map { $0 == "up" ? "Up" : "Down" } ?? "N/A"
     var extensions = BGPSessionState.Extensions(session)
     extensions.refusedSince = status.failingSince == nil ? nil : session.since
     extensions.lastError =
