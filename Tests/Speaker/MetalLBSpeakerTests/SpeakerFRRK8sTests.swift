@@ -1,6 +1,5 @@
 import ClusterConfiguration
 import FRRControl
-import Foundation
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
@@ -13,12 +12,6 @@ import Testing
 
 /// Tests a speaker with the frr-k8s backend at the API level. The test writes the objects that frr-k8s would write.
 @Suite(.timeLimit(.minutes(2))) struct SpeakerFRRK8sTests {
-  /// The CRD schema from frr-k8s, which adds defaults to written objects.
-  private static let upstreamsSchema = URL(filePath: #filePath).deletingLastPathComponent()
-    .appending(
-      path: "../../../../shared/recordings/upstream/crd-frrconfigurations-2026-06.yaml"
-    ).standardized
-
   private func withScene(
     isAlone: Bool = false, _ body: (Scene) async throws -> Void
   ) async throws {
@@ -112,16 +105,41 @@ import Testing
     }
   }
 
-  @Test(
-    .enabled("there is no schema of upstream's beside the checkout") {
-      FileManager.default.fileExists(atPath: Self.upstreamsSchema.path)
-    }, .needsClusterOfItsOwn)
+  /// Adds defaults to the FRRConfiguration schema, as the CRD that comes with frr-k8s does.
+  private func installSchemaWithDefaults(_ scene: Scene) async throws {
+    let text = CustomResourceDefinitions.yaml.first { $0.plural == "frrconfigurations" }?.text
+    var definition = try JSONValue(yaml: try #require(text))
+    var version = try #require(definition[path: ["spec", "versions"]]?.arrayValue?.first)
+    let fields = [
+      "schema", "openAPIV3Schema", "properties", "spec", "properties", "bgp", "properties",
+      "routers", "items", "properties", "neighbors", "items", "properties",
+    ]
+    version[path: fields + ["disableMP", "default"]] = .bool(false)
+    version[path: fields + ["dualStackAddressFamily", "default"]] = .bool(false)
+    let mode = ["toAdvertise", "properties", "allowed", "properties", "mode", "default"]
+    version[path: fields + mode] = .string("filtered")
+    definition[path: ["spec", "versions"]] = .array([version])
+    try await scene.cluster.installCRDs(yaml: definition.yamlText())
+
+    // The API server applies a changed schema asynchronously.
+    var router = FRRConfiguration.Router(asn: 7)
+    router.neighbors = [FRRConfiguration.Neighbor()]
+    let probe = FRRConfiguration(
+      metadata: ObjectMeta(name: "probe", namespace: scene.namespace),
+      spec: FRRConfiguration.Spec(bgp: FRRConfiguration.BGP(routers: [router])))
+    while true {
+      let stored = try await scene.client.create(probe, options: WriteOptions(dryRun: true))
+      if stored.spec != probe.spec { return }
+    }
+  }
+
+  @Test(.needsClusterOfItsOwn)
   func `Defaults added by the frr-k8s schema cause no extra writes`() async throws {
     try await withScene(isAlone: true) { scene in
-      try await scene.cluster.installCRDs(
-        yaml: String(contentsOf: Self.upstreamsSchema, encoding: .utf8))
+      try await installSchemaWithDefaults(scene)
       try await withSpeaker(scene) {
         let first = try await eventually(scene) { $0?.spec?.bgp?.routers != nil }
+        #expect(first?.spec?.bgp?.routers?.first?.neighbors?.first?.disableMP == false)
         try await setState(scene) { $0.runningConfig = "router bgp 64500" }
         // The speaker rechecks its object after the status change, and must not write it again.
         _ = try await scene.client.create(
