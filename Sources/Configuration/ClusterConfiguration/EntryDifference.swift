@@ -159,7 +159,8 @@ extension ConfiguredPeer {
 }
 
 extension ConfiguredPeer.Endpoint {
-  fileprivate var text: String {
+  /// The address, or the interface of an unnumbered peer.
+  var text: String {
     switch self {
     case .address(let address): "\(address)"
     case .interface(let name): name

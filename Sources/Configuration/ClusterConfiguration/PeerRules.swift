@@ -88,9 +88,10 @@ struct PeerRules {
     case .address: field = "spec.peerAddress"
     case .interface: field = "spec.interface"
     }
+    // The message starts with upstream's wording, which scripts and tests match.
     return ConfigurationFault(
       .conflictingPeers, field: field,
-      "\(other.source) connects to the same router and selects some of the same nodes, but a router accepts only one session per node: \(remedy)"
+      "peer \(peer.endpoint.text) already exists: \(other.source) connects to the same router and selects some of the same nodes, but a router accepts only one session per node: \(remedy)"
     )
   }
 

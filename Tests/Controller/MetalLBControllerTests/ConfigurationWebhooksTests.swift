@@ -98,7 +98,8 @@ import WebhookTesting
       "\"Near\""),
     Bad(
       .bgpAdvertisement, ["ipAddressPools": ["small"], "aggregationLength": 26],
-      "invalid aggregation length 26: prefix 28"),
+      "invalid aggregation length 26: prefix 28 in this pool is more specific than the aggregation length for addresses 198.51.100.0/28"
+    ),
     Bad(
       .bgpAdvertisement, ["communities": ["large:1:2:x"]],
       "invalid community value: invalid section"),
@@ -115,6 +116,9 @@ import WebhookTesting
     Bad(
       .bgpPeer, ["myASN": 64512, "peerASN": 64513, "peerAddress": "router.example.com"],
       "invalid BGPPeer address"),
+    Bad(
+      .bgpPeer, ["myASN": 64512, "peerASN": 64513, "peerAddress": "10.0.0.2"],
+      "peer 10.0.0.2 already exists"),
     Bad(.bgpPeer, ["myASN": 0, "peerASN": 64513, "peerAddress": "10.0.0.1"], "ASN"),
     Bad(
       .bgpPeer,
@@ -131,6 +135,9 @@ import WebhookTesting
         .ipAddressPool, "small", ["addresses": ["198.51.100.0/28"]], in: harness)
       try await Self.create(
         .community, "first", ["communities": [["name": "no-export", "value": "65535:65281"]]],
+        in: harness)
+      try await Self.create(
+        .bgpPeer, "first", ["myASN": 64512, "peerASN": 64513, "peerAddress": "10.0.0.2"],
         in: harness)
       for bad in Self.bad {
         let error = try await Self.refusal(bad.kind, "bad", bad.spec, in: harness)

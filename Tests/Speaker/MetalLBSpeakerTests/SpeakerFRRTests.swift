@@ -3,6 +3,7 @@ import Foundation
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
+import Logging
 import MetalLBAPI
 import NamespaceTesting
 import NetworkAddresses
@@ -48,7 +49,7 @@ struct SpeakerFRRTests {
   }
 
   private func withSpeaker(
-    _ scene: Scene, _ node: RunningFRR,
+    _ scene: Scene, _ node: RunningFRR, logger: Logger = Logger(label: "speaker"),
     _ body: (RunningSpeaker<RecordedAnnouncer>) async throws -> Void
   ) async throws {
     try await scene.withSpeaker(
@@ -58,7 +59,7 @@ struct SpeakerFRRTests {
           let host = FRRContainer($0.options, time: $0.time)
           return BGPAdvertiser($0, speaker: FRRBackend($0, host: host))
         }
-      ],
+      ], logger: logger,
       change: {
         $0.bgpType = .frr
         $0.frr.configurationFile = node.folder.appending(path: "frr.conf").path
@@ -72,8 +73,11 @@ struct SpeakerFRRTests {
     async throws
   {
     try await withScene { scene, node, router in
-      try await withSpeaker(scene, node) { speaker in
+      let log = RecordedLog()
+      try await withSpeaker(scene, node, logger: log.logger) { speaker in
         try await router.until(show(scene.address)) { $0.contains("64512") }
+        let reload = try await log.line { $0.event == "frrReloaded" }
+        #expect(reload.level == .info)
         let status = try await scene.object(ServiceBGPStatus.self) { $0.status != nil }
         #expect(status.status?.peers == ["router"])
         let session = try await scene.object(BGPSessionState.self) {
@@ -95,6 +99,7 @@ struct SpeakerFRRTests {
         try await router.until(show(scene.address)) { !$0.contains("64512") }
         try await scene.client.delete(Service.self, "web", namespace: scene.namespace)
         try await router.until(show(other)) { !$0.contains("64512") }
+        try await log.line { $0.event == "frrReloaded" && $0.metadata["services"] == "0" }
       }
     }
   }

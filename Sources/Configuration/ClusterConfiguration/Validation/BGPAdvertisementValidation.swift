@@ -186,10 +186,11 @@ enum AggregationLength {
       guard let shortest = range.blocks.map(\.prefixLength).min(), length < shortest else {
         continue
       }
+      // The message starts with upstream's wording, which scripts and tests match.
       return ConfigurationFault(
         .invalidAggregationLength,
         field: range.family == .ipv4 ? "spec.aggregationLength" : "spec.aggregationLengthV6",
-        "invalid aggregation length \(length): prefix \(shortest) of \(notation) in pool \"\(pool.name)\" is more specific: use a length of at least \(shortest)"
+        "invalid aggregation length \(length): prefix \(shortest) in this pool is more specific than the aggregation length for addresses \(notation) (pool \"\(pool.name)\"): use a length of at least \(shortest)"
       )
     }
     return nil

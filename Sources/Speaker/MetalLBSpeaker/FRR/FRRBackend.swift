@@ -212,6 +212,17 @@ final class FRRBackend: RouteAnnouncing {
       announcements: routes.values.flatMap { $0 }, extras: extras, keeper: host.keeper)
     let outcome =
       configuration == state.taken ? .applied : try await host.take(configuration)
+    // frr-k8s validates a configuration later, so its result is not known yet.
+    if outcome == .applied, configuration != state.taken, host.keeper == .frr {
+      logger.info(
+        "FRR reloaded the configuration successfully",
+        metadata: [
+          LogKey.event: "frrReloaded", LogKey.peers: "\(state.peers.map(\.name))",
+          LogKey.services: "\(routes.count)",
+          // Upstream's speaker marks the result of a reload with this value.
+          LogKey.operation: "reload-validate",
+        ])
+    }
     var problems = configuration.problems
     if let fault = note(outcome, configuration, routes) {
       news.tell(fault, about: waiting(for: routes))
