@@ -183,6 +183,8 @@ package struct ConfigurationWarning: Sendable, Hashable {
     case occupiedAddresses = "OccupiedAddresses"
     /// Two advertisements of a pool have different ownership settings or different hooks.
     case differentOwnership = "DifferentOwnership"
+    /// The Secret of a peer has an empty password, so the session is not authenticated.
+    case emptyPassword = "EmptyPassword"
     /// Another process on a node uses a port that a peer needs.
     case portTaken = "PortTaken"
     /// Nodes do not answer ARP or NDP for the addresses, and no hook moves the addresses.
@@ -197,7 +199,8 @@ package struct ConfigurationWarning: Sendable, Hashable {
         .poolNotAdvertised:
         true
       case .selfAnnouncedPool, .unknownInterface, .noInterface, .saidTwice, .doubtfulAddresses,
-        .occupiedAddresses, .differentOwnership, .nothingMovesAddresses, .portTaken, .noHostRules:
+        .occupiedAddresses, .differentOwnership, .nothingMovesAddresses, .portTaken, .noHostRules,
+        .emptyPassword:
         false
       }
     }

@@ -37,6 +37,8 @@ package struct ConfiguredPeer: Sendable, Hashable {
   package var password: BGPPassword?
   /// The Secret, in MetalLB's namespace, that the password comes from.
   package var passwordSecret: String?
+  /// The Secret that the peer refers to, if its password is empty. The session then uses no password.
+  var emptyPasswordSecret: String?
   package var bfdProfile: ConfiguredBFDProfile?
   /// The value of `enableGracefulRestart` (RFC 4724), or nil for the backend's default. The native engine uses
   /// ``restartTime``.
@@ -77,6 +79,16 @@ package struct ConfiguredPeer: Sendable, Hashable {
       return AddressFamily.allCases
     }
     return [address.family]
+  }
+
+  /// A warning that the session is not authenticated although the peer refers to a Secret, or nil otherwise.
+  package var emptyPasswordWarning: ConfigurationWarning? {
+    emptyPasswordSecret.map { name in
+      ConfigurationWarning(
+        object: source, reason: .emptyPassword,
+        "spec.passwordSecret: the password in Secret \"\(name)\" is empty, so the session does not use TCP MD5 authentication: set a password in the Secret, or remove spec.passwordSecret"
+      )
+    }
   }
 
   package func selectsNode(labels: [String: String]) -> Bool {

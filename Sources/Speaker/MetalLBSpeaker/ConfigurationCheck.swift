@@ -9,9 +9,9 @@ import Timekeeping
 
 /// Reports the parts of the configuration that this node cannot satisfy in the speaker's `ConfigurationState`.
 ///
-/// It also emits an event if the node has none of an advertisement's interfaces, or if another process uses the port
-/// that a peer needs. A single missing interface is not an error, because nodes differ. The controller reports other
-/// likely mistakes once for all nodes.
+/// It also emits an event if the node has none of an advertisement's interfaces, if another process uses the port
+/// that a peer needs, or if a peer's password Secret is empty. A single missing interface is not an error, because
+/// nodes differ. The controller reports other likely mistakes once for all nodes.
 final class ConfigurationCheck: Sendable {
   let queue: WorkQueue<SingleKey>
   private let node: String
@@ -76,12 +76,14 @@ final class ConfigurationCheck: Sendable {
       )
     }
     for warning in due {
-      logger.warning(
-        warning.reason == .portTaken
-          ? "another process is using a port required by a BGPPeer"
-          : "an advertisement lists interfaces that this node cannot announce on",
-        metadata: [LogKey.problem: "\(warning)"])
-      guard [.noInterface, .portTaken].contains(warning.reason) else { continue }
+      let message: Logger.Message =
+        switch warning.reason {
+        case .portTaken: "another process is using a port required by a BGPPeer"
+        case .emptyPassword: "the password Secret of a BGPPeer is empty"
+        default: "an advertisement lists interfaces that this node cannot announce on"
+        }
+      logger.warning(message, metadata: [LogKey.problem: "\(warning)"])
+      guard [.noInterface, .portTaken, .emptyPassword].contains(warning.reason) else { continue }
       recorder.record(
         .warning, reason: warning.reason.rawValue, "\(warning)", on: warning.object.reference)
     }

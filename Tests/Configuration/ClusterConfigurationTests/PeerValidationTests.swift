@@ -31,7 +31,6 @@ struct PeerValidationTests {
     "good": secret("good", ["password": "aHVudGVyMg=="]),
     "opaque": secret("opaque", type: "Opaque", ["password": "aHVudGVyMg=="]),
     "empty": secret("empty", [:]),
-    "blank": secret("blank", ["password": "Cg=="]),
     "binary": secret("binary", ["password": "c//+"]),
   ]
 
@@ -95,9 +94,6 @@ struct PeerValidationTests {
     },
     Row("B17", .invalidSecret, "spec.passwordSecret", "\"empty\"") {
       $0.passwordSecret = SecretReference(name: "empty")
-    },
-    Row("nothing but a line break", .invalidSecret, "spec.passwordSecret", "\"blank\"") {
-      $0.passwordSecret = SecretReference(name: "blank")
     },
     Row("no text", .invalidPassword, "spec.passwordSecret", "password") {
       $0.passwordSecret = SecretReference(name: "binary")
@@ -257,6 +253,20 @@ struct PeerValidationTests {
     #expect(assess(sources).configuration.peers.map(\.password) == [BGPPassword("hunter2")])
   }
 
+  /// The second value is a single line break.
+  @Test(arguments: ["", "Cg=="])
+  func `A peer whose Secret has an empty password is accepted with a warning`(value: String) throws {
+    let assessment = assess(
+      ConfigurationSources(
+        bgpPeers: [peer("a") { $0.passwordSecret = SecretReference(name: "s") }],
+        secrets: ["s": secret("s", ["password": value])]))
+    #expect(assessment.problems == [])
+    let peer = try #require(assessment.configuration.peers.first)
+    #expect(peer.password == nil)
+    #expect(peer.passwordSecret == nil)
+    #expect(peer.emptyPasswordWarning?.reason == .emptyPassword)
+  }
+
   @Test func `A component that does not read Secrets does not report them as missing`() throws {
     let assessment = assess(
       ConfigurationSources(bgpPeers: [
@@ -265,6 +275,7 @@ struct PeerValidationTests {
     #expect(assessment.problems == [])
     #expect(assessment.configuration.peers.map(\.passwordSecret) == ["gone"])
     #expect(assessment.configuration.peers.map(\.password) == [nil])
+    #expect(assessment.configuration.peers.first?.emptyPasswordWarning == nil)
   }
 
   @Test func `A peer keeps its last password when its Secret is deleted`() {

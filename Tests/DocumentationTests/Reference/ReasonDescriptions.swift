@@ -255,6 +255,8 @@ enum ReasonDescriptions {
       "A pool contains addresses of nodes or the API server, or overlaps the Pod network or the Service network."
     case .differentOwnership:
       "Two L2Advertisements for the same Services differ in `ownership`, `addressResolution`, or `floatingIPHook`."
+    case .emptyPassword:
+      "The Secret that a BGPPeer refers to has an empty password, so the session does not use TCP MD5 authentication."
     case .portTaken:
       "Another process on a node uses a port that BGP or BFD needs."
     case .nothingMovesAddresses:

@@ -202,6 +202,30 @@ import Testing
     }
   }
 
+  @Test func `An empty password Secret causes a warning, and the session uses no password`()
+    async throws
+  {
+    var peer = BGPPeer.Spec(myASN: 64_500, peerASN: 64_501, peerAddress: "192.0.2.1")
+    peer.passwordSecret = SecretReference(name: "router")
+    try await withRouters(
+      peer: peer,
+      prepare: { scene in
+        _ = try await scene.client.create(
+          Secret(
+            metadata: ObjectMeta(name: "router", namespace: scene.namespace),
+            type: "kubernetes.io/basic-auth", stringData: ["password": ""]))
+      }
+    ) { scene, _, routers in
+      let state = try await scene.object(ConfigurationState.self) { $0.status?.conditions != nil }
+      try #require(state.status?.result == "Valid")
+      _ = try await scene.object(ConfigurationState.self) {
+        $0.status?.conditions?.last?.reason == "LikelyMistakes"
+      }
+      try await routers.eventually { !$0.peers.isEmpty }
+      #expect(routers.current.peers.map(\.connection.password) == [nil])
+    }
+  }
+
   @Test func `A drained node asks routers to prefer others and then withdraws`() async throws {
     var advertisement = BGPAdvertisement.Spec()
     var extensions = BGPAdvertisement.Extensions()

@@ -55,6 +55,9 @@ extension ConfiguredPeer {
     nodeSelectors = spec.nodeSelectors ?? []
     try SelectorValidation.check(nodeSelectors, field: "spec.nodeSelectors")
     (password, passwordSecret) = try Self.password(of: spec, references.secrets)
+    if password == nil, references.secrets != nil {
+      (emptyPasswordSecret, passwordSecret) = (passwordSecret, nil)
+    }
     bfdProfile = nil
     if let name = spec.bfdProfile, !name.isEmpty {
       guard let profile = references.profiles[name] else {
@@ -196,13 +199,12 @@ extension ConfiguredPeer {
         "Secret \"\(name)\" has type \(secret.type ?? "Opaque"): recreate it with type kubernetes.io/basic-auth"
       )
     }
-    guard let password = try BGPPassword(reading: secret.value("password"), field: field) else {
+    guard let value = secret.value("password") else {
       throw ConfigurationFault(
         .invalidSecret, field: field,
-        "the 'password' key of Secret \"\(name)\" is missing or empty: add the password under that key"
-      )
+        "Secret \"\(name)\" has no 'password' key: add the password under that key")
     }
-    return (password, name)
+    return (try BGPPassword(reading: value, field: field), name)
   }
 }
 

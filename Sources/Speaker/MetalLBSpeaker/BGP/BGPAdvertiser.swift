@@ -121,7 +121,8 @@ struct BGPAdvertiser: Advertiser {
     about configuration: ValidatedConfiguration, labels: [String: String]
   ) -> [ConfigurationWarning] {
     let problems = Dictionary(speaker.peers.map { ($0.name, $0.listeningProblem) }) { $1 }
-    return sessions.peers.flatMap { peer in
+    let peers = configuration.peers.filter { $0.selectsNode(labels: labels) }
+    let portWarnings = peers.flatMap { peer in
       [
         problems[peer.name]?.map {
           "\($0), so the speaker cannot accept connections from the router: stop that process and restart the speaker, or remove spec.extensions.acceptConnections"
@@ -136,6 +137,7 @@ struct BGPAdvertiser: Advertiser {
         }
       }
     }
+    return portWarnings + peers.compactMap(\.emptyPasswordWarning)
   }
 
   var problems: [ConfigurationProblem] { speaker.problems }
