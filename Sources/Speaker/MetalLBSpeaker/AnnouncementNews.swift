@@ -26,12 +26,20 @@ struct AnnouncementNews: Sendable {
     _ key: NamespacedName, _ addresses: [IPAddress], pool: String,
     _ service: KubernetesAPI.Service?
   ) {
+    logAnnounced(key, addresses, pool: pool)
+    recordNodeAssigned(on: service)
+  }
+
+  func logAnnounced(_ key: NamespacedName, _ addresses: [IPAddress], pool: String) {
     logger.info(
       "service announced",
       metadata: [
         LogKey.event: "serviceAnnounced", LogKey.service: "\(key)", LogKey.pool: "\(pool)",
         LogKey.ips: "\(addresses)", LogKey.protocolName: "\(protocolName)",
       ])
+  }
+
+  func recordNodeAssigned(on service: KubernetesAPI.Service?) {
     record(
       .normal, .nodeAssigned,
       "announcing from \(AnnouncementEvent.source(node: node, protocolName: protocolName))",

@@ -79,6 +79,7 @@ final class RecordedRouters: RouteAnnouncing {
     if let failure {
       reporting.yield(PeerReport(peer: peer, event: .lost(failure)))
     } else {
+      reporting.yield(PeerReport(peer: peer, event: .established(nil)))
       reporting.yield(PeerReport(peer: peer, event: .synchronized))
     }
   }

@@ -15,10 +15,10 @@ import Testing
   private func withRouters(
     _ advertisement: BGPAdvertisement.Spec? = BGPAdvertisement.Spec(),
     peer: BGPPeer.Spec = BGPPeer.Spec(myASN: 64_500, peerASN: 64_501, peerAddress: "192.0.2.1"),
-    nodes: Int = 1, prepare: (Scene) async throws -> Void = { _ in },
+    nodes: Int = 1, routers: RecordedRouters = RecordedRouters(),
+    prepare: (Scene) async throws -> Void = { _ in },
     _ body: (Scene, RunningSpeaker<RecordedAnnouncer>, RecordedRouters) async throws -> Void
   ) async throws {
-    let routers = RecordedRouters()
     try await Scene.with(nodes: nodes, advertisement: nil) { scene in
       _ = try await scene.client.create(
         BGPPeer(metadata: ObjectMeta(name: "router", namespace: scene.namespace), spec: peer))
@@ -74,6 +74,22 @@ import Testing
       }
       try await scene.client.delete(EndpointSlice.self, "web-1", namespace: scene.namespace)
       try await routers.eventually { $0.routes[source] == nil }
+    }
+  }
+
+  @Test func `The nodeAssigned event is recorded only after a session is established`() async throws {
+    let routers = RecordedRouters()
+    routers.setSession("router", failure: .rejected)
+    try await withRouters(routers: routers) { scene, _, _ in
+      try await routers.eventually { $0.hasAllRoutes && !$0.peers.isEmpty && !$0.routes.isEmpty }
+      // Events are written in order, so this event would follow a premature nodeAssigned event.
+      routers.setNextHop(missing: .ipv6, of: "router")
+      _ = try await scene.event("noNextHop")
+      let events = try await scene.client.list(Event.self, namespace: scene.namespace)
+      #expect(!events.items.contains { $0.reason == "nodeAssigned" })
+
+      routers.setSession("router", failure: nil)
+      #expect(try await scene.event("nodeAssigned").involvedObject.name == "web")
     }
   }
 

@@ -96,6 +96,7 @@ final class BGPReachFollower: NodeStatusSource {
       ?? Set(announcer.announced)
     let sources = announced.map { RouteSource($0) }
     let present = await speaker.peers(announcing: sources)
+    announcer.recordEvents(forAdvertised: present.filter { !$0.value.isEmpty }.map(\.key.service))
     let peers = speaker.peers
     let now = time.now
     let (changed, isWaiting) = reach.withLock { reach in

@@ -15,6 +15,8 @@ import Timekeeping
 final class BGPServiceAnnouncer: Sendable {
   private struct State {
     var announcements: BGPAnnouncements
+    /// The Services whose `nodeAssigned` event is delayed until a peer has been sent one of their routes.
+    var pendingEvents: Set<NamespacedName> = []
     var isStopped = false
     /// The announced Services that other nodes also announce. Set during shutdown.
     var shared: Set<NamespacedName> = []
@@ -98,6 +100,14 @@ final class BGPServiceAnnouncer: Sendable {
     }
   }
 
+  /// Records the pending `nodeAssigned` events of Services whose routes have been sent to a peer.
+  func recordEvents(forAdvertised advertised: [NamespacedName]) {
+    let due = state.withLock { state in
+      advertised.compactMap { state.pendingEvents.remove($0) }
+    }
+    for service in due { news.recordNodeAssigned(on: services[service]) }
+  }
+
   // MARK: Shutdown
 
   /// Stops making new announcements. Existing routes remain until the sessions close.
@@ -166,6 +176,7 @@ final class BGPServiceAnnouncer: Sendable {
     let before = change.before?.announcement?.addresses ?? []
     let addresses = change.outcome.announcement?.addresses ?? []
     news.count(key, from: before, to: addresses)
+    if addresses.isEmpty { state.withLock { _ = $0.pendingEvents.remove(key) } }
     switch change.outcome {
     case .announced(let announcement):
       if !announcement.ignoredEntries.isEmpty,
@@ -176,7 +187,8 @@ final class BGPServiceAnnouncer: Sendable {
       let lost = before.filter { !addresses.contains($0) }
       if !lost.isEmpty { news.noteWithdrawal(key, lost, reason: AnnouncementNews.addressChanged) }
       guard before != addresses else { return }
-      news.tellAnnounced(key, addresses, pool: announcement.pool, service)
+      news.logAnnounced(key, addresses, pool: announcement.pool)
+      state.withLock { _ = $0.pendingEvents.insert(key) }
     case .leaving(_, let reason, _):
       guard case .announced = change.before else { return }
       news.noteLeaving(key, addresses, reason: "\(reason)")
