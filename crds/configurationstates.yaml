@@ -49,8 +49,8 @@ spec:
                 type: string
                 description: >-
                   Validation result: "Valid" if the component applied the whole configuration, "Invalid" if it rejected
-                  at least one resource, or "Unknown" if it has not validated the configuration yet. The rest of the
-                  configuration stays in effect when a resource is rejected.
+                  at least one resource that affects it, or "Unknown" if it has not validated the configuration yet. The
+                  rest of the configuration stays in effect when a resource is rejected.
                 enum: [Valid, Invalid, Unknown]
               errorSummary:
                 type: string

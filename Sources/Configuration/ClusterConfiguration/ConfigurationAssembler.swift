@@ -64,6 +64,10 @@ package struct ConfigurationAssembler: Sendable {
     assessment.problems += departureProblems()
     assessment.configuration = ValidatedConfiguration(
       pools: pools.values.map(\.configured), peers: peers)
+    for problem in assessment.problems {
+      assessment.affectedComponents[problem] = AffectedComponents(
+        by: problem, in: assessment.configuration, sources, legacy)
+    }
     assessment.warnings += warnings(about: pools, peers: peers, sources)
     assessment.warnings += sources.occupied.warnings(about: assessment.configuration)
     assessment.occupied = sources.occupied.relevant(to: assessment.configuration)

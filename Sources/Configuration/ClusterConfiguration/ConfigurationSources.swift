@@ -65,6 +65,8 @@ package struct ConfigurationAssessment: Sendable, Hashable {
   package var warnings: [ConfigurationWarning]
   /// The entries of a user's ConfigMap that no object repeats.
   package var unclaimed: [UnclaimedEntry] = []
+  /// The components that each problem affects. A problem without an entry affects all components.
+  var affectedComponents: [ConfigurationProblem: AffectedComponents] = [:]
   /// The addresses of the cluster itself, which are assigned only on explicit request.
   package var occupied = OccupiedAddresses()
 

@@ -98,7 +98,7 @@ package struct ConfiguredPeer: Sendable, Hashable {
 
 extension [LabelSelector] {
   /// Returns whether any selector matches, or true if the list is empty.
-  fileprivate func select(_ labels: [String: String]) -> Bool {
+  func select(_ labels: [String: String]) -> Bool {
     isEmpty || contains { $0.matches(labels) }
   }
 }

@@ -14,7 +14,7 @@ package final class ConfigurationFollower: Sendable {
     package var isNew: Bool
     /// Problems that have not been reported yet.
     package var problems: [ConfigurationProblem]
-    /// Whether a problem may need to be reported later. If so, call ``step()`` again after ``DelayedProblems/delay``.
+    /// Whether a problem may need to be reported later. If so, call ``step(for:)`` again after ``DelayedProblems/delay``.
     package var isWaiting: Bool
   }
 
@@ -52,13 +52,17 @@ package final class ConfigurationFollower: Sendable {
     self.sources = sources
   }
 
-  /// Nil before the first ``step()``.
+  /// Nil before the first ``step(for:)``.
   package var current: ConfigurationAssessment? { assessment.withLock { $0 } }
 
-  package func step() -> Step {
+  /// Assembles the current sources.
+  ///
+  /// - Parameter consumer: The component whose problems are returned, or nil to return all problems.
+  package func step(for consumer: ConfigurationConsumer? = nil) -> Step {
     // Hold the lock for the whole step, so that a later step never uses older sources.
     assembly.withLock { assembly in
-      let new = assembly.assembler.assemble(sources())
+      var new = assembly.assembler.assemble(sources())
+      if let consumer { new = new.affecting(consumer) }
       let old = assessment.withLock { current in
         defer { current = new }
         return current

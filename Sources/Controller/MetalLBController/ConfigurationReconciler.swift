@@ -44,8 +44,9 @@ final class ConfigurationReconciler: Sendable {
   var current: ConfigurationAssessment? { follower.current }
 
   func reconcile() -> ReconcileResult {
+    // The controller records events for all problems, but its own state shows only the problems that affect it.
     let step = follower.step()
-    let assessment = step.assessment
+    let assessment = step.assessment.affecting(.controller)
     if step.isNew {
       logger.info(
         "configuration applied",

@@ -112,7 +112,8 @@ final class ViewFollower: Sendable {
   }
 
   private func loadConfiguration() -> (isNew: Bool, isWaiting: Bool) {
-    let step = configuration.step()
+    let labels = informers.nodes.store[NamespacedName(namespace: "", name: node)]?.metadata.labels
+    let step = configuration.step(for: .speaker(nodeLabels: labels ?? [:]))
     let assessment = step.assessment
     metrics.configured(isStale: !assessment.isValid)
     check.note(assessment)

@@ -208,10 +208,11 @@ struct MetalLBControllerServiceTests {
           spec: BGPPeer.Spec(myASN: 64_512, peerASN: 64_513, peerAddress: "router.lan")))
       try await harness.running {
         let state = try await harness.cluster.eventually(ConfigurationState.self, "controller") {
-          $0?.status?.result == "Invalid"
-            && $0?.status?.conditions?.last?.reason == "LikelyMistakes"
+          $0?.status?.conditions?.last?.reason == "LikelyMistakes"
         }
-        #expect(state?.status?.errorSummary?.contains("invalid BGPPeer address") == true)
+        // An invalid peer affects only speakers, so the controller reports it only in an event.
+        #expect(state?.status?.result == "Valid")
+        #expect(harness.metrics.render().contains("metallb_k8s_client_config_stale_bool 0"))
         #expect(
           state?.status?.conditions?.last?.message.contains("peer \"typo\"") == true)
         try await harness.createService("web")

@@ -144,7 +144,7 @@ import Testing
   /// are described by their help text.
   private static let clearerTexts = [
     "metallb_k8s_client_config_stale_bool":
-      "1 while at least one configuration resource is invalid, and 0 otherwise.",
+      "1 while at least one configuration resource that affects this component is invalid, and 0 otherwise.",
     "metallb_k8s_client_updates_total":
       "Number of Kubernetes object updates that the component has processed.",
     "metallb_k8s_client_update_errors_total":

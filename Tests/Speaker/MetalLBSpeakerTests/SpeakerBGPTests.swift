@@ -242,6 +242,21 @@ import Testing
     }
   }
 
+  @Test func `An invalid peer is reported only while it selects the speaker's node`() async throws {
+    var peer = BGPPeer.Spec(myASN: 64_500, peerASN: 64_501, peerAddress: "192.0.2.1")
+    peer.bfdProfile = "missing"
+    peer.nodeSelectors = [LabelSelector(matchLabels: ["rack": "other"])]
+    try await withRouters(peer: peer) { scene, speaker, _ in
+      let state = try await scene.object(ConfigurationState.self) { $0.status?.conditions != nil }
+      #expect(state.status?.result == "Valid")
+      #expect(speaker.registry.render().contains("metallb_k8s_client_config_stale_bool 0"))
+
+      try await scene.label(speaker.node, ["rack": "other"])
+      _ = try await scene.object(ConfigurationState.self) { $0.status?.result == "Invalid" }
+      #expect(speaker.registry.render().contains("metallb_k8s_client_config_stale_bool 1"))
+    }
+  }
+
   @Test func `A drained node asks routers to prefer others and then withdraws`() async throws {
     var advertisement = BGPAdvertisement.Spec()
     var extensions = BGPAdvertisement.Extensions()

@@ -1,0 +1,90 @@
+import KubernetesAPI
+import LegacyConfiguration
+import MetalLBAPI
+
+/// A process that applies the configuration.
+package enum ConfigurationConsumer: Sendable, Hashable {
+  case controller
+  case speaker(nodeLabels: [String: String])
+}
+
+/// The components that an error in one object affects.
+///
+/// | Object | Controller | Speakers |
+/// |---|---|---|
+/// | a pool, or the whole ConfigMap | yes | all |
+/// | a peer or a BGPAdvertisement | no | those on the nodes that the object selects |
+/// | an L2Advertisement | if it has a `floatingIPHook` | all, because every speaker computes the same election |
+/// | a BFD profile or a community | no | all |
+///
+/// Both the invalid version of an object and the version that is still in effect count.
+struct AffectedComponents: Sendable, Hashable {
+  var includesController: Bool
+  /// The node selectors of each version of the object, or nil if all speakers are affected.
+  var nodeSelectors: [[LabelSelector]]?
+
+  init(
+    by problem: ConfigurationProblem, in configuration: ValidatedConfiguration,
+    _ sources: ConfigurationSources, _ legacy: LegacySource?
+  ) {
+    let object = problem.object
+    includesController = problem.concernsPools
+    let written: [LabelSelector]
+    let effective: [[LabelSelector]]
+    if let peer = sources.bgpPeers?.first(where: { object.refers(to: $0) })
+      ?? legacy?.peer(object)
+    {
+      written = peer.spec.nodeSelectors ?? []
+      effective = configuration.peers.filter { $0.source == object }.map(\.nodeSelectors)
+    } else if let advertisement = sources.bgpAdvertisements.first(where: { object.refers(to: $0) }) {
+      written = advertisement.spec?.nodeSelectors ?? []
+      effective = configuration.pools.flatMap(\.bgpAdvertisements).filter { $0.source == object }
+        .map(\.nodeSelectors)
+    } else {
+      guard let advertisement = sources.l2Advertisements.first(where: { object.refers(to: $0) }) else { return }
+      includesController =
+        advertisement.spec?.extensions?.floatingIPHook != nil
+        || configuration.pools.flatMap(\.l2Advertisements).contains {
+          $0.source == object && $0.hook != nil
+        }
+      return
+    }
+    // Malformed selectors may have been meant for any node.
+    guard (try? SelectorValidation.check(written, field: "")) != nil else { return }
+    nodeSelectors = [written] + effective
+  }
+}
+
+extension ConfigurationAssessment {
+  /// Returns the assessment without the problems that do not affect a component.
+  package func affecting(_ consumer: ConfigurationConsumer) -> ConfigurationAssessment {
+    var assessment = self
+    assessment.problems = problems.filter { isAffected(consumer, by: $0) }
+    return assessment
+  }
+
+  private func isAffected(_ consumer: ConfigurationConsumer, by problem: ConfigurationProblem) -> Bool {
+    guard let affected = affectedComponents[problem] else { return true }
+    guard case .speaker(let labels) = consumer else { return affected.includesController }
+    if problem.consequence == .exceptSharedNodes,
+      let peer = configuration.peers.first(where: { $0.source == problem.object })
+    {
+      return peer.nodeSelectors.select(labels) && !peer.selectsNode(labels: labels)
+    }
+    return affected.nodeSelectors?.contains { $0.select(labels) } ?? true
+  }
+}
+
+extension ConfigurationObject {
+  fileprivate func refers(to resource: some KubernetesResource) -> Bool {
+    self == ConfigurationObject(resource)
+  }
+}
+
+extension LegacySource {
+  /// Returns a peer entry in the form of a BGPPeer, or nil if the source is not a readable peer entry.
+  fileprivate func peer(_ source: ConfigurationObject) -> BGPPeer? {
+    document.peers.first { object("peers[\($0.index)]") == source }?
+      .bgpPeer(name: "", namespace: "")
+  }
+}
