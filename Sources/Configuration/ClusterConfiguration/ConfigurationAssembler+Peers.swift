@@ -108,6 +108,8 @@ extension ConfigurationAssembler {
     var rules = PeerRules(backend: sources.backend)
     var warnings: [ConfigurationWarning] = []
     var overlaps: [ConfigurationProblem] = []
+    // The name of the BGPPeer that each entry has displaced, keyed by the entry's name.
+    var displaced: [String: String] = [:]
     assessment.problems += peers.accept(candidates) { peer, object in
       var peer = peer
       // Entries have no names, so an equal object may have any name.
@@ -145,6 +147,7 @@ extension ConfigurationAssembler {
             $0.source.isConfigMap && $0.endpoint == peer.endpoint && $0.vrf == peer.vrf
           }
           guard !object.isConfigMap, let entry else { return fault }
+          if displaced[entry.name] == nil { displaced[entry.name] = peer.name }
           return peer.difference(from: entry)?.fault(owner: entry.source) ?? fault
         case .taken(let yielded, let fault):
           peer.yielded = yielded
@@ -160,6 +163,14 @@ extension ConfigurationAssembler {
       byName[peer.name] = object
       accepted.append(peer)
       return nil
+    }
+    // Advertisements that name a displaced BGPPeer must still reach its router, so the entry takes over the name.
+    let referenced = Set(sources.bgpAdvertisements.flatMap { $0.spec?.peers ?? [] })
+    for index in accepted.indices where !referenced.contains(accepted[index].name) {
+      guard let name = displaced[accepted[index].name], referenced.contains(name),
+        !accepted.contains(where: { $0.name == name })
+      else { continue }
+      accepted[index].name = name
     }
     assessment.problems += overlaps
     assessment.warnings += warnings

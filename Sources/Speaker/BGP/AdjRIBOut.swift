@@ -66,6 +66,12 @@ struct AdjRIBOut: Sendable {
     for slot in 0..<Slot(table.slotCount) { mark(slot) }
   }
 
+  /// Marks all prefixes after the peer was renamed, because routes select peers by name.
+  mutating func reevaluateSelections(in table: RouteTable) {
+    selects = []
+    markAll(in: table)
+  }
+
   /// Marks all routes of a family to be sent again.
   mutating func repeatAll(_ family: AddressFamily, in table: RouteTable) {
     for slot in places.indices where places[slot].sent != 0 {

@@ -120,27 +120,53 @@ package struct BGPEngine: Sendable {
 
   // MARK: Desired state
 
-  /// Replaces the settings of all peers.
+  /// Replaces the settings of all peers. A peer that is only renamed keeps its session.
   package mutating func setPeers(
     _ settings: [PeerSettings], now: ContinuousClock.Instant
   ) -> [Action] {
     var step = Step(now: now)
-    let wanted = Dictionary(settings.map { ($0.name, $0) }) { first, _ in first }
-    for index in peers.indices where wanted[peers[index].settings.name] == nil {
+    let (updated, added) = match(settings)
+    for index in peers.indices where updated[peers[index].id] == nil {
       peers[index].stop(telling: .cease(.peerDeconfigured), comesBack: false, &step)
     }
-    peers.removeAll { wanted[$0.settings.name] == nil }
-    for settings in settings {
-      if let index = peers.firstIndex(where: { $0.settings.name == settings.name }) {
-        peers[index].take(settings, &step)
-      } else {
-        lastPeerNumber += 1
-        var peer = Peer(PeerID(number: lastPeerNumber), settings, now: now)
-        if phase == .running || phase == .draining { peer.start(&step) }
-        peers.append(peer)
+    peers.removeAll { updated[$0.id] == nil }
+    for index in peers.indices {
+      guard let settings = updated[peers[index].id] else { continue }
+      if settings.name != peers[index].settings.name {
+        peers[index].rename(to: settings.name, routes)
       }
+      peers[index].take(settings, &step)
+    }
+    for settings in added {
+      lastPeerNumber += 1
+      var peer = Peer(PeerID(number: lastPeerNumber), settings, now: now)
+      if phase == .running || phase == .draining { peer.start(&step) }
+      peers.append(peer)
     }
     return finish(Array(peers.indices), step)
+  }
+
+  /// Pairs new settings with existing peers, and returns the settings that belong to new peers separately.
+  ///
+  /// The router takes precedence over the name. Names change when one definition of a router replaces another, and when
+  /// an entry is inserted into the legacy ConfigMap, whose peers are named by position.
+  private func match(
+    _ settings: [PeerSettings]
+  ) -> (updated: [PeerID: PeerSettings], added: [PeerSettings]) {
+    var updated: [PeerID: PeerSettings] = [:]
+    var unmatched = settings
+    func pair(where isMatch: (PeerSettings, PeerSettings) -> Bool) {
+      for peer in peers where updated[peer.id] == nil {
+        guard let index = unmatched.firstIndex(where: { isMatch(peer.settings, $0) }) else {
+          continue
+        }
+        updated[peer.id] = unmatched.remove(at: index)
+      }
+    }
+    pair { $0.name == $1.name && $0.connectsToSameRouter(as: $1) }
+    pair { $0.connectsToSameRouter(as: $1) }
+    pair { $0.name == $1.name }
+    return (updated, unmatched)
   }
 
   /// Replaces all routes of the given sources.
@@ -313,6 +339,11 @@ extension BGPShutdown {
 }
 
 extension PeerSettings {
+  fileprivate func connectsToSameRouter(as other: PeerSettings) -> Bool {
+    endpoint == other.endpoint && port == other.port && connection.device == other.connection.device
+      && connection.sourceAddress == other.connection.sourceAddress
+  }
+
   fileprivate func matches(_ remote: IPAddress, interface: String?, device: String?) -> Bool {
     switch endpoint {
     case .address(let address, let wanted):

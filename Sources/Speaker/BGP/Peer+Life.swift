@@ -7,6 +7,16 @@ extension Peer {
     dial(&step)
   }
 
+  /// Changes the peer's name without affecting its connections.
+  mutating func rename(to name: String, _ table: RouteTable) {
+    settings.name = name
+    // Report the current state again under the new name.
+    reportedFailure = nil
+    guard established != nil else { return }
+    hasNews = true
+    rib.reevaluateSelections(in: table)
+  }
+
   /// Applies new settings. The session stays up if it is compatible with them.
   mutating func take(_ new: PeerSettings, _ step: inout Step) {
     let old = settings
@@ -58,7 +68,8 @@ extension PeerSettings {
   /// A changed hold time or password takes effect on the next connection. The router's password is changed at a
   /// different time, and the router resets the session then.
   fileprivate func needsNewSession(_ old: PeerSettings, _ agreement: SessionAgreement?) -> Bool {
-    var (new, old) = (self, old)
+    let new = self
+    var old = old
     if let agreement, remoteAS.allows(agreement.peerAS, localAS: localAS) {
       old.remoteAS = new.remoteAS
     }
@@ -69,7 +80,6 @@ extension PeerSettings {
     (old.holdTime, old.keepaliveInterval) = (new.holdTime, new.keepaliveInterval)
     old.connectRetryTime = new.connectRetryTime
     old.acceptsConnections = new.acceptsConnections
-    new.name = old.name
     return new != old
   }
 }

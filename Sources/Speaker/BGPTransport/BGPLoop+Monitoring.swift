@@ -38,8 +38,7 @@ package struct MonitoringStation: Sendable, Hashable {
 struct MonitoringExport {
   let station: MonitoringStation
   var channel: (any Channel)?
-  /// Keyed by peer name.
-  var sessions: [String: MonitoredSession] = [:]
+  var sessions: [ConnectionID: MonitoredSession] = [:]
   /// The number of bytes that the kernel has not accepted yet.
   var unsentBytes = 0
   var failures = 0
@@ -96,8 +95,8 @@ extension BGPLoop {
     MonitoringMessage.initiation(
       systemName: station.systemName, description: "MetalLB speaker\(version)"
     ).encode(into: &bytes)
-    for (session, name, updates) in monitoredRoutes() {
-      monitoring?.sessions[name] = session
+    for (session, updates) in monitoredRoutes() {
+      monitoring?.sessions[session.connection] = session
       peerUp(session).encode(into: &bytes)
       MonitoringMessage.announced(session.peer.now, in: updates, into: &bytes)
     }
@@ -142,9 +141,7 @@ extension BGPLoop {
 
   /// Sends the station a copy of the UPDATEs for a peer.
   func tellStation(_ messages: [UInt8], on connection: ConnectionID) {
-    guard monitoring?.channel != nil,
-      let session = monitoring?.sessions.values.first(where: { $0.connection == connection })
-    else { return }
+    guard monitoring?.channel != nil, let session = monitoring?.sessions[connection] else { return }
     var bytes: [UInt8] = []
     MonitoringMessage.announced(session.peer.now, in: messages, into: &bytes)
     if !bytes.isEmpty { sendToStation(bytes) }
@@ -156,10 +153,13 @@ extension BGPLoop {
     switch report.event {
     case .established:
       guard let session = monitoredSession(of: report.peer) else { return }
-      monitoring?.sessions[report.peer] = session
+      monitoring?.sessions[session.connection] = session
       message = peerUp(session)
     case .lost(let failure):
-      guard let session = monitoring?.sessions.removeValue(forKey: report.peer) else { return }
+      // The peer may have been renamed since the session started, so look for the connection that has closed.
+      guard let closed = monitoring?.sessions.keys.first(where: { end(of: $0) == nil }),
+        let session = monitoring?.sessions.removeValue(forKey: closed)
+      else { return }
       message = .peerDown(session.peer.now, MonitoringMessage.PeerEnd(failure))
     case .failed, .noNextHop, .synchronized, .cannotAccept: return
     }

@@ -145,10 +145,10 @@ actor BGPLoop {
   }
 
   /// Returns the Established sessions, each with the UPDATEs for the routes advertised on it.
-  func monitoredRoutes() -> [(session: MonitoredSession, name: String, updates: [UInt8])] {
+  func monitoredRoutes() -> [(session: MonitoredSession, updates: [UInt8])] {
     engine.statuses.compactMap { peer in
       engine.monitoredSession(of: peer.name).map {
-        ($0, peer.name, engine.announcedUpdates(to: peer.name))
+        ($0, engine.announcedUpdates(to: peer.name))
       }
     }
   }

@@ -22,15 +22,15 @@ struct BGPMetrics {
 
   /// Updates the series of all peers and deletes the series of removed peers.
   mutating func update(_ statuses: [PeerStatus]) {
-    let names = Set(statuses.map(\.name))
-    for name in peers.keys where !names.contains(name) { remove(name) }
+    var labels: [String: String] = [:]
     for status in statuses {
-      guard let address = status.address else { continue }
-      let peer = "\(TransportAddress(address, port: status.port))"
-      if peers[status.name]?.peer != peer {
-        remove(status.name)
-        peers[status.name] = series(status, of: peer)
-      }
+      labels[status.name] = status.address.map { "\(TransportAddress($0, port: status.port))" }
+    }
+    // Delete before creating, because a renamed peer takes over the label of the series with its old name.
+    for (name, series) in peers where labels[name] != series.peer { remove(name) }
+    for status in statuses {
+      guard let label = labels[status.name] else { continue }
+      if peers[status.name] == nil { peers[status.name] = series(status, of: label) }
       record(status)
     }
   }

@@ -14,7 +14,8 @@ package struct FRRSessionBook: Sendable {
     var told: SessionFailure?
   }
 
-  private var entries: [String: Entry] = [:]
+  /// Keyed by VRF and neighbor, which stay the same when a peer is renamed.
+  private var entries: [[String]: Entry] = [:]
 
   package init() {}
 
@@ -32,16 +33,17 @@ package struct FRRSessionBook: Sendable {
     sinceEpoch: Duration
   ) -> [PeerReport] {
     let known = Dictionary(sessions.map { ([$0.vrf, $0.neighbor], $0) }) { first, _ in first }
-    var updated: [String: Entry] = [:]
+    var updated: [[String]: Entry] = [:]
     var reports: [PeerReport] = []
     for peer in peers {
-      guard let session = known[[peer.vrf, peer.frrName]] else { continue }
-      let before = entries[peer.name]
+      let key = [peer.vrf, peer.frrName]
+      guard let session = known[key] else { continue }
+      let before = entries[key]
       var entry = Entry(session, of: peer, before: before, now: now, sinceEpoch: sinceEpoch)
       if let event = entry.news(since: before, now: now) {
         reports.append(PeerReport(peer: peer.name, event: event))
       }
-      updated[peer.name] = entry
+      updated[key] = entry
     }
     entries = updated
     return reports

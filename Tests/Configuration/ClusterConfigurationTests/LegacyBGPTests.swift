@@ -54,6 +54,20 @@ struct LegacyBGPTests {
     #expect(assessment.configuration.pools.map(\.bgpAdvertisements.count) == [2, 1])
   }
 
+  @Test(arguments: [([], "peer1"), (["router"], "router"), (["router", "peer1"], "peer1")] as [([String], String)])
+  func `An entry that displaces a BGPPeer takes over its name if advertisements depend on it`(
+    references: [String], name: String
+  ) {
+    let assessment = assess(
+      ConfigurationSources(
+        bgpAdvertisements: [bgpAdvertisement("x") { $0.peers = references }],
+        bgpPeers: [peer("router") { $0.holdTime = "30s" }],
+        legacy: configMap("peers: [{my-asn: 64512, peer-asn: 64513, peer-address: 192.0.2.1}]")))
+    #expect(assessment.problems.map(\.fault.field) == ["spec.holdTime"])
+    #expect(assessment.configuration.peers.map(\.name) == [name])
+    #expect(assessment.configuration.peers.map(\.timers.hold) == [.seconds(90)])
+  }
+
   @Test(arguments: [
     ("aggregation-length: 8", ConfigurationFault.Reason.invalidAggregationLength),
     ("aggregation-length: 40", .invalidAggregationLength),

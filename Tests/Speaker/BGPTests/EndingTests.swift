@@ -119,6 +119,7 @@ struct EndingTests {
 
   @Test(arguments: [
     Change("nothing", endsSession: false) { _ in },
+    Change("name", endsSession: false) { $0.name = "peer1" },
     Change("hold time", endsSession: false) { $0.holdTime = .seconds(30) },
     Change("keepalive interval", endsSession: false) { $0.keepaliveInterval = .seconds(3) },
     Change("connect time", endsSession: false) { $0.connectRetryTime = .seconds(3) },
@@ -163,6 +164,32 @@ struct EndingTests {
     settings.localAS = 64500
     session.perform { $0.setPeers([settings], now: $1) }
     #expect(session.takeActions() == ["6/6", "close", "connect"])
+  }
+
+  @Test func `Sessions stay up when the names of peers shift to other routers`() {
+    var session = session()
+    var renamed = TestSession.settings
+    renamed.name = "second"
+    var inserted = TestSession.settings
+    inserted.endpoint = .address(.v4(IPv4Address(rawValue: 0x0a00_0009)))
+    session.perform { $0.setPeers([inserted, renamed], now: $1) }
+    #expect(session.takeActions() == ["connect"])
+    #expect(session.engine.statuses.map(\.state) == [.connect, .established])
+    #expect(session.engine.peers(announcing: TestSession.service) == ["second"])
+  }
+
+  @Test func `A renamed peer receives the routes that select its new name`() throws {
+    let (old, new) = (try #require(CIDRBlock("203.0.113.1/32")), try #require(CIDRBlock("203.0.113.2/32")))
+    var session = session()
+    let routes = [
+      RouteAnnouncement(prefix: old, attributes: .init(), peers: .named(["router"])),
+      RouteAnnouncement(prefix: new, attributes: .init(), peers: .named(["renamed"])),
+    ]
+    session.perform { $0.setRoutes([(TestSession.service, routes)], now: $1) }
+    var settings = TestSession.settings
+    settings.name = "renamed"
+    session.perform { $0.setPeers([settings], now: $1) }
+    #expect(session.engine.announcedRoutes["renamed"]?.map(\.prefix) == [new])
   }
 
   @Test func `A removed peer receives a Peer De-configured NOTIFICATION`() {

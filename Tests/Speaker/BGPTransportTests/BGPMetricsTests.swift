@@ -40,4 +40,17 @@ struct BGPMetricsTests {
     metrics.update([])
     #expect(lines("").isEmpty)
   }
+
+  @Test func `A peer keeps its metrics when it takes the name of a removed peer`() {
+    let registry = PrometheusRegistry()
+    var metrics = BGPMetrics(factory: registry)
+    let addresses = ["192.0.2.1", "192.0.2.2", "192.0.2.3"]
+    for remaining in [addresses[...], addresses.dropFirst()] {
+      metrics.update(remaining.enumerated().map { status("peer\($0.offset)", $0.element) })
+      let lines = registry.render().split(separator: "\n").map(String.init)
+      #expect(
+        lines.filter { $0.hasPrefix("metallb_bgp_session_up") }.sorted()
+          == remaining.map { "metallb_bgp_session_up{peer=\"\($0):179\"} 1" })
+    }
+  }
 }

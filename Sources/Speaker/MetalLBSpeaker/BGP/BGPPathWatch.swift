@@ -36,8 +36,12 @@ final class BGPPathWatch: ServiceLifecycle.Service {
   /// address.
   func refresh() {
     let addresses = Dictionary(speaker.peers.map { ($0.name, $0.address) }) { first, _ in first }
-    let watched = sessions.peers.compactMap { peer in
-      SessionSettings(peer, address: addresses[peer.name] ?? nil).map { (peer.name, $0) }
+    let keys = state.withLock(\.settings).map(\.key)
+    let watched = sessions.peers.compactMap { peer -> (String, SessionSettings)? in
+      // A renamed peer has no status yet, but its BFD session must stay up.
+      let previous = keys.first { $0.interface.map(ConfiguredPeer.Endpoint.interface) == peer.endpoint }
+      return SessionSettings(peer, address: addresses[peer.name] ?? previous?.peer)
+        .map { (peer.name, $0) }
     }
     let isNew = state.withLock { state in
       let settings = watched.map(\.1)
