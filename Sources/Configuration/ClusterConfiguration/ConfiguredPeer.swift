@@ -53,10 +53,15 @@ package struct ConfiguredPeer: Sendable, Hashable {
   /// The node selectors of higher-ranked peers for the same router. On those nodes, the other peer defines the session.
   var yielded: [[LabelSelector]] = []
 
-  /// The restart time that the native engine advertises (RFC 4724
-  /// 3), or nil if graceful restart is disabled. It is short because routers keep sending traffic to a dead node until
-  /// it expires.
-  package var restartTime: Duration? { gracefulRestart == false ? nil : .seconds(15) }
+  /// How long routers retain the routes of a node whose BGP process is restarting (RFC 4724 §3).
+  ///
+  /// After the second and third crash of a container, the kubelet backs off for 10 s and 20 s, and it may take another
+  /// 15 s to notice that the back-off has expired. The time is no longer than that requires, because routers keep sending
+  /// traffic to a node that never comes back until the time expires.
+  package static let gracefulRestartTime = Duration.seconds(45)
+
+  /// The restart time that the native engine advertises, or nil if graceful restart is disabled.
+  package var restartTime: Duration? { gracefulRestart == false ? nil : Self.gracefulRestartTime }
 
   /// Timers in whole seconds; nil leaves the choice to the backend.
   package struct Timers: Sendable, Hashable {

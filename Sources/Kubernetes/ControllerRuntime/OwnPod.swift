@@ -28,6 +28,13 @@ package final class OwnPod: Sendable {
   /// Returns the Pod's controller, such as a DaemonSet, or `nil` if it has none or the Pod is unknown.
   package func controller() async throws -> OwnerReference? { try await read()?.controller }
 
+  /// Returns whether the Pod currently exists and is not being deleted.
+  package func existsAndIsNotTerminating() async throws -> Bool {
+    guard !name.isEmpty, let pod = try await client.find(Pod.self, name, namespace: namespace)
+    else { return false }
+    return pod.metadata.deletionTimestamp == nil
+  }
+
   private func read() async throws -> Known? {
     if let known = known.withLock({ $0 }) { return known }
     guard !name.isEmpty, let pod = try await client.find(Pod.self, name, namespace: namespace)

@@ -40,7 +40,7 @@ package struct PeerSettings: Sendable, Hashable {
   /// The delay between connection attempts. The default is 0.5 s to 1 s.
   package var connectRetryTime: Duration?
   /// How long the peer should retain our routes while we restart (RFC 4724). Nil disables graceful restart.
-  package var restartTime: Duration? = .seconds(15)
+  package var restartTime: Duration? = .seconds(45)
   /// Whether the peer may also initiate the connection. If false, only this speaker does.
   package var acceptsConnections = false
   package var connection = ConnectionSettings()

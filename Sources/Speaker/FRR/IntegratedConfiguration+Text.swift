@@ -57,7 +57,8 @@ extension Router {
       " no bgp network import-check",
       // How long routers retain the routes of a node that does not come back. Some routers reject the node's next
       // session until then. FRR's default is 120 s.
-      " bgp graceful-restart restart-time 20", " bgp graceful-restart preserve-fw-state",
+      " bgp graceful-restart restart-time \(ConfiguredPeer.gracefulRestartTime.components.seconds)",
+      " bgp graceful-restart preserve-fw-state",
     ]
     lines += neighbors.flatMap(\.lines)
     for family in [AddressFamily.ipv4, .ipv6] {

@@ -228,7 +228,7 @@ struct PeerValidationTests {
   }
 
   @Test(
-    arguments: [(nil, .seconds(15)), (true, .seconds(15)), (false, nil)] as [(Bool?, Duration?)])
+    arguments: [(nil, .seconds(45)), (true, .seconds(45)), (false, nil)] as [(Bool?, Duration?)])
   func `Graceful restart has three states, and the native engine enables it by default`(
     isEnabled: Bool?, restartTime: Duration?
   ) throws {

@@ -26,7 +26,7 @@ struct OpenExchangeTests {
         .extendedMessage,
         .gracefulRestart(
           .init(
-            isRestarting: true, coversNotifications: false, restartTime: 15,
+            isRestarting: true, coversNotifications: false, restartTime: 45,
             families: [
               .init(RouteFamily(.ipv4), preservesForwarding: true),
               .init(RouteFamily(.ipv6), preservesForwarding: true),

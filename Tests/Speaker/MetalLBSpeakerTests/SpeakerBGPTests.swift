@@ -46,7 +46,7 @@ import Testing
       #expect(peer.name == "router")
       #expect(peer.localAS == 64_500)
       #expect(peer.remoteAS == .number(64_501))
-      #expect(peer.restartTime == .seconds(15))
+      #expect(peer.restartTime == .seconds(45))
 
       let status = try await scene.object(ServiceBGPStatus.self) { $0.status != nil }
       #expect(status.metadata.name.hasPrefix("bgp-"))
@@ -357,11 +357,25 @@ import Testing
           DaemonSet.self, daemonSet.metadata.name, namespace: scene.namespace,
           .merge(["spec": ["template": ["metadata": ["annotations": ["a": "b"]]]]]))
       }
-    ) { _, _, routers in
+    ) { scene, speaker, routers in
       try await routers.eventually { $0.hasAllRoutes && !$0.routes.isEmpty }
+      try await scene.client.delete(Pod.self, "speaker-\(speaker.node)", namespace: scene.namespace)
       ended = routers
     }
     #expect(ended?.current.ending == (isOld ? .restart : .drain))
+  }
+
+  @Test(arguments: [true, false])
+  func `A speaker that is stopped without the deletion of its Pod drains its routes`(
+    isDeleted: Bool
+  ) async throws {
+    let routers = RecordedRouters()
+    try await withRouters(nodes: 2, routers: routers) { scene, speaker, _ in
+      try await routers.eventually { $0.hasAllRoutes && !$0.routes.isEmpty }
+      guard isDeleted else { return }
+      try await scene.client.delete(Pod.self, "speaker-\(speaker.node)", namespace: scene.namespace)
+    }
+    #expect(routers.current.ending == (isDeleted ? .restart : .drain))
   }
 
   // MARK: Declined aggregates

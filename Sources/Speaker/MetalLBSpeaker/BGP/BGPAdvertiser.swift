@@ -35,6 +35,8 @@ struct BGPAdvertiser: Advertiser {
   private let paths: BGPPathWatch?
   private let view: ViewFollower
   private let node: String
+  private let pod: OwnPod
+  private let isNative: Bool
   private let time: TimeSource
   private let firstPass = Gate()
 
@@ -94,6 +96,8 @@ struct BGPAdvertiser: Advertiser {
     self.reach = reach
     view = context.view
     node = options.nodeName
+    pod = context.pod
+    isNative = options.bgpType == .native
     self.time = time
   }
 
@@ -152,21 +156,38 @@ struct BGPAdvertiser: Advertiser {
     announcer.finish()
   }
 
-  /// Decides how to close the sessions. If only the routes unique to this node should remain, first withdraws the
-  /// routes that other nodes also announce.
+  /// Decides how to close the sessions.
   private func ending(_ cause: SpeakerEnding.Cause) async -> BGPShutdown {
     switch cause {
     case .uninstalled: return .goodbye
     case .departure(.goesAway): return .drain
-    case .departure(.comesBack): return .restart
-    case .departure(.leaves):
-      let shared = announcer.shared
-      guard !shared.isEmpty else { return .restart }
-      guard shared.count < announcer.announced.count else { return .drain }
-      announcer.drain(shared)
-      try? await time.sleep(for: Self.drainTime)
-      announcer.withdraw(shared)
-      return .restart
+    case .departure(.comesBack): return await mayBeRebooting() ? await drainSharedRoutes() : .restart
+    case .departure(.leaves): return await drainSharedRoutes()
     }
+  }
+
+  /// Returns whether the native speaker is being stopped although its Pod is not being deleted.
+  ///
+  /// That is the only sign of a reboot of a node that was not cordoned, and graceful restart would make routers send
+  /// traffic to the node for the whole restart time. A failed liveness probe looks the same, in which case the routes
+  /// are withdrawn until the speaker is back, as with upstream's native backend. FRR outlives the speaker process.
+  private func mayBeRebooting() async -> Bool {
+    guard isNative else { return false }
+    let result = try? await time.limit(.seconds(1)) { [pod] in
+      try await pod.existsAndIsNotTerminating()
+    }
+    return result == true
+  }
+
+  /// Withdraws the routes that other nodes also announce, and returns how to close the sessions so that the other
+  /// routes remain.
+  private func drainSharedRoutes() async -> BGPShutdown {
+    let shared = announcer.sharedServices()
+    guard !shared.isEmpty else { return .restart }
+    guard shared.count < announcer.announced.count else { return .drain }
+    announcer.drain(shared)
+    try? await time.sleep(for: Self.drainTime)
+    announcer.withdraw(shared)
+    return .restart
   }
 }

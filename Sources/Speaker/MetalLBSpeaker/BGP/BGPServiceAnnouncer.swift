@@ -18,8 +18,8 @@ final class BGPServiceAnnouncer: Sendable {
     /// The Services whose `nodeAssigned` event is delayed until a peer has been sent one of their routes.
     var pendingEvents: Set<NamespacedName> = []
     var isStopped = false
-    /// The announced Services that other nodes also announce. Set during shutdown.
-    var shared: Set<NamespacedName> = []
+    /// The last view in which this node is a member. Set during shutdown.
+    var lastView: SpeakerView?
   }
 
   private let speaker: any RouteAnnouncing
@@ -114,20 +114,19 @@ final class BGPServiceAnnouncer: Sendable {
   ///
   /// - Parameter view: The last view in which this node is a member.
   func leave(_ view: SpeakerView?) {
-    state.withLock { $0.isStopped = true }
-    guard let view,
-      NodeDeparture(of: view.cluster.nodes[view.node], isReplaced: false) == .leaves
-    else { return }
-    let rules = state.withLock(\.announcements.rules)
-    let shared = announced.filter { service in
-      rules.isAnnouncedElsewhere(
-        informers.situation(of: service, in: view, loadBalancerClass), cluster: view.cluster)
-    }
-    state.withLock { $0.shared = Set(shared) }
+    state.withLock { ($0.isStopped, $0.lastView) = (true, view) }
   }
 
-  /// The Services whose routes may be withdrawn on shutdown because other nodes also announce them.
-  var shared: Set<NamespacedName> { state.withLock(\.shared) }
+  /// Returns the Services whose routes may be withdrawn on shutdown because other nodes also announce them.
+  func sharedServices() -> Set<NamespacedName> {
+    let (view, rules) = state.withLock { ($0.lastView, $0.announcements.rules) }
+    guard let view else { return [] }
+    return Set(
+      announced.filter { service in
+        rules.isAnnouncedElsewhere(
+          informers.situation(of: service, in: view, loadBalancerClass), cluster: view.cluster)
+      })
+  }
 
   /// Asks routers to prefer other nodes for some Services.
   func drain(_ services: Set<NamespacedName>) {
