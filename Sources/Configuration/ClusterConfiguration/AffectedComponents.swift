@@ -36,12 +36,14 @@ struct AffectedComponents: Sendable, Hashable {
     {
       written = peer.spec.nodeSelectors ?? []
       effective = configuration.peers.filter { $0.source == object }.map(\.nodeSelectors)
-    } else if let advertisement = sources.bgpAdvertisements.first(where: { object.refers(to: $0) }) {
+    } else if let advertisement = sources.bgpAdvertisements.first(where: { object.refers(to: $0) })
+    {
       written = advertisement.spec?.nodeSelectors ?? []
       effective = configuration.pools.flatMap(\.bgpAdvertisements).filter { $0.source == object }
         .map(\.nodeSelectors)
     } else {
-      guard let advertisement = sources.l2Advertisements.first(where: { object.refers(to: $0) }) else { return }
+      guard let advertisement = sources.l2Advertisements.first(where: { object.refers(to: $0) })
+      else { return }
       includesController =
         advertisement.spec?.extensions?.floatingIPHook != nil
         || configuration.pools.flatMap(\.l2Advertisements).contains {
@@ -63,7 +65,9 @@ extension ConfigurationAssessment {
     return assessment
   }
 
-  private func isAffected(_ consumer: ConfigurationConsumer, by problem: ConfigurationProblem) -> Bool {
+  private func isAffected(_ consumer: ConfigurationConsumer, by problem: ConfigurationProblem)
+    -> Bool
+  {
     guard let affected = affectedComponents[problem] else { return true }
     guard case .speaker(let labels) = consumer else { return affected.includesController }
     if problem.consequence == .exceptSharedNodes,

@@ -21,28 +21,15 @@ package struct LabRouter: Sendable {
 
   package var logPath: String { "\(folder).log" }
 
-  /// Enables forwarding and ECMP in the namespace.
+  /// Applies the router's sysctls to the namespace.
   package func prepare() async throws {
-    for (key, value) in [
-      ("ipv4.ip_forward", "1"), ("ipv6.conf.all.forwarding", "1"),
-      // Include ports in the ECMP hash, so that the connections of a single client are spread too.
-      ("ipv4.fib_multipath_hash_policy", "1"), ("ipv6.fib_multipath_hash_policy", "1"),
-      // Replies may return on a different path.
-      ("ipv4.conf.all.rp_filter", "0"), ("ipv4.conf.default.rp_filter", "0"),
-      // No ICMP redirects: a client on the same link would bypass the router.
-      ("ipv4.conf.all.send_redirects", "0"), ("ipv4.conf.default.send_redirects", "0"),
-    ] {
-      try await namespace.setSysctl("net.\(key)", value)
+    let interfaces = try await namespace.run(["ls", "/proc/sys/net/ipv4/conf"])
+      .split(whereSeparator: \.isWhitespace)
+    for (pattern, value) in RouterConfiguration.sysctls {
+      for key in Set(interfaces.map { pattern.replacing("*", with: $0) }) {
+        try await namespace.setSysctl(key, value)
+      }
     }
-    for interface in try await interfaces() {
-      try await namespace.setSysctl("net.ipv4.conf.\(interface).rp_filter", "0")
-      try await namespace.setSysctl("net.ipv4.conf.\(interface).send_redirects", "0")
-    }
-  }
-
-  private func interfaces() async throws -> [String] {
-    try await namespace.run(["ls", "/proc/sys/net/ipv4/conf"]).split(whereSeparator: \.isWhitespace)
-      .map(String.init).filter { !["all", "default", "lo"].contains($0) }
   }
 
   /// Runs the router until the task is canceled. Throws if the router exits on its own.

@@ -43,6 +43,16 @@ package struct RouterConfiguration: Sendable, Hashable {
     }
   }
 
+  // MARK: Kernel
+
+  /// The router's sysctls, which match `samples/routers/sysctl.conf`. As in that file, `*` matches every interface, as
+  /// well as `all` and `default`.
+  static let sysctls: KeyValuePairs<String, String> = [
+    "net.ipv4.ip_forward": "1", "net.ipv6.conf.all.forwarding": "1",
+    "net.ipv4.fib_multipath_hash_policy": "1", "net.ipv6.fib_multipath_hash_policy": "1",
+    "net.ipv4.conf.*.send_redirects": "0", "net.ipv4.conf.*.rp_filter": "0",
+  ]
+
   // MARK: FRR
 
   /// The configuration file for bgpd.

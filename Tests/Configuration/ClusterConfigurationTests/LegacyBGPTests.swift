@@ -54,7 +54,9 @@ struct LegacyBGPTests {
     #expect(assessment.configuration.pools.map(\.bgpAdvertisements.count) == [2, 1])
   }
 
-  @Test(arguments: [([], "peer1"), (["router"], "router"), (["router", "peer1"], "peer1")] as [([String], String)])
+  @Test(
+    arguments: [([], "peer1"), (["router"], "router"), (["router", "peer1"], "peer1")]
+      as [([String], String)])
   func `An entry that displaces a BGPPeer takes over its name if advertisements depend on it`(
     references: [String], name: String
   ) {

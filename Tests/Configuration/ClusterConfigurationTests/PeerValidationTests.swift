@@ -255,7 +255,8 @@ struct PeerValidationTests {
 
   /// The second value is a single line break.
   @Test(arguments: ["", "Cg=="])
-  func `A peer whose Secret has an empty password is accepted with a warning`(value: String) throws {
+  func `A peer whose Secret has an empty password is accepted with a warning`(value: String) throws
+  {
     let assessment = assess(
       ConfigurationSources(
         bgpPeers: [peer("a") { $0.passwordSecret = SecretReference(name: "s") }],

@@ -60,6 +60,16 @@ struct RouterConfigurationTests {
     #expect(configuration.text(for: software) == sample)
   }
 
+  @Test func `The sample and the guide list the sysctls of lab routers`() throws {
+    let root = #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
+    for file in ["samples/routers/sysctl.conf", "docs/configuration/routers.md"] {
+      let lines = try LabFiles.read("/\(root)/\(file)").split(separator: "\n").map(String.init)
+      #expect(
+        lines.filter { $0.hasPrefix("net.") }
+          == RouterConfiguration.sysctls.map { "\($0.key) = \($0.value)" }, "\(file)")
+    }
+  }
+
   @Test func `BFD is configured only when it is enabled`() throws {
     for (software, line) in [
       (RouterSoftware.frr, " neighbor 192.0.2.11 bfd\n"), (.bird, "  bfd on;\n"),

@@ -179,7 +179,9 @@ struct EndingTests {
   }
 
   @Test func `A renamed peer receives the routes that select its new name`() throws {
-    let (old, new) = (try #require(CIDRBlock("203.0.113.1/32")), try #require(CIDRBlock("203.0.113.2/32")))
+    let (old, new) = (
+      try #require(CIDRBlock("203.0.113.1/32")), try #require(CIDRBlock("203.0.113.2/32"))
+    )
     var session = session()
     let routes = [
       RouteAnnouncement(prefix: old, attributes: .init(), peers: .named(["router"])),

@@ -77,7 +77,8 @@ import Testing
     }
   }
 
-  @Test func `The nodeAssigned event is recorded only after a session is established`() async throws {
+  @Test func `The nodeAssigned event is recorded only after a session is established`() async throws
+  {
     let routers = RecordedRouters()
     routers.setSession("router", failure: .rejected)
     try await withRouters(routers: routers) { scene, _, _ in

@@ -161,7 +161,8 @@ struct BGPAdvertiser: Advertiser {
     switch cause {
     case .uninstalled: return .goodbye
     case .departure(.goesAway): return .drain
-    case .departure(.comesBack): return await mayBeRebooting() ? await drainSharedRoutes() : .restart
+    case .departure(.comesBack):
+      return await mayBeRebooting() ? await drainSharedRoutes() : .restart
     case .departure(.leaves): return await drainSharedRoutes()
     }
   }

@@ -39,7 +39,9 @@ final class BGPPathWatch: ServiceLifecycle.Service {
     let keys = state.withLock(\.settings).map(\.key)
     let watched = sessions.peers.compactMap { peer -> (String, SessionSettings)? in
       // A renamed peer has no status yet, but its BFD session must stay up.
-      let previous = keys.first { $0.interface.map(ConfiguredPeer.Endpoint.interface) == peer.endpoint }
+      let previous = keys.first {
+        $0.interface.map(ConfiguredPeer.Endpoint.interface) == peer.endpoint
+      }
       return SessionSettings(peer, address: addresses[peer.name] ?? previous?.peer)
         .map { (peer.name, $0) }
     }
