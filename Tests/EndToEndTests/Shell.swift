@@ -14,6 +14,8 @@ struct Shell: Sendable {
     var description: String
   }
 
+  init(variables: [String: String]) { self.variables = variables }
+
   /// Runs `body` with a cluster on this machine that has three nodes and a router (BIRD, or FRR for benchmarks).
   static func withLab(_ body: @escaping @Sendable (Shell) async throws -> Void) async throws {
     let folder = FileManager.default.temporaryDirectory.appending(
@@ -69,9 +71,6 @@ struct Shell: Sendable {
     }
     throw RunningProgram.Ended(awaited: "the name of the lab")
   }
-
-  static let hasKubectl = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":")
-    .contains { FileManager.default.isExecutableFile(atPath: "\($0)/kubectl") }
 
   /// - Throws: ``Failure`` for a command that fails or takes longer than four minutes.
   func callAsFunction(_ line: String) async throws {

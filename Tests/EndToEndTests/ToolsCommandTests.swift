@@ -141,21 +141,82 @@ struct ToolsCommandTests {
     _ = try await cluster.client.updateStatus(pod)
   }
 
-  @Test func `The suggested fix can be pasted into a shell`() async throws {
+  /// Each step breaks the cluster with a command, pastes the fix that the tool prints, and runs the tool again.
+  @Test func `Every command that is labeled as a fix repairs its problem when pasted`() async throws
+  {
     try await withCluster { cluster, kubeconfig in
-      let words = arguments(["explain", "\(cluster.namespace)/web"], cluster, kubeconfig)
-      let broken = try await Program.run(words)
-      #expect(broken.exitCode == 2)
-      #expect(broken.output.contains("advertised  failed"), "\(broken)")
-      let fix = broken.output.split(separator: "\n").first { $0.contains(" fix: echo ") }
-      let command = try #require(fix?.split(separator: "fix: ").last.map(String.init), "\(broken)")
-      guard Shell.hasKubectl else { return }
-      let applied = try await Subprocess.run(
-        .name("sh"), arguments: ["-c", command], output: .string(limit: 1 << 16),
-        error: .string(limit: 1 << 16))
-      #expect(applied.terminationStatus.isSuccess, "\(command): \(applied.standardError)")
-      let mended = try await Program.run(words)
-      #expect(mended.output.contains("advertised  ok"), "\(mended)")
+      try await addUpstreamsSpeaker(cluster)
+      let home = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
+      try FileManager.default.createDirectory(at: home, withIntermediateDirectories: true)
+      defer { try? FileManager.default.removeItem(at: home) }
+      let programs = Program.checkout.appending(path: ".build/kubernetes/bin").path
+      let shell = Shell(variables: [
+        "KUBECONFIG": kubeconfig, "HOME": home.path,
+        "PATH": "\(programs):\(ProcessInfo.processInfo.environment["PATH"] ?? "")",
+      ])
+      let kubectl = "kubectl -n \(cluster.namespace)"
+      let web = ["explain", "\(cluster.namespace)/web"]
+
+      func repair(_ reason: String, _ words: [String], after fault: String) async throws {
+        try await shell(fault)
+        func finding() async throws -> JSONValue? {
+          let outcome = try await Program.run(
+            arguments(words + ["--no-probe", "-o", "json"], cluster, kubeconfig))
+          let report = try JSONValue(parsing: outcome.output)
+          return (report["checks"] ?? report["problems"])?.arrayValue?
+            .first { $0["reason"] == .string(reason) && $0["state"] == "failed" }
+        }
+        let fix = try #require(await finding()?["fix"]?[0]?.stringValue, "\(reason)")
+        try await shell(fix)
+        #expect(try await finding() == nil, "\(fix)")
+      }
+
+      let slice = """
+        {"apiVersion":"discovery.k8s.io/v1","kind":"EndpointSlice","addressType":"IPv4",\
+        "metadata":{"name":"web","labels":{"kubernetes.io/service-name":"web"}},\
+        "endpoints":[{"addresses":["10.0.0.1"]}],"ports":[{"name":"","port":53,"protocol":"UDP"}]}
+        """
+      try await repair("NotAdvertised", web, after: "echo '\(slice)' | \(kubectl) create -f -")
+      let patchAdvertisement = "\(kubectl) patch l2advertisement gold --type=merge -p"
+      try await repair(
+        "NotAdvertised", web,
+        after: #"\#(patchAdvertisement) '{"spec":{"ipAddressPools":["other"]}}'"#)
+      try await repair(
+        "SharedWithSelector", web,
+        after: #"""
+          \#(kubectl) patch service web -p '{"metadata":{"labels":{"a":"b"},"annotations":{"metallb.io/allow-shared-ip":"a"}}}' &&
+          \#(patchAdvertisement) '{"spec":{"serviceSelectors":[{"matchLabels":{"a":"b"}}]}}'
+          """#)
+      try await repair(
+        "NoNode", web,
+        after: "kubectl label node node node.kubernetes.io/exclude-from-external-load-balancers=")
+      let makeLocal =
+        #"\#(kubectl) patch service web -p '{"spec":{"externalTrafficPolicy":"Local"}}'"#
+      try await repair("EndpointWithoutNode", web, after: makeLocal)
+      try await repair(
+        "NoNode", web,
+        after: #"""
+          \#(makeLocal) && \#(kubectl) patch endpointslice web --type=json \
+            -p '[{"op":"add","path":"/endpoints/0/nodeName","value":"elsewhere"}]'
+          """#)
+      let second = ["explain", "\(cluster.namespace)/second"]
+      try await repair(
+        "NotLoadBalancer", second, after: "\(kubectl) create service clusterip second --tcp=80")
+      try await repair(
+        "NoPoolFits", second,
+        after:
+          #"\#(kubectl) patch ipaddresspool gold --type=merge -p '{"spec":{"autoAssign":false}}'"#)
+      try await cluster.client.delete(Node.self, "node")
+    }
+  }
+
+  @Test func `Suggested commands use the name under which the tool was started`() async throws {
+    try await withCluster { cluster, kubeconfig in
+      let words = arguments(["status"], cluster, kubeconfig)
+      let direct = try await Program.run(words)
+      #expect(direct.output.contains("\(try Program.path()) render install"), "\(direct)")
+      let plugin = try await Program.run(as: "kubectl-metallb", words)
+      #expect(plugin.output.contains("kubectl metallb render install"), "\(plugin)")
     }
   }
 

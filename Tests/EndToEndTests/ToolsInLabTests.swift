@@ -30,10 +30,7 @@ extension SharedLabTests {
 
         // Nothing advertises the pool, and the suggested fix restores the advertisement.
         try await shell("kubectl -n metallb-system delete l2advertisement --all")
-        let broken = try await shell.expect("metallb explain web", 2, ["advertised  failed"])
-        let fix = try #require(broken.split(separator: "fix: ").last?.split(separator: "\n").first)
-        try await shell(String(fix))
-        try await shell.expect("metallb explain web --wait 30s -o json", 0, ["\"works\""])
+        try await pasteFix(for: "NotAdvertised", shell)
 
         // The owner's speaker stops. Another node takes over as the advertisement specifies, and both record the move.
         try await shell(
@@ -57,11 +54,42 @@ extension SharedLabTests {
           ["HISTORY", owner, "handover"])
         try await shell("tcpdump -r $HOME/move.pcapng -n | grep -F \"${ADDRESSES%%-*}\"")
 
+        try await expectServiceFixes(shell)
         try await expectForeignHost(shell)
         try await expectFirewall(shell)
         try await expectNoPods(shell)
         try await expectFailover(shell)
       }
+    }
+
+    /// Waits until `explain` fails for the reason, pastes the fix that it prints, and expects the Service to work.
+    private func pasteFix(for reason: String, _ shell: Shell) async throws {
+      try await shell(
+        """
+        until metallb explain web -o json >$HOME/json; [ $? = 2 ] && grep -qF '"\(reason)"' $HOME/json; do sleep 1; done
+        """)
+      let text = try await shell.expect("metallb explain web", 2, ["  fix: "])
+      let fix = try #require(text.firstMatch(of: /\n  fix: (.*)/)?.1)
+      try await shell(String(fix))
+      try await shell.expect("metallb explain web --wait 1m -o json", 0, ["\"works\""])
+    }
+
+    /// Mistakes in the Service are repaired by the printed fixes, and a blocked client makes the result inconclusive.
+    private func expectServiceFixes(_ shell: Shell) async throws {
+      try await shell("kubectl label service web service.kubernetes.io/service-proxy-name=other")
+      try await pasteFix(for: "OtherProxy", shell)
+      try await shell(#"kubectl patch service web -p '{"spec":{"selector":{"app":"wep"}}}'"#)
+      try await pasteFix(for: "NoPodSelected", shell)
+      try await shell(
+        #"kubectl patch service web --type=json -p '[{"op":"add","path":"/spec/ports/0/targetPort","value":"htpp"}]'"#
+      )
+      try await pasteFix(for: "NoTargetPort", shell)
+      try await shell(
+        #"kubectl patch service web -p '{"spec":{"loadBalancerSourceRanges":["203.0.113.0/24"]}}'"#)
+      try await shell("until metallb explain web >/dev/null; [ $? = 1 ]; do :; done")
+      try await shell.expect("metallb explain web -o json", 1, ["\"OutsideSourceRanges\""])
+      try await shell(#"kubectl patch service web -p '{"spec":{"loadBalancerSourceRanges":null}}'"#)
+      try await shell.expect("metallb explain web --wait 1m -o json", 0, ["\"works\""])
     }
 
     /// Another host on the link takes the address and then releases it.

@@ -30,7 +30,9 @@ package struct ClusterOptions: ParsableArguments {
   }
 
   var commands: PastedCommands {
-    PastedCommands(context: context, kubeconfig: kubeconfig, metalLBNamespace: metalLBNamespace)
+    PastedCommands(
+      invokedAs: CommandLine.arguments.first ?? "metallb", context: context, kubeconfig: kubeconfig,
+      metalLBNamespace: metalLBNamespace)
   }
 
   func client(_ verb: String) throws -> APIClient {

@@ -14,7 +14,8 @@ package struct ExplainCommand: AsyncParsableCommand {
       For a Service, checks each step from address assignment to announcement, and then probes the address from other \
       nodes and from this machine.
 
-      Exits with 0 if no check fails, 2 if a check fails, and 1 if the result cannot be determined.
+      Exits with 0 if no check fails, 2 if a check fails, and 1 if the result is inconclusive, for example because \
+      this machine cannot connect to the Service.
 
       Examples:
         # Diagnose Service web in namespace shop

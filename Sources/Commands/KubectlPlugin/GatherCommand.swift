@@ -10,8 +10,8 @@ package struct GatherCommand: AsyncParsableCommand {
     abstract: "Collect diagnostic data into an archive for a support case.",
     discussion: """
       The archive contains the output of status and peers, the MetalLB resources, the state of each speaker, the \
-      packet filter rules of each node, events and logs. Secrets are never read, and passwords in other objects are \
-      redacted. Anything that could not be collected is listed in missing.txt.
+      nftables rules of each node if hostRules is enabled, events and logs. Secrets are never read, and passwords in \
+      other objects are redacted. Anything that could not be collected is listed in missing.txt.
 
       Examples:
         # Write metallb-TIMESTAMP.tar to the current directory

@@ -54,13 +54,13 @@ extension InspectionOptions {
     guard finding.result.exitStatus == 0 else { throw ExitCode(finding.result.exitStatus) }
   }
 
-  /// Repeats `look` every second until everything works or the timeout expires.
+  /// Repeats `look` every second until it succeeds or the timeout expires.
   private static func repeated(_ look: Look, for duration: Duration?) async throws -> Finding {
     let deadline = duration.map { ContinuousClock.now + $0 }
     while true {
       do {
         let finding = try await look()
-        guard let deadline, finding.result != .works, ContinuousClock.now < deadline else {
+        guard let deadline, finding.result.exitStatus != 0, ContinuousClock.now < deadline else {
           return finding
         }
       } catch let error as KubernetesError {

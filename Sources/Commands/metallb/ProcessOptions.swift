@@ -154,8 +154,18 @@ func runUntilSignalled(_ services: [any Service], grace: Duration, logger: Logge
     }
   } catch {
     logger.error("exiting because of an error", metadata: ["error": "\(error.plainText)"])
+    writeTerminationMessage(error.plainText)
     throw ExitCode.failure
   }
+}
+
+/// Records why the container exits. The kubelet copies the message into the Pod's status, where `kubectl describe pod`
+/// and `metallb status` find it. Outside a container, the file does not exist and nothing is written.
+private func writeTerminationMessage(_ message: String) {
+  let descriptor = open("/dev/termination-log", O_WRONLY | O_TRUNC | O_CLOEXEC)
+  guard descriptor >= 0 else { return }
+  defer { close(descriptor) }
+  _ = write(descriptor, message, message.utf8.count)
 }
 
 /// Raises the limit on open file descriptors from the default of 1,024, as far as the hard limit allows.

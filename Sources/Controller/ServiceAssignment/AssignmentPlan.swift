@@ -39,9 +39,12 @@ package struct AssignmentPlan: Sendable, Hashable {
   ///   - services: All Services in the cluster.
   ///   - loadBalancerClass: The class that the controller handles, or empty for Services without a class.
   ///   - newLoadBalancerClass: The class that it would handle, or `nil` if the class does not change.
+  ///   - obstacle: Returns the reason why a configuration does not announce a Service even though its pool has an
+  ///     advertisement, or nil if there is none.
   package init(
     services: [Service], before: ConfigurationAssessment, after: ConfigurationAssessment,
-    loadBalancerClass: String = "", newLoadBalancerClass: String? = nil
+    loadBalancerClass: String = "", newLoadBalancerClass: String? = nil,
+    obstacle: (Service, ValidatedConfiguration) -> String? = { _, _ in nil }
   ) {
     var simulation = AssignmentSimulation(services, loadBalancerClass: loadBalancerClass)
     simulation.settle(before)
@@ -65,7 +68,7 @@ package struct AssignmentPlan: Sendable, Hashable {
       guard let previous = old[name] ?? incoming[name],
         let change = Change(
           previous, service, reason: simulation.reasons[name] ?? "",
-          before: before.configuration, after: after.configuration)
+          before: before.configuration, after: after.configuration, obstacle: obstacle)
       else { continue }
       changes.append(change)
     }
@@ -113,7 +116,8 @@ extension AssignmentPlan.Change {
   /// - Parameter after: The new configuration, or `nil` if the controller would no longer handle the Service.
   fileprivate init?(
     _ old: Service, _ new: Service, reason: String, before: ValidatedConfiguration,
-    after: ValidatedConfiguration?
+    after: ValidatedConfiguration?,
+    obstacle: (Service, ValidatedConfiguration) -> String? = { _, _ in nil }
   ) {
     service = old.namespacedName
     self.before = old.ingressIPs
@@ -127,9 +131,14 @@ extension AssignmentPlan.Change {
     case (false, true): kind = .loses
     case (false, false) where self.before != self.after: kind = .changes
     case (false, false):
-      guard before.announces(self.before), after?.announces(self.after) != true else { return nil }
+      guard before.announces(self.before), obstacle(old, before) == nil else { return nil }
       kind = .notAnnounced
-      if after != nil { self.reason = "no advertisement would select its pool" }
+      guard let after else { return }
+      guard
+        let cause = after.announces(self.after)
+          ? obstacle(new, after) : "no advertisement would select its pool"
+      else { return nil }
+      self.reason = cause
     }
   }
 }

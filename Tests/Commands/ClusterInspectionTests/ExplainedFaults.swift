@@ -14,13 +14,15 @@ struct ExplainedFault: CustomTestStringConvertible {
   var reason: FindingReason
   /// The objects and values that the failed check must name.
   var mentions: [String]
-  /// The commands that the fix must contain.
+  /// The commands that the next steps must contain.
   var commands: [String]
+  /// The commands that are labeled as fixes. No other command may have that label.
+  var fixes: [String]
 
   init(
     _ description: String, _ change: @escaping (inout ShopCluster) -> Void,
     wire: WireProof = .none, check: String, reason: FindingReason, mentions: [String],
-    commands: [String] = []
+    commands: [String] = [], fixes: [String] = []
   ) {
     testDescription = description
     cluster = ShopCluster(change)
@@ -29,6 +31,7 @@ struct ExplainedFault: CustomTestStringConvertible {
     self.reason = reason
     self.mentions = mentions
     self.commands = commands
+    self.fixes = fixes
   }
 }
 
@@ -54,7 +57,7 @@ extension ExplainedFault {
   }
 
   /// Returns a probe result in which one speaker gets a reply from the owner and connects to port 80.
-  private static func witness(_ outcome: SpeakerAnswer.Connection.Outcome) -> WireProof {
+  static func witness(_ outcome: SpeakerAnswer.Connection.Outcome) -> WireProof {
     var answer = SpeakerAnswer(id: "1")
     answer.answer = [
       .init(
@@ -65,11 +68,117 @@ extension ExplainedFault {
     return WireProof(silence: nil, answers: ["worker-3": answer])
   }
 
-  static let all = [
+  static let all = common + misleading
+
+  /// Faults whose cause is easy to miss, or for which an obvious command would not be a fix.
+  private static let misleading = [
+    ExplainedFault(
+      "the Service is headless",
+      { ($0.service.spec, $0.endpoints) = (headless, []) },
+      check: "class", reason: .notLoadBalancer, mentions: ["ClusterIP"]),
+    ExplainedFault(
+      "the Service is not a load balancer, and MetalLB handles one class",
+      {
+        $0.service.spec?.type = "ClusterIP"
+        $0.loadBalancerClass = "lab"
+      },
+      check: "class", reason: .notLoadBalancer, mentions: ["ClusterIP"],
+      fixes: [
+        #"kubectl -n shop patch service web -p '{"spec":{"type":"LoadBalancer","loadBalancerClass":"lab"}}'"#
+      ]),
+    ExplainedFault(
+      "only the second pool that assigns on request has the Service's IP family",
+      {
+        $0.service = ShopCluster.service("web", [])
+        $0.pools = [("a", "2001:db8::/120"), ("b", "192.0.2.0/28")].map { name, block in
+          ShopCluster.pool(name, [block]) { $0.autoAssign = false }
+        }
+      },
+      check: "address", reason: .noPoolFits, mentions: ["autoAssign"],
+      fixes: ["kubectl -n shop annotate --overwrite service web metallb.io/address-pool=b"]),
+    ExplainedFault(
+      "the advertisement with the pool's name is restricted and selects another pool",
+      {
+        $0.l2Advertisements = [
+          ShopCluster.advertisement("gold") {
+            ($0.ipAddressPools, $0.interfaces) = (["office"], ["eth9"])
+          }
+        ]
+      },
+      check: "advertised", reason: .notAdvertised, mentions: ["office"],
+      fixes: [
+        #"echo '{"apiVersion":"metallb.io/v1beta1","kind":"L2Advertisement","metadata":{"name":"gold-2","namespace":"metallb-system"},"spec":{"ipAddressPools":["gold"]}}' | kubectl apply -f -"#
+      ]),
+    ExplainedFault(
+      "a routed pool has no advertisement",
+      {
+        $0.useRouter()
+        $0.bgpAdvertisements = []
+      },
+      check: "advertised", reason: .notAdvertised, mentions: ["gold"],
+      fixes: [
+        #"echo '{"apiVersion":"metallb.io/v1beta1","kind":"BGPAdvertisement","metadata":{"name":"gold","namespace":"metallb-system"},"spec":{"ipAddressPools":["gold"]}}' | kubectl apply -f -"#
+      ]),
+    ExplainedFault(
+      "the excluded nodes have no local endpoint either",
+      {
+        for index in $0.nodes.indices {
+          $0.nodes[index].metadata.labels[
+            "node.kubernetes.io/exclude-from-external-load-balancers"] = ""
+        }
+        $0.service.spec?.externalTrafficPolicy = "Local"
+        $0.endpoints = [("10.0.0.1", "worker-9", true)]
+      },
+      check: "nodes", reason: .noNode, mentions: ["exclude-from-external-load-balancers"]),
+    ExplainedFault(
+      "the Pod with similar labels is not ready",
+      {
+        $0.endpoints = []
+        $0.neighbors = [
+          ShopCluster.pod("web-1", in: "shop", labels: ["app": "wep"], isReady: false)
+        ]
+      },
+      check: "endpoints", reason: .noPodSelected, mentions: ["app=wep"]),
+    ExplainedFault(
+      "no endpoint has a nodeName",
+      {
+        $0.service.spec?.externalTrafficPolicy = "Local"
+        $0.endpoints = [("10.0.0.1", "", true)]
+      },
+      check: "endpoints", reason: .endpointWithoutNode, mentions: ["nodeName", "web-1"],
+      commands: ["kubectl -n shop edit endpointslice web-1"],
+      fixes: [
+        #"kubectl -n shop patch service web -p '{"spec":{"externalTrafficPolicy":"Cluster"}}'"#
+      ]),
+    ExplainedFault(
+      "kube-proxy ignores the Service",
+      { $0.service.metadata.labels["service.kubernetes.io/service-proxy-name"] = "other" },
+      wire: witness(.silent),
+      check: "data plane", reason: .otherProxy, mentions: ["service-proxy-name=other"],
+      fixes: ["kubectl -n shop label service web service.kubernetes.io/service-proxy-name-"]),
+    ExplainedFault(
+      "the speakers reject the password of the only peer",
+      {
+        $0.useRouter()
+        $0.states = $0.nodes.map {
+          ShopCluster.invalidState(
+            on: $0.metadata.name, "BGPPeer metallb-system/router-a: the password is too long")
+        }
+      },
+      check: "router-a", reason: .sessionDown, mentions: ["the password is too long"]),
+  ]
+
+  private static var headless: Service.Spec {
+    var spec = Service.Spec(type: "ClusterIP")
+    spec.clusterIP = "None"
+    return spec
+  }
+
+  private static let common = [
     ExplainedFault(
       "the Service is not a load balancer", { $0.service.spec?.type = "ClusterIP" },
       check: "class", reason: .notLoadBalancer, mentions: ["ClusterIP"],
-      commands: [#"kubectl -n shop patch service web -p '{"spec":{"type":"LoadBalancer"}}'"#]),
+      fixes: [#"kubectl -n shop patch service web -p '{"spec":{"type":"LoadBalancer"}}'"#]),
     ExplainedFault(
       "the Service has another class", { $0.service.spec?.loadBalancerClass = "other" },
       check: "class", reason: .otherClass, mentions: ["other"]),
@@ -127,7 +236,7 @@ extension ExplainedFault {
         $0.owners = []
       },
       check: "advertised", reason: .notAdvertised, mentions: ["gold", "L2Advertisement office"],
-      commands: [
+      fixes: [
         #"kubectl -n metallb-system patch l2advertisement office --type=json -p '[{"op":"add","path":"/spec/ipAddressPools/-","value":"gold"}]'"#
       ]),
     ExplainedFault(
@@ -137,7 +246,7 @@ extension ExplainedFault {
         $0.owners = []
       },
       check: "advertised", reason: .notAdvertised, mentions: ["gold"],
-      commands: [
+      fixes: [
         #"echo '{"apiVersion":"metallb.io/v1beta1","kind":"L2Advertisement","metadata":{"name":"gold","namespace":"metallb-system"},"spec":{"ipAddressPools":["gold"]}}' | kubectl apply -f -"#
       ]),
     ExplainedFault(
@@ -151,7 +260,7 @@ extension ExplainedFault {
       },
       check: "nodes", reason: .noNode,
       mentions: ["worker-1", "worker-3", "exclude-from-external-load-balancers"],
-      commands: [
+      fixes: [
         "kubectl label nodes worker-1 worker-2 worker-3 node.kubernetes.io/exclude-from-external-load-balancers-"
       ]),
     ExplainedFault(
@@ -184,7 +293,10 @@ extension ExplainedFault {
         }
       },
       check: "router-a", reason: .noNode,
-      mentions: ["worker-1", "exclude-from-external-load-balancers"]),
+      mentions: ["worker-1", "exclude-from-external-load-balancers"],
+      fixes: [
+        "kubectl label nodes worker-1 worker-2 worker-3 node.kubernetes.io/exclude-from-external-load-balancers-"
+      ]),
     ExplainedFault(
       "no BGP node has a local endpoint",
       {
@@ -193,7 +305,7 @@ extension ExplainedFault {
         $0.endpoints = [("10.0.0.1", "worker-9", true)]
       },
       check: "router-a", reason: .noNode, mentions: ["externalTrafficPolicy"],
-      commands: [
+      fixes: [
         #"kubectl -n shop patch service web -p '{"spec":{"externalTrafficPolicy":"Cluster"}}'"#
       ]),
     ExplainedFault(
@@ -262,7 +374,7 @@ extension ExplainedFault {
         $0.pods = [web(ports: [("http", 8080, "TCP"), ("metrics", 9090, "TCP")])]
       }, wire: witness(.silent),
       check: "ports", reason: .noTargetPort, mentions: ["80", "htpp", "metrics"],
-      commands: [
+      fixes: [
         #"kubectl -n shop patch service web --type=json -p '[{"op":"add","path":"/spec/ports/0/targetPort","value":"http"}]'"#
       ]),
     ExplainedFault(
@@ -274,7 +386,8 @@ extension ExplainedFault {
         $0.slicePorts = [.init(name: "web", port: 80, protocol: "TCP")]
         $0.pods = [web(ports: [("dns", 53, "UDP"), ("web", 80, "TCP")])]
       },
-      check: "ports", reason: .noTargetPort, mentions: ["53", "dns", "UDP", "TCP"]),
+      check: "ports", reason: .noTargetPort, mentions: ["53", "dns", "UDP", "TCP"],
+      commands: ["kubectl -n shop edit service web"]),
     ExplainedFault(
       "a manually managed EndpointSlice uses another port name",
       {
@@ -292,7 +405,7 @@ extension ExplainedFault {
         $0.pods = [web(ports: [("http", 8080, "TCP")])]
       }, wire: witness(.refused),
       check: "connection", reason: .refused, mentions: ["worker-2", "8081", "8080"],
-      commands: [
+      fixes: [
         #"kubectl -n shop patch service web --type=json -p '[{"op":"add","path":"/spec/ports/0/targetPort","value":8080}]'"#
       ]),
     ExplainedFault(
@@ -302,7 +415,7 @@ extension ExplainedFault {
         $0.neighbors = [ShopCluster.pod("web-7d9f", in: "shop", labels: ["app": "wep", "a": "b"])]
       },
       check: "endpoints", reason: .noPodSelected, mentions: ["app=web", "web-7d9f", "app=wep"],
-      commands: [#"kubectl -n shop patch service web -p '{"spec":{"selector":{"app":"wep"}}}'"#]),
+      fixes: [#"kubectl -n shop patch service web -p '{"spec":{"selector":{"app":"wep"}}}'"#]),
     ExplainedFault(
       "the last free address is quarantined",
       {

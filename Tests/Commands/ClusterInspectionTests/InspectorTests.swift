@@ -214,7 +214,7 @@ import Testing
     }
   }
 
-  @Test func `A speaker's response proves that a Service works, and the query is cleaned up`()
+  @Test func `A speaker's probe is reported, and the query is cleaned up`()
     async throws
   {
     try await withScene { scene in
@@ -222,7 +222,8 @@ import Testing
         try await scene.inspector().explain(scene.web).service
       }
       let text = explanation.text()
-      #expect(explanation.result == .works, "\(text)")
+      // An ARP reply does not show that a UDP Service receives traffic.
+      #expect(explanation.result == .looksRight, "\(text)")
       let (owner, witness) = (scene.nodes[0], scene.nodes[1])
       let probe = explanation.checks.first { $0.link == .answer }
       #expect(probe?.state == .ok, "\(text)")
@@ -303,6 +304,55 @@ import Testing
         for node in scene.nodes { #expect(failed.contains { $0.mentions(node, busy.text) }) }
         #expect(try await inspector.sessions().unreadable.failed == failed)
       }
+    }
+  }
+
+  @Test func `The overview detects blocked gossip and speakers that do not respond`() async throws {
+    try await withScene { scene in
+      let silent = try await scene.inspector().status()
+      #expect(silent.unreadable.failed.count == scene.nodes.count)
+      let change = { @Sendable (answer: inout SpeakerAnswer) async throws in
+        answer.state = .init(outcome: nil, reason: nil, links: [], members: 1)
+      }
+      let report = try await withSpeakers(scene, change: change) {
+        try await scene.inspector().status()
+      }
+      #expect(report.problems.contains { $0.reason == .speakersApart }, "\(report.unreadable)")
+      #expect(report.result == .broken)
+    }
+  }
+
+  @Test func `A missing speaker is a failure that shows why its Pod was rejected`() async throws {
+    try await withScene { scene in
+      let (client, namespace) = (scene.cluster.client, scene.cluster.namespace)
+      var daemonSet = try await client.get(DaemonSet.self, "speaker", namespace: namespace)
+      daemonSet.status?.desiredNumberScheduled = 3
+      _ = try await client.updateStatus(daemonSet)
+      var event = Event(
+        metadata: ObjectMeta(name: "speaker.1", namespace: namespace),
+        involvedObject: ObjectReference(
+          apiVersion: "apps/v1", kind: "DaemonSet", namespace: namespace, name: "speaker"))
+      (event.reason, event.message) = ("FailedCreate", "exceeded quota: pods")
+      _ = try await client.create(event)
+      let report = try await scene.inspector(probes: false).status()
+      #expect(report.result == .broken)
+      #expect(report.problems.map(\.object) == ["DaemonSet speaker"])
+      #expect(report.problems.first?.message.contains("exceeded quota: pods") == true)
+    }
+  }
+
+  @Test func `Without host rules, the support archive does not mention nftables rules`()
+    async throws
+  {
+    try await withScene { scene in
+      let change = { @Sendable (answer: inout SpeakerAnswer) async throws in
+        answer.rules = ["permission denied"]
+      }
+      let files = try await withSpeakers(scene, change: change) {
+        try await scene.inspector().gather(limit: 1_000_000).files
+      }
+      #expect(files.contains { $0.path == "status.txt" })
+      #expect(!files.contains { $0.path.hasPrefix("rules/") || $0.text.hasPrefix("rules/") })
     }
   }
 
@@ -482,7 +532,9 @@ import Testing
       #expect(problem?.reason == .webhookUnserved, "\(status.problems)")
       #expect(problem?.message.mentions("ipaddresspools", "Deployment webhook-server") == true)
       #expect(
-        problem?.fix == ["kubectl -n \(namespace) scale deployment webhook-server --replicas=1"])
+        problem?.advice.fixes == [
+          "kubectl -n \(namespace) scale deployment webhook-server --replicas=1"
+        ])
       _ = try await client.create(
         EndpointSlice(
           metadata: ObjectMeta(
@@ -545,7 +597,8 @@ import Testing
 
   @Test func `Status counts Services and finds those that no node announces`() async throws {
     try await withScene { scene in
-      let report = try await scene.inspector().status()
+      let inspector = scene.inspector(probes: false)
+      let report = try await inspector.status()
       #expect(report.pools.map(\.used) == [1])
       let rows = report.survey?.rows.filter { $0.name == scene.web }
       #expect(rows?.map(\.state) == [.announced])
@@ -553,9 +606,9 @@ import Testing
         ServiceL2Status.self, namespace: scene.cluster.namespace
       ).items
       for status in statuses { try await scene.cluster.client.delete(status) }
-      var broken = try await scene.inspector().status()
+      var broken = try await inspector.status()
       // The Service may be new.
-      while broken.result == .works { broken = try await scene.inspector().status() }
+      while broken.result == .works { broken = try await inspector.status() }
       #expect(broken.result == .broken)
       let problem = broken.problems.first { $0.reason == .noOwner }
       #expect(problem?.object == "service \(scene.web)", "\(broken.problems)")

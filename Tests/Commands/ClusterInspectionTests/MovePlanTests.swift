@@ -2,8 +2,10 @@ import Announcement
 import ClusterConfiguration
 import GoldenFiles
 import KubernetesAPI
+import KubernetesYAML
 import MetalLBAPI
 import NetworkAddresses
+import ServiceAssignment
 import Testing
 
 @testable import ClusterInspection
@@ -38,6 +40,37 @@ import Testing
       "worker-2", ShopCluster { $0.speakers = [ShopCluster.speaker(on: "worker-2")] })
     #expect(plan.rows.first?.next == [])
     #expect(plan.isDisruptive)
+  }
+
+  @Test func `With one next hop, another node takes over the route`() {
+    let shop = ShopCluster {
+      $0.useRouter()
+      $0.bgpAdvertisements[0].spec = .init()
+      $0.bgpAdvertisements[0].spec?.extensions = .init()
+      $0.bgpAdvertisements[0].spec?.extensions?.maxNextHops = 1
+    }
+    let plans = shop.nodes.map { drain($0.metadata.name, shop) }
+    #expect(plans.flatMap(\.rows).map(\.next.count) == [1])
+  }
+
+  @Test(arguments: [
+    "kind: BGPPeer, spec: {myASN: 1, peerASN: 2, peerAddress: 10.0.0.1, nodeSelectors: [{matchLabels: {a: b}}]}",
+    "kind: BGPAdvertisement, spec: {peers: [other]}",
+    "kind: BGPAdvertisement, spec: {nodeSelectors: [{matchLabels: {a: b}}]}",
+    "kind: BGPAdvertisement, spec: {serviceSelectors: [{matchLabels: {a: b}}]}", nil,
+  ])
+  func `A change of selectors or peers that ends an announcement is disruptive`(
+    object: String?
+  ) throws {
+    let shop = ShopCluster { $0.useRouter() }
+    var change = ConfigurationChange.delete(kind: "bgppeer", name: "router-a")
+    if let object {
+      let name = object.contains("BGPPeer") ? "router-a" : "gold"
+      change = .put(try JSONValue(yaml: "{metadata: {name: \(name)}, \(object)}"))
+    }
+    let state = ClusterState(sources: shop.cluster.sources, services: [shop.service])
+    let report = try PlanReport([change], to: state, namespace: ShopCluster.namespace)
+    #expect(report.plan.changes.map(\.kind) == [.notAnnounced])
   }
 
   @Test func `Addresses with remembered owners move to the node with the fewest addresses`() {
@@ -93,7 +126,7 @@ import Testing
     #expect(shares["worker-2"] == 1 && shares[next] == 1)
     #expect(report.problems.map(\.reason) == [.unevenShare])
     #expect(report.problems.first?.message.mentions(next, "worker-2", "2 of 2") == true)
-    #expect(report.problems.first?.fix.last == "kubectl metallb rebalance --yes")
+    #expect(report.problems.first?.advice.fixes == ["kubectl metallb rebalance --yes"])
     try expectGolden(report.allProblemsText(commands: PastedCommands()), "status-uneven.txt")
   }
 }

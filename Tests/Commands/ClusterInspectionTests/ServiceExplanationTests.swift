@@ -61,10 +61,12 @@ import Testing
     let explanation = ShopCluster().explain(
       WireProof(
         silence: nil, answers: ["worker-2": owner, "worker-3": witness], attempts: []))
-    let fix = try #require(explanation.checks.first { $0.reason == .noReply }).fix
-    try #require(fix.count == 2)
-    #expect(fix[0].hasSuffix("nft list chain ip filter FORWARD") && !fix[0].contains("192.0.2.8"))
-    #expect(fix[1].hasSuffix("nft list chain inet guard entry") && fix[1].contains("192.0.2.8"))
+    let advice = try #require(explanation.checks.first { $0.reason == .noReply }).advice
+    #expect(
+      advice.map(\.command) == [
+        "nft list chain ip filter FORWARD", "nft list chain inet guard entry",
+      ])
+    #expect(advice.map { "\($0)".contains("192.0.2.8") } == [false, true])
   }
 
   @Test func `A UDP flow that predates the kube-proxy rules is reported`() {
@@ -81,7 +83,8 @@ import Testing
     #expect(check?.state == .warning)
   }
 
-  @Test func `Reports the responses to ping and to closed ports`() throws {
+  @Test func `The ping line shows the configuration and is never reported as a test result`() throws
+  {
     func check(_ hostRules: String?, _ change: (inout ShopCluster) -> Void = { _ in }) -> Check? {
       var cluster = ShopCluster {
         $0.metalLB = MetalLB(metadata: ObjectMeta(name: "metallb"), spec: MetalLB.Spec())
@@ -91,7 +94,7 @@ import Testing
       return cluster.explain().checks.first { $0.name == "ping" }
     }
     #expect(check(nil)?.message.contains("spec.extensions.hostRules") == true)
-    #expect(check("Enabled")?.state == .ok)
+    #expect(check(nil)?.state == .notLookedAt && check("Enabled")?.state == .notLookedAt)
     #expect(check("Enabled")?.message.contains("spec.extensions.hostRules") == false)
     let restricted = check("Enabled") {
       $0.service.spec?.loadBalancerSourceRanges = ["192.0.2.0/24"]
@@ -147,9 +150,12 @@ import Testing
     #expect(check.reason == fault.reason)
     let sentences =
       [check.message] + check.details.flatMap { [$0.subject, $0.text] }
-      + check.fix.filter { !$0.isCommand }
+      + check.advice.compactMap { if case .nextStep(let text, _) = $0 { text } else { nil } }
     for value in fault.mentions { #expect(sentences.contains { $0.contains(value) }, "\(check)") }
-    for command in fault.commands { #expect(check.fix.contains(command), "\(check)") }
+    for command in fault.commands {
+      #expect(check.advice.map(\.command).contains(command), "\(check)")
+    }
+    #expect(check.advice.fixes == fault.fixes)
   }
 
   @Test func `The output for each failure matches the golden file`() throws {
@@ -286,10 +292,11 @@ import Testing
     let silent = explain(.silent)
     #expect(silent.result == .unclear, "\(silent.text())")
     let local = silent.checks.first { $0.link == .fromHere }
-    #expect(local?.state == .unknown && local?.reason == .notFromHere, "\(silent.text())")
-    // This machine may not be connected to the address's network.
-    #expect(explain(.unreachable("no route")).result == .works)
-    #expect(cluster.explain(WireProof(silence: .nobody)).result == .works)
+    #expect(local?.isInconclusive == true, "\(silent.text())")
+    #expect(explain(.unreachable("no route")).result == .unclear)
+    #expect(explain(.open(after: .zero)).result == .works)
+    #expect(cluster.explain(WireProof(silence: .nobody)).result == .unclear)
+    #expect(cluster.explain().result == .looksRight)
   }
 
   @Test func `Pods that external clients cannot reach are reported`() {
@@ -308,7 +315,7 @@ import Testing
     #expect(
       traffic?.message.mentions("1 of 2", "worker-2", "trafficDistribution: PreferClose") == true)
     #expect(
-      traffic?.fix == [
+      traffic?.advice.fixes == [
         #"kubectl -n shop patch service web -p '{"spec":{"trafficDistribution":null}}'"#
       ])
     let nodes = ["worker-1", "worker-2"].map { EndpointSlice.Hints(forNodes: [.init(name: $0)]) }
@@ -320,14 +327,12 @@ import Testing
     }
   }
 
-  /// Each line is either a command that can be typed as it is, or a sentence.
-  @Test func `Every fix step is a command or a sentence and fits a terminal`() {
+  @Test func `Every suggested command is safe to paste, and all other lines fit a terminal`() {
     let terminal = TerminalStyle(isTerminal: true, hasColor: false, width: 80)
     for fault in ExplainedFault.all {
       let explanation = fault.cluster.explain(fault.wire)
-      for line in explanation.checks.flatMap(\.fix) {
-        #expect(line.isCommand || !line.contains("kubectl"), "\(line)")
-        guard line.isCommand else { continue }
+      let commands = explanation.checks.flatMap(\.advice).compactMap(\.command)
+      for line in commands {
         // A shell interprets these characters outside quotes.
         let bare = line.split(separator: "'", omittingEmptySubsequences: false).enumerated()
           .filter { $0.offset.isMultiple(of: 2) }.map(\.element).joined()
@@ -335,9 +340,7 @@ import Testing
         #expect(line.count { $0 == "'" }.isMultiple(of: 2), "\(line)")
       }
       for line in explanation.text(terminal).split(separator: "\n") {
-        let text = line.drop { $0 == " " }
-        let isCommand = text.hasPrefix("fix: ") || String(text).isCommand
-        #expect(isCommand || line.count <= 80, "\(line)")
+        #expect(commands.contains { line.hasSuffix($0) } || line.count <= 80, "\(line)")
       }
     }
   }
@@ -396,7 +399,8 @@ import Testing
     let check = explanation.checks.first { $0.isSession }
     #expect(check?.reason == .sessionDown)
     #expect(check?.message.mentions("64500", "2/2") == true)
-    #expect(check?.fix.first?.mentions("spec.myASN", "BGPPeer router-a") == true)
+    let advice = String(describing: check?.advice)
+    #expect(advice.mentions("spec.myASN", "BGPPeer router-a"))
   }
 
   @Test func `A lost session is only a warning if another router may have the route`() {

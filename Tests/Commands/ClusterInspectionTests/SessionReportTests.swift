@@ -55,14 +55,14 @@ import Testing
     var answer = answer("Active", error: .init(code: 2, subcode: 3, message: "Bad BGP Identifier"))
     answer.peers?[0].details = ["holdTime": 90]
     let report = SessionReport(cluster(), answers: ["worker-1": answer])
-    let fix = try #require(report.sessions.first?.fix)
-    #expect(fix.mentions("spec.routerID", "BGPPeer router-a"))
+    let step = try #require(report.sessions.first?.nextStep)
+    #expect(step.mentions("spec.routerID", "BGPPeer router-a"))
     #expect(
       report.json["sessions"]?[0] == [
         "node": "worker-1", "peer": "router-a", "address": "10.0.0.1", "port": 179, "vrf": "",
         "localAS": 64_500, "peerAS": 64_512, "state": "Active", "since": "2027-01-15T07:56:00Z",
         "sent": 0, "error": ["code": 2, "subcode": 3, "message": "Bad BGP Identifier"],
-        "fix": .string(fix),
+        "nextStep": .string(step),
       ])
     try expectGolden(report.text(isWide: true), "peers-wide.txt")
   }
@@ -115,7 +115,8 @@ import Testing
       let session = SessionReport(
         cluster(), answers: ["worker-1": answer("Active", error: fault.error)]
       ).sessions.first
-      return "\(session?.lastError ?? "")\n" + (session?.fix.map { "  fix: \($0)\n" } ?? "")
+      return "\(session?.lastError ?? "")\n"
+        + (session?.nextStep.map { "  next step: \($0)\n" } ?? "")
     }
     try expectGolden(sections.joined(), "peers-errors.txt")
   }
@@ -125,7 +126,7 @@ import Testing
     cluster.nodes?[0].status?.addresses = [NodeAddress(type: "InternalIP", address: "10.0.0.11")]
     let error = SpeakerAnswer.SessionError(message: SpeakerAnswer.SessionError.noReply)
     return SessionReport(cluster, answers: ["worker-1": answer("Active", error: error)])
-      .sessions.first?.fix
+      .sessions.first?.nextStep
   }
 
   @Test func `The fix for a silent router mentions passwords, and multihop only if it can help`() {
@@ -188,6 +189,31 @@ import Testing
     #expect(session?.lastError?.contains("node") == true)
   }
 
+  @Test func `The recorded state of a speaker that is not ready or does not respond is ignored`() {
+    var shop = ShopCluster {
+      $0.useRouter()
+      $0.sessions = $0.nodes.map { ShopCluster.session("Established", on: $0.metadata.name) }
+    }
+    #expect(SessionReport(shop.cluster).result == .works)
+    let silent = SessionReport(shop.cluster, silences: ["worker-1": .noAnswer, "worker-2": .busy])
+    #expect(silent.sessions.map(\.isEstablished) == [false, false, true])
+    #expect(silent.result == .unclear)
+    shop.speakers[0] = ShopCluster.speaker(on: "worker-1", isReady: false)
+    #expect(SessionReport(shop.cluster).sessions.map(\.isEstablished) == [false, true, true])
+  }
+
+  @Test func `A peer that is invalid or that a speaker rejects is a failure`() {
+    let invalid = SessionReport(cluster { $0.peerAddress = "router" })
+    #expect(invalid.result == .broken)
+    #expect(Array(invalid.invalidPeers.keys) == ["router-a"])
+    let error = "BGPPeer metallb-system/router-a: the password is too long"
+    var knowledge = cluster()
+    knowledge.states = .found([ShopCluster.invalidState(on: "worker-2", error)])
+    let rejected = SessionReport(knowledge)
+    #expect(rejected.result == .broken)
+    #expect(rejected.sessions.map(\.lastError) == [nil, error])
+  }
+
   @Test func `A session that has just started is not yet a failure`() {
     let answers = ["worker-1": answer("Active", seconds: 2), "worker-2": answer("Established")]
     #expect(SessionReport(cluster(), answers: answers).result == .unclear)
@@ -217,8 +243,9 @@ import Testing
   @Test func `A node that no peer selects is not expected to have a session`() throws {
     var report = SessionReport(
       cluster { $0.nodeSelectors = [LabelSelector(matchLabels: ["rack": "a"])] })
-    #expect(report.result == .looksRight)
+    #expect(report.result == .unclear)
     try report.filter("worker-1")
+    #expect(report.result == .looksRight)
     #expect(report.absence == .notSelected)
     #expect(report.omissions.map(\.node) == ["worker-1"])
     #expect(report.text(isWide: true).mentions("worker-1", "BGPPeer router-a"))

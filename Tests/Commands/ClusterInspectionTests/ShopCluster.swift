@@ -23,6 +23,7 @@ struct ShopCluster {
   var bgpStatuses: [ServiceBGPStatus]?
   var states: [ConfigurationState] = []
   var metalLB: MetalLB?
+  /// The address, node and readiness of each endpoint. An empty node name omits `nodeName`.
   var endpoints = [("10.0.0.1", "worker-1", true), ("10.0.0.2", "worker-2", true)]
   /// The ports of the EndpointSlice, or nil to use the Service's ports.
   var slicePorts: [EndpointSlice.Port]?
@@ -114,6 +115,36 @@ struct ShopCluster {
     return service
   }
 
+  /// Returns a MetalLB resource with the given conditions.
+  static func metalLB(
+    _ conditions: (type: String, status: String, reason: String, message: String)...
+  ) -> MetalLB {
+    var metalLB = MetalLB(metadata: ObjectMeta(name: "metallb", namespace: namespace))
+    metalLB.status = .init()
+    metalLB.status?.conditions = conditions.map {
+      Condition(
+        type: $0.type, status: $0.status, lastTransitionTime: now, reason: $0.reason,
+        message: $0.message)
+    }
+    return metalLB
+  }
+
+  /// Returns the state of a speaker that rejects the configuration.
+  static func invalidState(on node: String, _ error: String) -> ConfigurationState {
+    ConfigurationState(
+      metadata: ObjectMeta(name: "speaker-\(node)", labels: [StatusLabel.nodeName: node]),
+      status: .init(result: "Invalid", errorSummary: error))
+  }
+
+  /// Gives the nodes the addresses `PREFIX.1`, `PREFIX.2` and so on.
+  mutating func numberNodes(_ prefix: String) {
+    for index in nodes.indices {
+      nodes[index].status?.addresses = [
+        NodeAddress(type: "InternalIP", address: "\(prefix).\(index + 1)")
+      ]
+    }
+  }
+
   // MARK: BGP
 
   /// Advertises the pool only to `router-a`, and not on layer 2.
@@ -194,7 +225,8 @@ struct ShopCluster {
     return ClusterKnowledge(
       location: MetalLBLocation(namespace: Self.namespace),
       parts: InstalledParts(
-        deployments: [Self.deployment("controller", controller)], daemonSets: [daemonSet]),
+        deployments: [Self.deployment("controller", controller)]
+          + (metalLB == nil ? [] : [Self.deployment("operator")]), daemonSets: [daemonSet]),
       metalLB: metalLB,
       sources: ConfigurationSources(
         ipAddressPools: pools, l2Advertisements: l2Advertisements,
@@ -222,7 +254,9 @@ struct ShopCluster {
     var slice = EndpointSlice(
       metadata: ObjectMeta(name: "web-1", namespace: "shop"), addressType: "IPv4",
       endpoints: endpoints.map { address, node, isReady in
-        .init(addresses: [address], conditions: .init(ready: isReady), nodeName: node)
+        .init(
+          addresses: [address], conditions: .init(ready: isReady),
+          nodeName: node.isEmpty ? nil : node)
       },
       ports: slicePorts
         ?? (service.spec?.ports ?? []).map { port in

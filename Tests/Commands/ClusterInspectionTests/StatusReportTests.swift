@@ -44,7 +44,7 @@ import Testing
     let report = report(cluster)
     #expect(report.nodes.map(\.excludedBy) == ["NetworkUnavailable", nil, nil])
     let explanation = try report.explanation(ofNode: "worker-1", .plain, PastedCommands())
-    #expect(explanation.result == .unclear)
+    #expect(explanation.result == .broken)
     #expect(explanation.text.contains(NodeRefusal.networkUnavailable.row.sentence))
   }
 
@@ -112,12 +112,13 @@ import Testing
     #expect(problem?.reason == .partNotReady)
     #expect(problem?.message.mentions("controller", "speaker", "MetalLB") == true)
     #expect(
-      problem?.fix == [
+      problem?.advice.fixes == [
         #"echo '{"apiVersion":"metallb.io/v1beta1","kind":"MetalLB","metadata":{"name":"metallb","namespace":"metallb-system"}}' | kubectl apply -f -"#
       ])
   }
 
-  @Test func `With a MetalLB object, the fix for missing components is to describe that object`() {
+  @Test
+  func `With a MetalLB object, the next step for missing components is to describe that object`() {
     let report = report(deployments: ["operator", "controller"]) {
       $0.metalLB = MetalLB(metadata: ObjectMeta(name: "metallb", namespace: "metallb-system"))
     }
@@ -125,7 +126,9 @@ import Testing
     #expect(report.problems.first?.message.contains("speaker") == true)
     #expect(report.problems.first?.message.contains("controller") == false)
     #expect(
-      report.problems.first?.fix == ["kubectl -n metallb-system describe metallb metallb"])
+      report.problems.first?.advice.map(\.command) == [
+        "kubectl -n metallb-system describe metallb metallb"
+      ])
   }
 
   @Test func `A component with zero desired Pods is reported as not running`() {
@@ -133,7 +136,9 @@ import Testing
       deployments: ["controller"], daemonSets: [ShopCluster.daemonSet(ready: 0, of: 0)])
     #expect(report.result == .broken)
     #expect(report.problems.first?.reason == .partNotReady)
-    #expect(report.problems.first?.fix.last == "kubectl -n metallb-system edit daemonset speaker")
+    #expect(
+      report.problems.first?.advice.last?.command
+        == "kubectl -n metallb-system edit daemonset speaker")
   }
 
   @Test func `An empty namespace is reported as not installed, and another one is suggested`() {
@@ -151,7 +156,9 @@ import Testing
     #expect(elsewhere.problems.map(\.reason) == [.notInstalled])
     #expect(elsewhere.problems.first?.message.mentions("metallb-system", "lab") == true)
     #expect(
-      elsewhere.problems.first?.fix == ["kubectl metallb status --metallb-namespace lab"])
+      elsewhere.problems.first?.advice.map(\.command) == [
+        "kubectl metallb status --metallb-namespace lab"
+      ])
   }
 
   @Test func `Unreadable workloads are not reported as missing`() {
@@ -233,7 +240,7 @@ import Testing
 
   @Test func `Missing strict ARP is reported regardless of the operator's earlier result`() {
     let report = report(
-      deployments: ["controller"], daemonSets: [ShopCluster.daemonSet(ready: 3, of: 3)]
+      deployments: ["operator", "controller"], daemonSets: [ShopCluster.daemonSet(ready: 3, of: 3)]
     ) {
       $0.isStrictARPMissing = true
       $0.metalLB = MetalLB(metadata: ObjectMeta(name: "metallb", namespace: "metallb-system"))
@@ -245,7 +252,7 @@ import Testing
       ]
     }
     #expect(report.problems.map(\.reason) == [.strictARPMissing])
-    #expect(report.problems.first?.fix.count == 2)
+    #expect(report.problems.first?.advice.first?.command?.contains("kube-proxy") == true)
   }
 
   @Test func `The nodes view reports speakers that do not see each other`() throws {
@@ -263,14 +270,20 @@ import Testing
     let report = StatusReport(cluster, survey: survey, answers: answers)
     let text = try report.page(
       .nodes, name: nil, namespace: nil, isWide: false, commands: PastedCommands())
-    #expect(report.result == .works)
+    #expect(report.result == .broken)
     #expect(report.problems.map(\.reason) == [.speakersApart])
     #expect(report.problems.first?.object == "node worker-3")
     try expectGolden(text, "status-partition.txt")
+    // One response is enough, because a speaker lists all the nodes that it cannot reach.
     let pair = StatusReport(
-      cluster, survey: survey, answers: answers.filter { $0.key != "worker-2" })
-    #expect(pair.problems.map(\.reason) == [.speakersApart])
-    #expect(pair.problems.first?.message.mentions("worker-1", "worker-3") == true)
+      cluster, survey: survey, answers: answers.filter { $0.key == "worker-1" })
+    #expect(pair.problems.map(\.nodes) == [["worker-1", "worker-3"]])
+    var starting = cluster
+    starting.pods?[2].status?.conditions?[0].lastTransitionTime = ShopCluster.now
+    #expect(
+      StatusReport(starting, survey: survey, answers: answers).problems.allSatisfy {
+        !$0.nodes.contains("worker-3")
+      })
   }
 
   @Test func `A speaker that sees few others is reported even if its list of nodes is partial`() {
@@ -318,6 +331,20 @@ import Testing
       commands.metallb("peers")
         == "kubectl metallb peers --metallb-namespace lab --kubeconfig lab.yaml")
     #expect(commands.kubectl("get pods") == "kubectl --kubeconfig lab.yaml get pods")
+    #expect(
+      PastedCommands(context: "my lab").kubectl("get pods") == "kubectl --context 'my lab' get pods"
+    )
+  }
+
+  @Test(arguments: [
+    ("metallb", "metallb"), ("/metallb", "/metallb"),
+    ("/usr/bin/kubectl-metallb", "kubectl metallb"),
+  ])
+  func `Suggested commands start the tool in the way that it was invoked`(
+    argument: String, program: String
+  ) {
+    let commands = PastedCommands(invokedAs: argument)
+    #expect(commands.metallb("peers") == "\(program) peers")
   }
 
   @Test func `A nonexistent name is an error instead of an empty table`() {
@@ -346,7 +373,7 @@ import Testing
   }
 
   @Test(
-    arguments: [(nil, .works), ("Established", .works), ("Active", .broken)]
+    arguments: [(nil, .looksRight), ("Established", .works), ("Active", .broken)]
       as [(String?, InspectionResult)])
   func `Without BGP status objects, the announcing nodes are derived from the rules and sessions`(
     state: String?, result: InspectionResult
@@ -365,7 +392,7 @@ import Testing
     let report = StatusReport(knowledge, survey: survey)
     #expect(report.result == result)
     let row = try #require(survey.rows.first)
-    #expect(row.owners == (result == .works ? ["worker-1", "worker-2", "worker-3"] : []))
+    #expect(row.owners == (result != .broken ? ["worker-1", "worker-2", "worker-3"] : []))
     let text = report.text(commands: PastedCommands())
     let cell = state.map { $0 == "Active" ? "0/1" : "1/1" } ?? "unknown"
     #expect(text.contains("worker-1  ready    0          \(cell)\n"), "\(text)")

@@ -15,6 +15,8 @@ package struct AddressExamination: Sendable {
   private let request: ServiceRequest?
   /// Each pool's verdict on the request, in the order in which pools are tried.
   private let verdicts: [PoolVerdict]
+  /// A pool with `autoAssign: false` that would serve the pending Service on request.
+  private let poolOnRequest: String?
   /// The status split into entries of our pools and entries that others wrote.
   let view: ServiceStatusView
 
@@ -40,6 +42,14 @@ package struct AddressExamination: Sendable {
     var allocator = convergence.allocator
     allocator.release(ServiceKey(service.namespacedName))
     verdicts = request.map { allocator.verdicts(for: $0) } ?? []
+    let manual = verdicts.filter { $0.refusal?.row.remedy == .askForPool }.map(\.pool)
+    let before = convergence
+    poolOnRequest = manual.first { pool in
+      var (trial, asking) = (before, service)
+      asking.metadata.annotations[ServiceAnnotation.addressPool.key] = pool
+      if case .assigned = trial.converge(asking).outcome { return true }
+      return false
+    }
     decision = convergence.converge(service)
   }
 
@@ -56,9 +66,8 @@ package struct AddressExamination: Sendable {
 
   /// Whether the decision depends on the other Services: they may hold the requested address, or fill the pool.
   package var needsRivals: Bool {
-    guard service.spec?.type == "LoadBalancer", addresses.isEmpty,
-      case .assigned(let assignment) = decision.outcome
-    else { return false }
+    guard service.spec?.type == "LoadBalancer", addresses.isEmpty else { return false }
+    guard case .assigned(let assignment) = decision.outcome else { return poolOnRequest != nil }
     if request?.requestedAddresses.isEmpty == false { return true }
     let status = cluster.sources.ipAddressPools.first { $0.metadata.name == assignment.pool }?
       .status
@@ -94,7 +103,7 @@ package struct AddressExamination: Sendable {
       return Check(
         .address, .warning, FindingReason(failure.row.word),
         "\(list) from pool \(pool.name); \(failure)",
-        fix: fix(of: failure, commands))
+        advice: advice(for: failure, commands))
     }
     return Check(
       .address, .ok, "\(list) from pool \(pool.name)\(origin(pool.name))",
@@ -153,7 +162,8 @@ package struct AddressExamination: Sendable {
       return Check(
         .address, .failed, .controllerSilent,
         "pool \(assignment.pool) has \(offer) available, but the controller has not assigned an address",
-        fix: [commands.metallb("status")], headline: headline)
+        advice: [.nextStep("check the controller", command: commands.metallb("status"))],
+        headline: headline)
     case .failed(let failure):
       // If no specific addresses were requested, each pool has its own reason for rejecting the Service.
       if case .allocation = failure, request?.requestedAddresses.isEmpty == true, !verdicts.isEmpty
@@ -162,7 +172,7 @@ package struct AddressExamination: Sendable {
       }
       return Check(
         .address, .failed, FindingReason(failure.row.word), "\(failure)",
-        fix: fix(of: failure, commands),
+        advice: advice(for: failure, commands),
         headline: headline)
     }
   }
@@ -176,24 +186,27 @@ package struct AddressExamination: Sendable {
   /// One line for each pool, with the reason why it offers no address.
   private func noPoolFits(_ commands: PastedCommands, _ headline: String) -> Check {
     let full = verdicts.first { $0.refusal?.row.remedy == .addAddresses }
-    var fix: [String] = []
+    var advice: [Advice] = []
     if let full, let source = cluster.configuration.pool(named: full.pool)?.source.reference {
-      fix = commands.fullPoolFix(full.pool, edit: commands.edit(source))
-    } else if let manual = verdicts.first(where: { $0.refusal?.row.remedy == .askForPool }) {
-      fix = [
-        commands.kubectl(
-          "annotate service \(service.metadata.name) \(ServiceAnnotation.addressPool.key)=\(manual.pool)",
-          in: service.metadata.namespace)
+      advice = commands.fullPoolAdvice(full.pool, edit: commands.edit(source))
+    } else if let poolOnRequest {
+      advice = [
+        .fix(
+          commands.kubectl(
+            "annotate --overwrite service \(service.metadata.name) \(ServiceAnnotation.addressPool.key)=\(poolOnRequest.quotedForShell)",
+            in: service.metadata.namespace))
       ]
     } else if let first = verdicts.first,
       let source = cluster.configuration.pool(named: first.pool)?.source.reference
     {
-      fix = [commands.edit(source)]
+      advice = [
+        .nextStep("change a pool so that it serves this Service", command: commands.edit(source))
+      ]
     }
     return Check(
       .address, .failed, full == nil ? .noPoolFits : .poolsFull,
       "no pool has an available address for this Service",
-      details: verdicts.compactMap(\.refusalDetail) + quarantines, fix: fix,
+      details: verdicts.compactMap(\.refusalDetail) + quarantines, advice: advice,
       headline: headline)
   }
 
@@ -205,16 +218,17 @@ package struct AddressExamination: Sendable {
     }.map { Check.Detail($0.details.address, cluster.text(of: $0.details)) }
   }
 
-  private func fix(
-    of failure: ServiceDecision.Failure, _ commands: PastedCommands
-  ) -> [String] {
-    if case .noPools = failure { return commands.poolExample(in: cluster.location.namespace) }
+  private func advice(
+    for failure: ServiceDecision.Failure, _ commands: PastedCommands
+  ) -> [Advice] {
+    if case .noPools = failure { return [commands.poolExample(in: cluster.location.namespace)] }
     let annotation = ServiceAnnotations(service.metadata).request
     let place =
       annotation?.key ?? (service.spec?.loadBalancerIP == nil ? nil : "spec.loadBalancerIP")
     let edit = commands.kubectl(
       "edit service \(service.metadata.name)", in: service.metadata.namespace)
-    return (place.map { ["change the address request in \($0):"] } ?? []) + [edit]
+    let step = place.map { "change the address request in \($0)" } ?? "correct the Service"
+    return [.nextStep(step, command: edit)]
   }
 }
 
@@ -222,13 +236,15 @@ extension PastedCommands {
   /// The steps that make an address available in a full pool.
   ///
   /// - Parameter edit: The command that edits the pool.
-  func fullPoolFix(_ pool: String, edit: String) -> [String] {
+  func fullPoolAdvice(_ pool: String, edit: String) -> [Advice] {
     [
-      "add addresses to the pool:", edit,
-      "or release an address from one of the Services that use the pool:",
-      metallb("status pools \(pool)"),
+      .nextStep("add addresses to the pool", command: edit),
+      .nextStep(
+        "alternatively, delete one of the Services that use the pool",
+        command: metallb("status pools \(pool.quotedForShell)")),
     ]
   }
+
   /// Returns a command that creates the MetalLB object, from which the operator installs the controller and the
   /// speakers.
   func metalLBExample(in namespace: String) -> String {
@@ -239,25 +255,26 @@ extension PastedCommands {
   }
 
   /// An example of a pool. The user replaces the addresses.
-  func poolExample(in namespace: String) -> [String] {
+  func poolExample(in namespace: String) -> Advice {
     let command = apply([
       "apiVersion": "metallb.io/v1beta1", "kind": "IPAddressPool",
       "metadata": ["name": "first", "namespace": .string(namespace)],
       "spec": ["addresses": ["192.0.2.240-192.0.2.250"]],
     ])
-    return [
-      "create a pool, replacing the example range with unused addresses on your network:", command,
-    ]
+    return .nextStep(
+      "create a pool, replacing the example range with unused addresses on your network",
+      command: command)
   }
 
   /// An example of a BGP peer. The user replaces the address and the AS numbers.
-  func peerExample(in namespace: String) -> [String] {
+  func peerExample(in namespace: String) -> Advice {
     let command = apply([
       "apiVersion": "metallb.io/v1beta2", "kind": "BGPPeer",
       "metadata": ["name": "router", "namespace": .string(namespace)],
       "spec": ["myASN": 64_512, "peerASN": 64_513, "peerAddress": "192.0.2.1"],
     ])
-    return ["create a BGPPeer, replacing the example address and ASNs with your own:", command]
+    return .nextStep(
+      "create a BGPPeer, replacing the example address and ASNs with your own", command: command)
   }
 }
 

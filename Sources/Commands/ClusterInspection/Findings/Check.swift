@@ -32,10 +32,12 @@ package struct Check: Sendable, Hashable {
   package var message: String
   /// Additional lines shown below the message, for example one per pool.
   package var details: [Detail] = []
-  /// The steps that fix the problem. Each step is a complete command or a sentence.
-  package var fix: [String] = []
-  /// The consequence for the Service, as in `no node is announcing 192.0.2.3`.
+  package var advice: [Advice] = []
+  /// The consequence for the Service, as in `no node is announcing 192.0.2.3`. A warning with a headline makes the
+  /// result inconclusive.
   package var headline: String?
+  /// Whether the check found evidence that the Service does not work, without proving it.
+  package var isInconclusive: Bool { state == .warning && headline != nil }
   /// The name in JSON output: `address`, `owner`, or the name of a BGP peer.
   package var name: String { peer ?? link.rawValue }
   package var isSession: Bool { peer != nil }
@@ -62,14 +64,14 @@ package struct Check: Sendable, Hashable {
 
   package init(
     _ link: Link, _ state: CheckState, _ reason: FindingReason, _ message: String,
-    details: [Detail] = [], fix: [String] = [], headline: String? = nil
+    details: [Detail] = [], advice: [Advice] = [], headline: String? = nil
   ) {
     self.link = link
     self.state = state
     self.reason = reason
     self.message = message
     self.details = details
-    self.fix = fix
+    self.advice = advice
     self.headline = headline
   }
 }
@@ -80,7 +82,8 @@ extension Check: ReportRow {
     .init(key: "state") { .text($0.state.rawValue) },
     .init(key: "reason") { .text($0.reason?.rawValue) },
     .init(key: "message") { .text($0.message) },
-    .init(key: "fix") { .list($0.fix) },
+    .init(key: "fix") { .list($0.advice.fixes) },
+    .init(key: "nextSteps") { $0.advice.nextStepsJSON },
     .init(key: "details") {
       .object(JSONObject($0.details.map { ($0.subject, .string($0.text)) }))
     },
@@ -93,6 +96,8 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case notLoadBalancer = "NotLoadBalancer"
   case otherClass = "OtherClass"
   case foreignAddress = "ForeignAddress"
+  /// Another controller keeps overwriting the Service's status.
+  case statusOverwritten = "StatusOverwritten"
   // Address assignment
   case noPool = "NoPool"
   case noPoolFits = "NoPoolFits"
@@ -107,6 +112,8 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   // The endpoints
   case noPodSelected = "NoPodSelected"
   case noneReady = "NoneReady"
+  /// With `externalTrafficPolicy: Local`, an endpoint without a `nodeName` receives no external traffic.
+  case endpointWithoutNode = "EndpointWithoutNode"
   /// No endpoint exposes one of the Service's ports.
   case noTargetPort = "NoTargetPort"
   /// Clients outside the cluster reach only some of the Pods.
@@ -123,6 +130,10 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case interfaceMissing = "InterfaceMissing"
   case outsideSubnet = "OutsideSubnet"
   case proxyNotReady = "ProxyNotReady"
+  /// The label `service.kubernetes.io/service-proxy-name` makes kube-proxy ignore the Service.
+  case otherProxy = "OtherProxy"
+  /// The address is reserved for documentation, so the pool is probably an unedited example.
+  case documentationAddress = "DocumentationAddress"
   /// A node still has a conntrack entry for a UDP flow that predates kube-proxy's rules, so the flow is not translated.
   case untranslatedFlow = "UntranslatedFlow"
   case strictARPMissing = "StrictARPMissing"
@@ -137,6 +148,10 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case refused = "Refused"
   case noReply = "NoReply"
   case notFromHere = "NotFromHere"
+  /// `loadBalancerSourceRanges` does not include the machine that runs the command.
+  case outsideSourceRanges = "OutsideSourceRanges"
+  /// The command runs on a node or in a Pod, so its connections do not use the announcement.
+  case insideCluster = "InsideCluster"
   case onlyTCP = "OnlyTCP"
   /// The address does not behave like a host, although `hostRules` are enabled.
   case withoutHostRules = "WithoutHostRules"
@@ -145,10 +160,17 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case sessionDown = "SessionDown"
   case sessionUnknown = "SessionUnknown"
   case familyNotCarried = "FamilyNotCarried"
+  /// The route is advertised, but connections fail.
+  case routeNotAccepted = "RouteNotAccepted"
+  /// The session is established or was shut down deliberately, but it needs attention.
+  case sessionImpaired = "SessionImpaired"
   case onlyTheRouterKnows = "OnlyTheRouterKnows"
   // The installation
   case notInstalled = "NotInstalled"
   case partNotReady = "PartNotReady"
+  case operatorMissing = "OperatorMissing"
+  /// The MetalLB resource is `Degraded` or `Stalled`.
+  case degraded = "Degraded"
   case nodesWithoutSpeaker = "NodesWithoutSpeaker"
   case objectRefused = "ObjectRefused"
   /// Valid, but most likely a mistake.
@@ -181,11 +203,11 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
 
 /// The result of all checks. It determines the exit status.
 package enum InspectionResult: String, Sendable, Hashable, CaseIterable {
-  /// No check failed, and the network probes succeeded.
+  /// No check failed. For a Service, a connection succeeded and no other probe contradicts it.
   case works
   /// No check failed, but the network was not probed.
   case looksRight = "looks right"
-  /// A requested probe could not be run, or too few objects are readable.
+  /// The probes contradict each other or could not be run, or too few objects are readable.
   case unclear
   /// At least one check failed.
   case broken

@@ -8,17 +8,20 @@ package struct Problem: Sendable, Hashable {
   /// The affected object, for example `service shop/web`, `IPAddressPool gold` or `node worker-1`.
   package var object: String
   package var message: String
-  package var fix: [String]
+  package var advice: [Advice]
+  /// The nodes that the problem is specific to.
+  package var nodes: [String]
 
   package init(
     _ state: CheckState, _ reason: FindingReason, _ object: String, _ message: String,
-    fix: [String] = []
+    advice: [Advice] = [], nodes: [String] = []
   ) {
     self.state = state
     self.reason = reason
     self.object = object
     self.message = message
-    self.fix = fix
+    self.advice = advice
+    self.nodes = nodes
   }
 }
 
@@ -28,6 +31,7 @@ extension Problem: ReportRow {
     .init(key: "reason") { .text($0.reason.rawValue) },
     .init(key: "object") { .text($0.object) },
     .init(key: "message") { .text($0.message) },
-    .init(key: "fix") { .list($0.fix) },
+    .init(key: "fix") { .list($0.advice.fixes) },
+    .init(key: "nextSteps") { $0.advice.nextStepsJSON },
   ]
 }

@@ -14,23 +14,24 @@ extension ProblemSearch {
         ? "the API server rejects all changes to \(webhook.refused.inWords())"
         : "older API versions of \(webhook.unconverted.inWords()) cannot be read"
       let cause: String
-      let fix: String
+      let advice: Advice
       if let name = webhook.deployment {
         let isIdle = webhook.replicas == 0
         cause =
           isIdle
           ? "webhook Deployment \(name) is scaled to 0 replicas"
           : "webhook Deployment \(name) has no ready Pods"
-        fix = commands.kubectl(
-          isIdle ? "scale deployment \(name) --replicas=1" : "describe deployment \(name)",
-          in: place)
+        advice = .command(
+          commands.kubectl(
+            isIdle ? "scale deployment \(name) --replicas=1" : "describe deployment \(name)",
+            in: place), repairs: isIdle, otherwise: "inspect the Deployment")
       } else {
         cause = "webhook Service \(webhook.service) has no ready endpoints"
-        fix = Self.reinstallation
+        advice = Self.reinstallation
       }
       return Problem(
         isRefusing ? .failed : .warning, .webhookUnserved, "Service \(webhook.service)",
-        "\(cause), so \(consequence)", fix: [fix])
+        "\(cause), so \(consequence)", advice: [advice])
     }
   }
 }

@@ -15,156 +15,26 @@ struct ProblemSearch {
   let answers: [String: SpeakerAnswer]
   let commands: PastedCommands
 
-  private var namespace: String { cluster.location.namespace }
+  var namespace: String { cluster.location.namespace }
 
   func run() -> [Problem] {
     guard isInstalled else { return [notInstalled] }
-    let all =
-      absentParts() + parts() + idleParts() + speakers() + webhooks() + configuration()
-      + fullPools()
-      + services() + conflicts() + peers() + apart() + platform()
+    var all = conditions() + workloads() + webhooks() + configuration() + reportedByComponents()
+    all += cluster.proxyProblems(commands) + fullPools() + services() + ignoredByKubeProxy()
+    all += conflicts() + peers() + apart() + platform()
     return all.filter { $0.state == .failed } + all.filter { $0.state != .failed }
-  }
-
-  // MARK: The installation
-
-  /// Whether MetalLB may be installed. False only if all relevant objects are readable and none indicates an
-  /// installation.
-  private var isInstalled: Bool {
-    guard let parts = cluster.parts, parts.isComplete, parts.parts.isEmpty else { return true }
-    return cluster.metalLB != nil || !cluster.knows(MetalLB.resource, IPAddressPool.resource)
-      || !cluster.sources.ipAddressPools.isEmpty
-  }
-
-  private var notInstalled: Problem {
-    guard let other = cluster.location.others.first else {
-      return Problem(
-        .failed, .notInstalled, "MetalLB", "MetalLB is not installed", fix: [installation])
-    }
-    return Problem(
-      .failed, .notInstalled, "MetalLB",
-      "MetalLB is not installed in namespace \(namespace), but was found in \(cluster.location.others.inWords())",
-      fix: [commands.metallb("status", installation: other)])
-  }
-
-  static let reinstallation = "reapply the manifest or Helm chart that installed MetalLB"
-
-  private var installation: String {
-    "kubectl metallb render install | \(commands.kubectl("apply --server-side -f -"))"
-  }
-
-  /// Reports a missing controller or missing speakers when other MetalLB objects exist.
-  private func absentParts() -> [Problem] {
-    guard let parts = cluster.parts, !parts.missing.isEmpty else { return [] }
-    let text =
-      "the \(parts.missing.inWords()) \(parts.missing.count == 1 ? "is" : "are") not deployed"
-    func problem(_ cause: String, _ fix: String) -> [Problem] {
-      [Problem(.failed, .partNotReady, "MetalLB", text + cause, fix: [fix])]
-    }
-    guard parts["operator"] != nil else {
-      return parts.parts.isEmpty
-        ? problem("", installation)
-        : problem("", Self.reinstallation)
-    }
-    guard cluster.metalLB != nil || !cluster.knows(MetalLB.resource) else {
-      return problem(
-        ": the operator is waiting for a MetalLB resource", commands.metalLBExample(in: namespace))
-    }
-    return problem(
-      "; check the conditions of the MetalLB resource",
-      commands.kubectl("describe metallb \(MetalLB.singletonName)", in: namespace))
-  }
-
-  /// Workloads that are scaled to zero Pods.
-  private func idleParts() -> [Problem] {
-    (cluster.parts?.parts ?? []).filter { $0.desired == 0 }.compactMap { part in
-      switch part.name {
-      case "controller":
-        Problem(
-          .failed, .partNotReady, "\(part.kind) \(part.object)",
-          "the controller is scaled to 0 replicas",
-          fix: [commands.kubectl("scale deployment \(part.object) --replicas=1", in: namespace)])
-      case "speaker":
-        Problem(
-          .failed, .partNotReady, "\(part.kind) \(part.object)",
-          "the speaker DaemonSet is not scheduled on any node",
-          fix: ["check the speaker's node selector and tolerations:", editSpeakers(part.object)])
-      default: nil
-      }
-    }
-  }
-
-  private func parts() -> [Problem] {
-    (cluster.pods ?? []).filter { $0.isPart && !$0.isReady && $0.status?.phase != "Succeeded" }
-      .sorted { $0.metadata.name < $1.metadata.name }.map { pod in
-        let name = pod.partName
-        let place = name == "speaker" ? pod.spec?.nodeName.map { " on \($0)" } ?? "" : ""
-        let state = pod.unreadySince.map {
-          "has not been ready for \(cluster.now.duration(since: $0).ageText)"
-        }
-        return Problem(
-          .failed, .partNotReady, "Pod \(pod.metadata.name)",
-          "\(name)\(place) \(state ?? "is not ready"): \(pod.trouble)",
-          fix: [commands.kubectl("describe pod \(pod.metadata.name)", in: namespace)])
-      } + missingParts()
-  }
-
-  /// Workloads without any Pods.
-  private func missingParts() -> [Problem] {
-    (cluster.parts?.parts ?? []).filter { part in
-      part.ready < part.desired && cluster.pods?.contains { $0.partName == part.name } != true
-    }.map { part in
-      Problem(
-        .failed, .partNotReady, "\(part.kind) \(part.object)",
-        "\(part.kind) \(part.object) has \(part.ready) of \(part.desired.counted("Pod")) ready; check its events for the cause",
-        fix: [commands.kubectl("describe \(part.kind.lowercased()) \(part.object)", in: namespace)])
-    }
-  }
-
-  private func speakers() -> [Problem] {
-    guard let nodes = cluster.nodes, cluster.speakers != nil, let part = cluster.parts?["speaker"],
-      // Missing Pods, and workloads without any Pods, are reported as other problems.
-      0 < part.desired, part.desired < nodes.count
-    else { return [] }
-    let bare = nodes.filter { cluster.speaker(on: $0.metadata.name) == nil }
-      .sorted { $0.metadata.name < $1.metadata.name }
-    guard let first = bare.first else { return [] }
-    let taint = first.spec?.taints?.first { $0.effect != "PreferNoSchedule" }
-    return [
-      Problem(
-        .warning, .nodesWithoutSpeaker, "DaemonSet speaker",
-        "no speaker is running on \(bare.count) of \(nodes.count.counted("node")): \(bare.map(\.metadata.name).inWords())"
-          + (taint.map { " (taint \($0.key))" } ?? ""),
-        fix: [
-          "if these nodes should announce addresses, adjust the speaker's tolerations or node selector:",
-          editSpeakers(part.object),
-        ])
-    ]
-  }
-
-  /// The operator reverts edits of the DaemonSet, so they have to be made elsewhere.
-  private func editSpeakers(_ daemonSet: String) -> String {
-    commands.kubectl(
-      cluster.metalLB == nil
-        ? "edit daemonset \(daemonSet)" : "edit metallb \(MetalLB.singletonName)",
-      in: namespace)
   }
 
   // MARK: The configuration
 
   private func configuration() -> [Problem] {
-    let faults = cluster.assessment.problems.filter { problem in
-      // The reference may be to an object that exists but cannot be read.
-      !problem.fault.isMissingReference
-        || cluster.knows(Community.resource, BFDProfile.resource)
-    }
-    var problems = faults.map { problem in
+    var problems = cluster.configurationProblems.map { problem in
       let reference = problem.object.reference
       let name = "\(reference.kind ?? "") \(reference.name ?? "")"
       return Problem(
         .failed, .objectRefused, name,
         "\(name)\(problem.object.entry.map { ", \($0)," } ?? "") is invalid: \(problem.fault)",
-        fix: [commands.edit(reference)])
+        advice: [commands.correct(reference)])
     }
     if cluster.knowsPools, cluster.configuration.pools.isEmpty {
       let isMissed = survey?.rows.isEmpty == false
@@ -172,19 +42,65 @@ struct ProblemSearch {
         Problem(
           isMissed ? .failed : .warning, .noPool, "IPAddressPool",
           "no address pool is configured\(isMissed ? ", so Services cannot get an address" : "")",
-          fix: commands.poolExample(in: namespace)))
+          advice: [commands.poolExample(in: namespace)]))
     }
-    problems += cluster.assessment.warnings.filter { $0.reason == .noNodeSelected }.map { warning in
+    // Most warnings are about references, which unreadable objects would trigger as well.
+    let isComplete = cluster.knows(
+      IPAddressPool.resource, L2Advertisement.resource, BGPAdvertisement.resource, BGPPeer.resource)
+    for warning in cluster.assessment.warnings
+    where warning.reason != .saidTwice && (isComplete || warning.reason == .noNodeSelected) {
       let reference = warning.object.reference
       let name = "\(reference.kind ?? "") \(reference.name ?? "")"
-      return Problem(
-        .warning, .likelyMistake, name, "\(name): \(warning.message)",
-        fix: [commands.edit(reference)])
+      problems.append(
+        Problem(
+          .warning, .likelyMistake, name, "\(name): \(warning.message)",
+          advice: [commands.correct(reference)]))
+    }
+    for pool in cluster.configuration.pools {
+      guard let range = pool.ranges.first(where: cluster.isExample) else { continue }
+      problems.append(
+        Problem(
+          .warning, .documentationAddress, "pool \(pool.name)",
+          "pool \(pool.name) contains \(range.notation), which is reserved for documentation and is probably unreachable",
+          advice: [commands.replaceAddresses(of: pool)]))
     }
     return problems
       + ConfigurationState.refusalsByFRR(in: cluster.states.items).map {
         Problem(.failed, .refusedByFRR, "MetalLB metallb", $0)
       }
+  }
+
+  /// Returns the errors and warnings in the ConfigurationStates that the API objects alone do not reveal, such as an
+  /// invalid password in a Secret or a port that another process uses.
+  private func reportedByComponents() -> [Problem] {
+    // The consequence at the end of an error depends on the component's history, so only the start is compared.
+    let known =
+      cluster.configurationProblems.map { "\($0.object): \($0.fault)" }
+      + cluster.assessment.warnings.map { "\($0)" }
+    var reporters: [String: [ConfigurationState]] = [:]
+    var errors: Set<String> = []
+    for state in cluster.states.items.sorted(by: { $0.metadata.name < $1.metadata.name }) {
+      let warnings = (state.status?.conditions ?? [])
+        .filter { $0.type.hasSuffix("Warnings") && $0.status == "True" }
+        .flatMap { $0.message.split(separator: "\n").map(String.init) }
+      errors.formUnion(state.errors)
+      for line in state.errors + warnings
+      where !known.contains(where: line.hasPrefix) && state.refusalByFRR?.contains(line) != true {
+        reporters[line, default: []].append(state)
+      }
+    }
+    return reporters.sorted { $0.key < $1.key }.map { line, states in
+      let names = states.map(\.metadata.name)
+      let (first, isError) = (names[0], errors.contains(line))
+      return Problem(
+        isError ? .failed : .warning, isError ? .objectRefused : .likelyMistake,
+        "ConfigurationState \(first)", "\(line); reported by \(names.inWords(limit: 3))",
+        advice: [
+          .nextStep(
+            "read the component's full report",
+            command: commands.kubectl("describe configurationstate \(first)", in: namespace))
+        ], nodes: states.compactMap { $0.metadata.labels[StatusLabel.nodeName] })
+    }
   }
 
   // MARK: Pools and Services
@@ -198,7 +114,7 @@ struct ProblemSearch {
       Problem(
         .warning, .poolNearlyFull, "pool \(pool.name)",
         "pool \(pool.name) has \(pool.free) of \(pool.total) addresses available",
-        fix: [editPool(pool.name)])
+        advice: [.nextStep("add addresses to the pool", command: editPool(pool.name))])
     }
   }
 
@@ -219,7 +135,7 @@ struct ProblemSearch {
         return Problem(
           .failed, .noOwner, "service \(row.name)",
           "no node is announcing \(list) for Service \(row.name)\(cause(row))",
-          fix: [explain(row.name)])
+          advice: [explain(row.name)])
       }
   }
 
@@ -227,11 +143,27 @@ struct ProblemSearch {
     service.metadata.creationTimestamp.map { cluster.now.duration(since: $0) < age } ?? false
   }
 
-  private func explain(_ service: NamespacedName) -> String {
-    commands.metallb("explain \(service.name) -n \(service.namespace)")
+  private func explain(_ service: NamespacedName) -> Advice {
+    .nextStep(
+      "diagnose the Service",
+      command: commands.metallb("explain \(service.name) -n \(service.namespace)"))
+  }
+
+  /// Reports Services that only another proxy can forward. Whether such a proxy exists is unknown.
+  private func ignoredByKubeProxy() -> [Problem] {
+    let label = ServiceExamination.proxyNameLabel
+    let names = (survey?.rows ?? []).filter { $0.service.metadata.labels[label] != nil }.map(\.name)
+    guard let first = names.first else { return [] }
+    return [
+      Problem(
+        .warning, .otherProxy, "service \(first)",
+        "kube-proxy ignores \(names.map { "\($0)" }.inWords()) because of the label \(label)",
+        advice: [explain(first)])
+    ]
   }
 
   private func cause(_ row: ServiceSurvey.Row) -> String {
+    if let obstacle = row.obstacle { return ": \(obstacle)" }
     guard let pool = row.configuredPool,
       let lack = AnnouncementObstacle.lackOfAdvertisement(pool),
       cluster.knows(L2Advertisement.resource, BGPAdvertisement.resource)
@@ -262,8 +194,11 @@ struct ProblemSearch {
         return Problem(
           .failed, .controllerSilent, "service \(first.name)",
           "\(who) for an address, but the controller has not assigned one",
-          fix: [
-            commands.kubectl("logs deployment/\(controller?.object ?? "controller")", in: namespace)
+          advice: [
+            .nextStep(
+              "read the controller's log",
+              command: commands.kubectl(
+                "logs deployment/\(controller?.object ?? "controller")", in: namespace))
           ])
       }
       if failure.isShortage, let (address, quarantine) = quarantined {
@@ -271,18 +206,18 @@ struct ProblemSearch {
         return Problem(
           .failed, .quarantined, "pool \(pool)",
           "\(who) for an address; \(address) in pool \(pool) is \(cluster.text(of: quarantine))",
-          fix: [Self.conflictFix(pool: pool)])
+          advice: [Self.conflictAdvice(pool: pool)])
       }
       let full = pools.filter { $0.free == 0 && $0.used > 0 }
       if failure.isShortage, full.count == 1, let pool = full.first {
         return Problem(
           .failed, .poolsFull, "pool \(pool.name)",
           "pool \(pool.name) is full, and \(members.count.counted("Service")) \(members.count == 1 ? "is" : "are") waiting for an address",
-          fix: commands.fullPoolFix(pool.name, edit: editPool(pool.name)))
+          advice: commands.fullPoolAdvice(pool.name, edit: editPool(pool.name)))
       }
       return Problem(
         .failed, .noPoolFits, "service \(first.name)", "\(who) for an address: \(reason)",
-        fix: [explain(first.name)])
+        advice: [explain(first.name)])
     }
   }
 
@@ -311,7 +246,7 @@ struct ProblemSearch {
           Problem(
             .failed, .twoOwners, "service \(service)",
             "Service \(service) is announced by more than one node: \(nodes.inWords())",
-            fix: [explain(service)]))
+            advice: [explain(service)]))
       }
       for conflict in statuses.flatMap({ $0.status?.extensions?.conflicts ?? [] }) {
         let pool = IPAddress(conflict.address)
@@ -320,37 +255,59 @@ struct ProblemSearch {
           Problem(
             .failed, .otherHost, conflict.address,
             "\(conflict.address) is also in use by another host with MAC address \(conflict.hardwareAddress)\(conflict.interface.map { " on \($0)" } ?? "")",
-            fix: [Self.conflictFix(pool: pool)]))
+            advice: [Self.conflictAdvice(pool: pool)]))
       }
     }
     return problems
   }
 
   private func peers() -> [Problem] {
-    sessions.sessions.filter(\.isDown).map { session in
-      let state = session.age.map { "has been down for \($0.ageText)" } ?? "is down"
+    // A rejected BGPPeer is reported as a configuration error.
+    sessions.sessions.filter { !$0.isRejected }.compactMap { session in
+      let subject = "the BGP session from \(session.node) to \(session.address)"
+      let advice = [
+        session.nextStep.map { Advice.nextStep($0) } ?? commands.inspect(peer: session.peer)
+      ]
+      if session.isDown {
+        let state = session.age.map { "has been down for \($0.ageText)" } ?? "is down"
+        return Problem(
+          .failed, .sessionDown, "node \(session.node)",
+          "\(subject) \(state)\(session.lastError.map { ": \($0)" } ?? "")", advice: advice,
+          nodes: [session.node])
+      }
+      guard session.isEstablished || session.isWish, let error = session.lastError else {
+        return nil
+      }
       return Problem(
-        .failed, .sessionDown, "node \(session.node)",
-        "the BGP session from \(session.node) to \(session.address) \(state)\(session.lastError.map { ": \($0)" } ?? "")",
-        fix: [commands.metallb("peers")])
+        .warning, .sessionImpaired, "node \(session.node)", "\(subject) needs attention: \(error)",
+        advice: advice, nodes: [session.node])
     }
   }
-
-  static let gossipFix = "allow TCP and UDP port 7946 (memberlist) between the nodes"
 
   static let strictARPWarning =
     "kube-proxy runs in IPVS mode without strictARP, so every node replies to ARP requests for Service addresses"
 
-  /// The fix for an address that another host uses.
-  static func conflictFix(pool: String?) -> String {
-    "change the IP address of the conflicting host"
-      + (pool.map { ", or remove the address from pool \($0)" } ?? "")
+  /// The next step for an address that another host uses.
+  static func conflictAdvice(pool: String?) -> Advice {
+    .nextStep(
+      "change the IP address of the conflicting host"
+        + (pool.map { ", or remove the address from pool \($0)" } ?? ""))
   }
 
-  /// Reports speakers that responded but do not see each other. The node that is in the most such pairs comes first and
-  /// lists all of its pairs.
+  /// How long a speaker that has become ready may still be unknown to the other speakers.
+  private static let joinTime = Duration.seconds(10)
+
+  /// Reports ready speakers that do not see each other. The node that is in the most such pairs comes first and lists
+  /// all of its pairs.
   private func apart() -> [Problem] {
-    let speakers = Set(answers.filter { $0.value.state != nil }.keys)
+    let starting = (cluster.speakers ?? []).filter { pod in
+      pod.readinessChange.map { cluster.now.duration(since: $0) < Self.joinTime } ?? false
+    }
+    let speakers = cluster.members.subtracting(starting.compactMap(\.spec?.nodeName))
+    let answers = answers.filter { speakers.contains($0.key) }
+    // Layer 2 failover depends on gossip, whereas BGP speakers announce independently of each other.
+    let state: CheckState =
+      cluster.configuration.pools.contains { !$0.l2Advertisements.isEmpty } ? .failed : .warning
     var pairs: [String: Set<String>] = [:]
     for (node, answer) in answers {
       for other in speakers.intersection(answer.state?.unseen ?? []) {
@@ -363,9 +320,9 @@ struct ProblemSearch {
       pairs[node] == nil && (answer.state?.members ?? .max) < speakers.count
     }.sorted { $0.key < $1.key }.map { node, answer in
       Problem(
-        .warning, .speakersApart, "node \(node)",
+        state, .speakersApart, "node \(node)",
         "the speaker on \(node) sees only \(answer.state?.members ?? 0) of at least \(speakers.count) speakers",
-        fix: [Self.gossipFix])
+        advice: [cluster.allowGossip], nodes: [node])
     }
     while let (node, others) = pairs.max(by: { ($0.value.count, $1.key) < ($1.value.count, $0.key) }
     ),
@@ -376,14 +333,19 @@ struct ProblemSearch {
       let list = others.sorted()
       problems.append(
         Problem(
-          .warning, .speakersApart, "node \(node)",
+          state, .speakersApart, "node \(node)",
           list.count == 1
             ? "the speakers on \(node) and \(list[0]) cannot reach each other"
             : "the speaker on \(node) is partitioned from the speakers on \(list.inWords())",
-          fix: [Self.gossipFix]))
+          advice: [cluster.allowGossip], nodes: [node] + list))
     }
     return problems
   }
+
+  /// The reasons of `PlatformSupported` that mean that another controller handles the same Services.
+  private static let competingControllers = [
+    "ServiceLBPresent", "OtherMetalLBPresent", "StatusOverwritten",
+  ]
 
   private func platform() -> [Problem] {
     var problems: [Problem] = []
@@ -392,13 +354,26 @@ struct ProblemSearch {
       problems.append(
         Problem(
           .warning, .strictARPMissing, "ConfigMap kube-proxy",
-          Self.strictARPWarning, fix: commands.strictARPFix))
+          Self.strictARPWarning, advice: [commands.enableStrictARP]))
     }
-    if let condition = cluster.metalLB?.status?.conditions?
-      .first(where: { $0.type == "PlatformSupported" })
-    {
-      guard condition.status != "True" else { return problems }
-      return problems + [Problem(.warning, .platform, "MetalLB metallb", condition.message)]
+    let condition = cluster.metalLB?.status?.conditions?.first { $0.type == "PlatformSupported" }
+    // The operator copies the controller's report into the condition, but it may not be running.
+    let contested = cluster.states.items.flatMap(\.contestedServices)
+    if let first = contested.first, condition?.reason != "StatusOverwritten" {
+      problems.append(
+        Problem(
+          .failed, .statusOverwritten, "service \(first.service)",
+          ConfigurationState.ContestedService.message(for: contested)))
+    }
+    if let condition {
+      // A supported platform can still have findings, such as a rejected priority class.
+      let isQuiet = condition.message.isEmpty || condition.reason == "SupportedWithAdvice"
+      guard condition.status != "True" || !isQuiet else { return problems }
+      return problems + [
+        Problem(
+          Self.competingControllers.contains(condition.reason) ? .failed : .warning, .platform,
+          "MetalLB metallb", condition.message)
+      ]
     }
     let providers = Set((cluster.nodes ?? []).map { NodeProvider($0) })
     for provider in providers.sorted(by: { $0.rawValue < $1.rawValue }) {
@@ -421,28 +396,4 @@ extension ServiceDecision.Failure {
   fileprivate var isShortage: Bool {
     [.poolsFull, .addressHeld].contains(row.word)
   }
-}
-
-extension Pod {
-  /// The name of the component, such as `speaker` or `controller`.
-  fileprivate var partName: String {
-    if metadata.isOperator { return "operator" }
-    return metadata.labels["component"] ?? metadata.labels["app.kubernetes.io/component"]
-      ?? metadata.name
-  }
-
-  /// Whether the Pod belongs to MetalLB. The namespace may contain other workloads.
-  fileprivate var isPart: Bool {
-    let labels = metadata.labels
-    return ["metallb", "frr-k8s"].contains(labels["app"] ?? labels["app.kubernetes.io/name"] ?? "")
-      || metadata.isOperator
-  }
-
-  fileprivate var unreadySince: Timestamp? {
-    status?.conditions?.first { $0.type == "Ready" }?.lastTransitionTime
-      ?? metadata.creationTimestamp
-  }
-
-  /// The tag of the first container's image.
-  var imageVersion: String? { spec?.containers?.first?.imageVersion }
 }

@@ -2,6 +2,7 @@ import Announcement
 import ClusterConfiguration
 import KubernetesAPI
 import MetalLBAPI
+import NetworkAddresses
 
 /// Checks whether the addresses are advertised.
 extension ServiceExamination {
@@ -28,17 +29,24 @@ extension ServiceExamination {
       return Check(
         .advertised, .failed, .otherServicesOnly,
         "\(advertisements.map(\.name).inWords()) \(advertisements.count == 1 ? "selects" : "select") pool \(pool.name), but the serviceSelectors do not match this Service",
-        fix: advertisements.prefix(1).map { commands.edit($0.source) }, headline: headline)
+        advice: advertisements.prefix(1).map {
+          .nextStep(
+            "label the Service, or change the serviceSelectors", command: commands.edit($0.source))
+        }, headline: headline)
     }
-    let picky = suitable.first { $0.isLayer2 && $0.hasServiceSelectors }
-    if let picky, ServiceFacts(service.service).hasSharingAnnotation {
+    let picky = suitable.filter { $0.isLayer2 && $0.hasServiceSelectors }
+    if !picky.isEmpty, ServiceFacts(service.service).hasSharingAnnotation {
+      let names = picky.compactMap(\.source.name).joined(separator: " ")
       return Check(
         .advertised, .failed, .sharedWithSelector,
         WithholdReason.sharedIPWithServiceSelector(leader: nil).row.sentence,
-        fix: [
-          commands.kubectl(
-            "patch \((picky.source.kind ?? "").lowercased()) \(picky.source.name ?? "") --type=json -p '[{\"op\":\"remove\",\"path\":\"/spec/serviceSelectors\"}]'",
-            in: picky.source.namespace)
+        advice: [
+          .fix(
+            commands.kubectl(
+              "patch l2advertisement \(names) --type=merge -p '{\"spec\":{\"serviceSelectors\":null}}'",
+              in: cluster.location.namespace),
+            caveat: "without serviceSelectors, an advertisement announces all Services of its pools"
+          )
         ], headline: headline)
     }
     return Check(
@@ -64,7 +72,7 @@ extension ServiceExamination {
     if let refused {
       return Check(
         .advertised, .failed, .advertisementRefused, "\(refused)",
-        fix: [commands.edit(refused.object.reference)], headline: headline)
+        advice: [commands.correct(refused.object.reference)], headline: headline)
     }
     let others = cluster.sources.namedPools
     let list = others.prefix(3).map { "\($0.name) selects only \($0.pools.inWords())" }
@@ -72,27 +80,53 @@ extension ServiceExamination {
       .advertised, .failed, .notAdvertised,
       "no L2Advertisement or BGPAdvertisement selects pool \(pool.name)"
         + (list.isEmpty ? "" : "; \(list.joined(separator: "; "))"),
-      fix: [advertisementFix(pool.name, others.first)], headline: headline)
+      advice: [.fix(advertise(pool.name))], headline: headline)
   }
 
-  /// Returns steps that add the pool to an advertisement that lists pools by name, or otherwise create a new
-  /// advertisement.
-  private func advertisementFix(
-    _ pool: String, _ existing: ConfigurationSources.NamedPools?
-  ) -> String {
-    guard let existing else {
-      return commands.apply([
-        "apiVersion": "metallb.io/v1beta1", "kind": "L2Advertisement",
-        "metadata": ["name": .string(pool), "namespace": .string(cluster.location.namespace)],
-        "spec": ["ipAddressPools": [.string(pool)]],
-      ])
+  /// Returns a command that adds the pool to an unrestricted advertisement, or otherwise creates an advertisement.
+  private func advertise(_ pool: String) -> String {
+    // Clients on the nodes' subnet resolve the address with ARP or NDP, so a route would not reach them.
+    let isRouted =
+      !cluster.configuration.peers.isEmpty
+      && !address.addresses.contains { address in
+        cluster.nodeAddresses.contains { $0.probablySharesSubnet(with: address) }
+      }
+    let kind = isRouted ? "BGPAdvertisement" : "L2Advertisement"
+    let invalid = cluster.assessment.problems.map(\.object.reference).filter { $0.kind == kind }
+    let existing = cluster.sources.namedPools.first { advertisement in
+      advertisement.kind == kind && advertisement.isUnrestricted
+        && !invalid.contains { $0.name == advertisement.object }
     }
-    let patch: JSONValue = [
-      ["op": "add", "path": "/spec/ipAddressPools/-", "value": .string(pool)]
-    ]
-    return commands.kubectl(
-      "patch \(existing.kind.lowercased()) \(existing.object) --type=json -p '\(patch.jsonText)'",
-      in: cluster.location.namespace)
+    if let existing {
+      let patch: JSONValue = [
+        ["op": "add", "path": "/spec/ipAddressPools/-", "value": .string(pool)]
+      ]
+      return commands.kubectl(
+        "patch \(kind.lowercased()) \(existing.object) --type=json -p '\(patch.jsonText)'",
+        in: cluster.location.namespace)
+    }
+    // Applying an object with the name of an existing advertisement would replace its pools.
+    let taken =
+      isRouted
+      ? cluster.sources.bgpAdvertisements.map(\.metadata.name)
+      : cluster.sources.l2Advertisements.map(\.metadata.name)
+    var (name, number) = (pool, 1)
+    while taken.contains(name) {
+      number += 1
+      name = "\(pool)-\(number)"
+    }
+    return commands.apply([
+      "apiVersion": "metallb.io/v1beta1", "kind": .string(kind),
+      "metadata": ["name": .string(name), "namespace": .string(cluster.location.namespace)],
+      "spec": ["ipAddressPools": [.string(pool)]],
+    ])
+  }
+}
+
+extension PastedCommands {
+  /// The next step for an object that is invalid or probably a mistake.
+  func correct(_ reference: ObjectReference) -> Advice {
+    .nextStep("correct the \(reference.kind ?? "object")", command: edit(reference))
   }
 }
 
@@ -133,18 +167,25 @@ extension ConfigurationSources {
     var kind: String
     var object: String
     var pools: [String]
+    /// Whether the advertisement sets nothing but its pools, so that it suits any other pool.
+    var isUnrestricted: Bool
     var name: String { "\(kind) \(object)" }
   }
 
   /// The advertisements that list pools by name, sorted by kind and then by name.
   fileprivate var namedPools: [NamedPools] {
-    let layer2 = l2Advertisements.map {
-      NamedPools(
-        kind: "L2Advertisement", object: $0.metadata.name, pools: $0.spec?.ipAddressPools ?? [])
+    let layer2 = l2Advertisements.map { advertisement in
+      var plain = L2Advertisement.Spec()
+      plain.ipAddressPools = advertisement.spec?.ipAddressPools
+      return NamedPools(
+        kind: "L2Advertisement", object: advertisement.metadata.name,
+        pools: plain.ipAddressPools ?? [], isUnrestricted: advertisement.spec == plain)
     }
+    // A BGPAdvertisement has defaulted fields and route attributes that may not suit another pool.
     let bgp = bgpAdvertisements.map {
       NamedPools(
-        kind: "BGPAdvertisement", object: $0.metadata.name, pools: $0.spec?.ipAddressPools ?? [])
+        kind: "BGPAdvertisement", object: $0.metadata.name, pools: $0.spec?.ipAddressPools ?? [],
+        isUnrestricted: false)
     }
     return [layer2, bgp].flatMap { kind in
       kind.filter { !$0.pools.isEmpty }.sorted { $0.object < $1.object }

@@ -46,7 +46,11 @@ extension ServiceExamination {
             group.text + (usual ? " (kubeadm and Talos set this label on control plane nodes)" : "")
           )
         },
-        fix: fix(standing.refusals.mapValues(\.row), address.pool?.l2Advertisements.first?.source),
+        advice: advice(
+          standing.refusals.mapValues(\.row), address.pool?.l2Advertisements.first?.source
+        ) { service, endpoints, view in
+          (try? cluster.standing(of: service, endpoints, in: view))?.order.isEmpty == false
+        },
         headline: "no node is eligible to announce \(addressList)"), standing
     )
   }
@@ -61,65 +65,82 @@ extension ServiceExamination {
     return "the node is not ready"
   }
 
-  /// Returns the commands that fix the most common reason.
+  /// Returns the advice for the most common reason. A command is a fix only if a node would announce the Service
+  /// afterward, because each node reports only its first reason.
   ///
   /// - Parameters:
   ///   - reasons: The reason why each node does not announce the Service.
   ///   - advertisement: One of the advertisements that apply to the Service.
-  func fix(
-    _ reasons: [String: ReasonRow], _ advertisement: ConfigurationObject?
-  ) -> [String] {
+  ///   - isAnnounced: Returns whether a node would announce a modified Service in a modified cluster.
+  func advice(
+    _ reasons: [String: ReasonRow], _ advertisement: ConfigurationObject?,
+    isAnnounced: (Service, UsableEndpoints?, ClusterView) -> Bool
+  ) -> [Advice] {
     let groups = Dictionary(grouping: reasons.keys.sorted()) { reasons[$0]?.word ?? "" }
     guard
       let nodes = groups.max(by: { ($0.value.count, $0.key) < ($1.value.count, $1.key) })?.value,
       let first = nodes.first, let remedy = reasons[first]?.remedy
     else { return [] }
+    let endpoints = service.endpoints.map { UsableEndpoints($0) }
     switch remedy {
-    case .removeExclusionLabel: return exclusionFix(nodes)
-    case .editAdvertisement: return advertisement.map { [commands.edit($0.reference)] } ?? []
+    case .removeExclusionLabel:
+      var view = cluster.view
+      for node in nodes { view.nodes[node]?.labels[NodeFacts.exclusionLabel] = nil }
+      return exclusionAdvice(nodes, repairs: isAnnounced(service.service, endpoints, view))
+    case .editAdvertisement:
+      return advertisement.map {
+        [
+          .nextStep(
+            "label the nodes, or change the advertisement", command: commands.edit($0.reference))
+        ]
+      } ?? []
     case .useAllNodes:
-      return [
-        commands.kubectl(
-          "patch service \(service.name.name) -p '{\"spec\":{\"externalTrafficPolicy\":\"Cluster\"}}'",
-          in: namespace)
-      ]
+      var changed = service.service
+      changed.spec?.externalTrafficPolicy = "Cluster"
+      let schedule = Advice.nextStep(
+        "to keep the policy Local, run a Pod of the Service on an eligible node")
+      return isAnnounced(changed, endpoints, cluster.view)
+        ? [clusterPolicyFix, schedule] : [schedule]
     case .repairSpeaker:
       let pod = nodes.lazy.compactMap { cluster.speaker(on: $0) }.first { !$0.isReady }
-      return [
-        commands.kubectl(
-          pod.map { "describe pod \($0.metadata.name)" }
-            ?? "describe daemonset \(cluster.parts?["speaker"]?.object ?? "speaker")",
-          in: cluster.location.namespace)
-      ]
-    case .endDrain:
-      let cordoned = (cluster.nodes ?? []).filter { node in
-        nodes.contains(node.metadata.name) && node.spec?.unschedulable == true
-      }.map(\.metadata.name).sorted()
-      return [
-        commands.kubectl(
-          cordoned.isEmpty
-            ? "describe node \(first)" : "uncordon \(cordoned.joined(separator: " "))")
-      ]
-    case .editPool: return address.pool.map { [commands.edit($0.source.reference)] } ?? []
-    case .repairNode: return [commands.kubectl("describe node \(first)")]
+      let command = commands.kubectl(
+        pod.map { "describe pod \($0.metadata.name)" }
+          ?? "describe daemonset \(cluster.parts?["speaker"]?.object ?? "speaker")",
+        in: cluster.location.namespace)
+      return [.nextStep("find out why the speaker is not running", command: command)]
+    case .editPool:
+      return address.pool.map { [commands.correct($0.source.reference)] } ?? []
+    case .repairNode, .endDrain: return [commands.inspect(node: first)]
     }
   }
 
+  /// Lets every node receive the Service's traffic.
+  var clusterPolicyFix: Advice {
+    .fix(
+      commands.patch(service: service.name, ["spec": ["externalTrafficPolicy": "Cluster"]]),
+      caveat: "with the policy Cluster, Pods do not see the source addresses of clients")
+  }
+
   /// Removes the label, or makes the speakers ignore it.
-  func exclusionFix(_ nodes: [String]) -> [String] {
-    let namespace = cluster.location.namespace
-    var fix = [
-      commands.kubectl(
-        "label nodes \(nodes.sorted().joined(separator: " ")) \(NodeFacts.exclusionLabel)-"),
-      "on Talos, also remove the label from machine.nodeLabels, or Talos restores it",
+  private func exclusionAdvice(_ nodes: [String], repairs: Bool) -> [Advice] {
+    let unlabel = commands.kubectl(
+      "label nodes \(nodes.joined(separator: " ")) \(NodeFacts.exclusionLabel)-")
+    var advice: [Advice] = [
+      repairs
+        ? .fix(
+          unlabel,
+          caveat: "on Talos, also remove the label from machine.nodeLabels, or Talos restores it")
+        : .nextStep("remove the label, and then check the Service again", command: unlabel)
     ]
     if let part = cluster.parts?["operator"] {
-      fix += [
-        "or configure the speakers to ignore the label:",
-        commands.kubectl("set env deployment/\(part.object) IGNORE_EXCLUDE_LB=true", in: namespace),
-      ]
+      advice.append(
+        .nextStep(
+          "alternatively, configure the speakers to ignore the label",
+          command: commands.kubectl(
+            "set env deployment/\(part.object) IGNORE_EXCLUDE_LB=true",
+            in: cluster.location.namespace)))
     }
-    return fix
+    return advice
   }
 
   // MARK: The owner
@@ -140,21 +161,19 @@ extension ServiceExamination {
     let choosy = address.pool?.l2Advertisements.first {
       !$0.interfaces.isEmpty && $0.selectsService(labels: labels)
     }
-    let fix: String
-    if lacksInterface {
-      fix =
-        choosy.map { commands.edit($0.source.reference) }
-        ?? commands.kubectl("describe node \(expected)")
-    } else {
-      let speaker = cluster.speaker(on: expected)?.metadata.name
-      fix =
-        speaker.map { commands.kubectl("logs \($0)", in: cluster.location.namespace) }
-        ?? commands.kubectl("describe node \(expected)")
-    }
+    let advice: Advice? =
+      if lacksInterface {
+        choosy.map {
+          .nextStep("correct spec.interfaces", command: commands.edit($0.source.reference))
+        }
+      } else {
+        cluster.speaker(on: expected).map { commands.readLog(of: $0) }
+      }
     return Check(
       .owner, .failed, .noOwner,
       "\(expected) was elected but is not announcing the Service"
-        + (reason.map { ": \($0)" } ?? ""), fix: [fix],
+        + (reason.map { ": \($0)" } ?? ""),
+      advice: [advice ?? commands.inspect(node: expected)],
       headline: "no node is announcing \(addressList)")
   }
 
@@ -196,10 +215,7 @@ extension ServiceExamination {
       return Check(
         .owner, .failed, .twoOwners,
         "\(names.inWords()) are announcing the Service at the same time",
-        fix: [
-          ProblemSearch.gossipFix, "to check which speakers can reach each other:",
-          commands.metallb("status nodes"),
-        ],
+        advice: [commands.checkGossip, cluster.allowGossip],
         headline: "more than one node is announcing \(addressList)")
     }
     guard owners.nodes.count == 1 else {
@@ -214,8 +230,10 @@ extension ServiceExamination {
       isConverging = true
       return Check(
         .owner, .warning, .otherOwner,
-        "\(owner.name)\(since); \(expected) should take over because \(owner.name) is not eligible: \(text(of: refusal, owner.name))"
-      )
+        "\(owner.name)\(since); \(expected) should take over because \(owner.name) is not eligible: \(text(of: refusal, owner.name))",
+        // Without a probe, the status of a speaker that is gone is no evidence of an announcement.
+        headline: refusal == .noSpeaker && !wire.isWanted
+          ? "the speaker on \(owner.name) is not running" : nil)
     }
     if owners.areRemembered {
       return Check(
@@ -236,5 +254,27 @@ extension ServiceExamination {
       of: service.service, service.endpoints.map { UsableEndpoints($0) })
     guard let node = cluster.upstreamSpeakers.first, situation.remembersOwners else { return "" }
     return "; Balanced ownership is inactive because \(node) runs an upstream MetalLB speaker"
+  }
+}
+
+extension PastedCommands {
+  func inspect(node: String) -> Advice {
+    .nextStep("inspect the node", command: kubectl("describe node \(node)"))
+  }
+
+  func inspect(_ pod: Pod) -> Advice {
+    .nextStep(
+      "inspect the Pod",
+      command: kubectl("describe pod \(pod.metadata.name)", in: pod.metadata.namespace))
+  }
+
+  func readLog(of pod: Pod) -> Advice {
+    .nextStep(
+      "read the Pod's log",
+      command: kubectl("logs \(pod.metadata.name)", in: pod.metadata.namespace))
+  }
+
+  var checkGossip: Advice {
+    .nextStep("check which speakers can reach each other", command: metallb("status nodes"))
   }
 }

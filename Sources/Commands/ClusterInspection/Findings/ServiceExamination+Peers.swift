@@ -11,10 +11,21 @@ extension ServiceExamination {
     let advertisements = pool.bgpAdvertisements.filter { $0.selectsService(labels: labels) }
     let peers = cluster.configuration.peers
     guard !peers.isEmpty else {
+      guard cluster.knows(BGPPeer.resource) else {
+        return [Check(.peer, .unknown, .unreadable, cluster.gap("BGPPeers", BGPPeer.resource))]
+      }
+      if let invalid = cluster.invalidPeers.first {
+        return [
+          Check(
+            .peer, .failed, .objectRefused, "\(invalid)",
+            advice: [commands.correct(invalid.object.reference)],
+            headline: "no router receives a route to \(addressList)")
+        ]
+      }
       return [
         Check(
           .peer, .failed, .noPeer, "no BGPPeer is configured",
-          fix: commands.peerExample(in: cluster.location.namespace),
+          advice: [commands.peerExample(in: cluster.location.namespace)],
           headline: "no router receives a route to \(addressList)")
       ]
     }
@@ -36,7 +47,7 @@ extension ServiceExamination {
       return [
         Check(
           .peer, .failed, .noPeer, "the BGPAdvertisements do not select any existing BGPPeer",
-          fix: advertisements.prefix(1).map { commands.edit($0.source.reference) },
+          advice: advertisements.prefix(1).map { commands.correct($0.source.reference) },
           headline: "no router receives a route to \(addressList)")
       ]
     }
@@ -48,10 +59,11 @@ extension ServiceExamination {
     // One working router is enough, and a router in an unknown state may have the route.
     if lines.contains(where: { [.ok, .unknown].contains($0.state) }) {
       for index in lines.indices where lines[index].state == .failed {
-        lines[index].state = .warning
+        (lines[index].state, lines[index].headline) = (.warning, nil)
       }
     }
-    return lines + [trafficCheck(by: announcers.peers.keys), router].compactMap(\.self)
+    return lines + proxyChecks(on: announcers.peers.keys.sorted())
+      + [trafficCheck(by: announcers.peers.keys), router].compactMap(\.self)
   }
 
   /// - Parameter unheard: An address whose IP family is not enabled for any selected peer.
@@ -68,7 +80,7 @@ extension ServiceExamination {
       return Check(
         .peer, .failed, .familyNotCarried,
         "the session does not carry \(unheard.family) routes; set dualStackAddressFamily on the BGPPeer",
-        fix: [commands.edit(peer.source.reference)],
+        advice: [commands.correct(peer.source.reference)],
         headline: "no router receives a route to \(unheard)")
     }
     guard !carried.isEmpty else {
@@ -115,7 +127,9 @@ extension ServiceExamination {
     return Check(
       .peer, .failed, .sessionDown,
       "session not established: \(worst?.lastError ?? worst?.reported?.state ?? "down")",
-      fix: worst?.fix.map { [$0] } ?? [commands.metallb("peers \(peer.name)")],
+      advice: [
+        worst?.nextStep.map { .nextStep($0) } ?? commands.inspect(peer: peer.name)
+      ],
       headline: "no BGP session with \(peer.name) is established")
   }
 
@@ -137,17 +151,21 @@ extension ServiceExamination {
       return Check(.peer, .unknown, .unreadable, cluster.gap("nodes", Node.resource))
     }
     let reasons = announcers.refusals.mapValues(\.row)
-    let fix = fix(reasons, address.pool?.bgpAdvertisements.first?.source)
+    let advice = advice(reasons, address.pool?.bgpAdvertisements.first?.source) {
+      !BGPAnnouncers(of: $0, $1, in: cluster, $2).nodes(to: peer.name).isEmpty
+    }
     let groups = Dictionary(grouping: reasons.keys.sorted()) { reasons[$0]?.sentence ?? "" }
     return Check(
       .peer, .failed, .noNode, "no node advertises the Service to this peer",
       details: groups.sorted { $0.key < $1.key }.map { reason, nodes in
         Check.Detail(nodes.inWords(limit: 10), reason)
       },
-      fix: !fix.isEmpty
-        ? fix
+      advice: !advice.isEmpty
+        ? advice
         : [
-          groups.isEmpty ? commands.edit(peer.source.reference) : commands.metallb("status nodes")
+          groups.isEmpty
+            ? commands.correct(peer.source.reference)
+            : .nextStep("check the nodes", command: commands.metallb("status nodes"))
         ],
       headline: "no node is announcing \(addressList)")
   }
@@ -168,5 +186,11 @@ extension ServiceExamination {
       .router, .unknown, .onlyTheRouterKnows,
       "to verify that the route is installed, run this command on the router: show bgp \(family) unicast \(address.addresses.first.map { "\($0)" } ?? "")"
     )
+  }
+}
+
+extension PastedCommands {
+  func inspect(peer: String) -> Advice {
+    .nextStep("inspect the sessions", command: metallb("peers \(peer.quotedForShell)"))
   }
 }

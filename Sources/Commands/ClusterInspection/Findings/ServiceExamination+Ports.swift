@@ -14,7 +14,8 @@ extension ServiceExamination {
     return Check(
       .ports, .failed, .noTargetPort,
       "port \(port.port) has no matching target port: \(reason(port))",
-      fix: fix(port, at: index), headline: "port \(port.port) has no matching target port")
+      advice: [advice(for: port, at: index)],
+      headline: "port \(port.port) has no matching target port")
   }
 
   /// Reports a named port that only some of the Pods have.
@@ -52,16 +53,20 @@ extension ServiceExamination {
       + (names.isEmpty ? "" : "; available ports: \(names.inWords())")
   }
 
-  private func fix(_ port: Service.Port, at index: Int) -> [String] {
+  private func advice(for port: Service.Port, at index: Int) -> Advice {
     guard service.service.spec?.selector?.isEmpty == false else {
       let slice = service.endpoints?.first?.metadata.name
-      return [
-        "make the port names and protocols in the EndpointSlice match those of the Service:",
-        commands.kubectl(
-          slice.map { "edit endpointslice \($0)" } ?? "get endpointslices", in: namespace),
-      ]
+      return .nextStep(
+        "make the port names and protocols in the EndpointSlice match those of the Service",
+        command: commands.kubectl(
+          slice.map { "edit endpointslice \($0)" } ?? "get endpointslices", in: namespace))
     }
-    return retarget(port, at: index) ?? [editTargetPort]
+    // A numeric target port needs no container port, so changing it cannot repair the EndpointSlices.
+    // If the named port exists, the protocol is the mistake.
+    guard case .string(let name)? = port.targetPort,
+      !containerPorts.contains(where: { $0.name == name })
+    else { return editTargetPort }
+    return retarget(port, at: index).map { .fix($0) } ?? editTargetPort
   }
 
   /// The ports that the Pods' containers declare, excluding init containers.
@@ -69,13 +74,15 @@ extension ServiceExamination {
     (service.pods ?? []).flatMap { $0.spec?.containers ?? [] }.flatMap { $0.ports ?? [] }
   }
 
-  private var editTargetPort: String {
-    commands.kubectl("edit service \(service.name.name)", in: namespace)
+  private var editTargetPort: Advice {
+    .nextStep(
+      "set targetPort to a port that the Pods listen on",
+      command: commands.kubectl("edit service \(service.name.name)", in: namespace))
   }
 
-  /// Returns steps that set the target port to the container port that was most likely intended, or nil if that port is
+  /// Returns a command that sets the target port to the container port that was most likely intended, or nil if that port is
   /// unclear.
-  private func retarget(_ port: Service.Port, at index: Int) -> [String]? {
+  private func retarget(_ port: Service.Port, at index: Int) -> String? {
     let candidates = containerPorts.filter { ($0.protocol ?? "TCP") == (port.protocol ?? "TCP") }
     var value: JSONValue?
     if case .string(let name)? = port.targetPort {
@@ -90,16 +97,19 @@ extension ServiceExamination {
     let patch: JSONValue = [
       ["op": "add", "path": .string("/spec/ports/\(index)/targetPort"), "value": value]
     ]
-    return [
-      commands.kubectl(
-        "patch service \(service.name.name) --type=json -p '\(patch.jsonText)'", in: namespace)
-    ]
+    return commands.kubectl(
+      "patch service \(service.name.name) --type=json -p '\(patch.jsonText)'", in: namespace)
   }
 
   // MARK: Ports that have a target but do not respond
 
   /// Returns the Pod port that a Service port maps to.
-  func target(of port: Int) -> (text: String, isNamedByContainers: Bool, fix: [String]) {
+  ///
+  /// - Parameter isRefused: Whether the Pods are known not to listen on that port. Otherwise the port is only a
+  ///   suspect, because containers do not have to declare their ports.
+  func target(
+    of port: Int, isRefused: Bool = false
+  ) -> (text: String, isNamedByContainers: Bool, advice: [Advice]) {
     let ports = service.service.spec?.ports ?? []
     guard let index = ports.firstIndex(where: { $0.port == port }) else {
       return ("port \(port)", true, [])
@@ -108,9 +118,14 @@ extension ServiceExamination {
       .first { $0.isSame(as: ports[index]) }?.port
     let named = Set(containerPorts.map(\.containerPort))
     let isNamed = behind.map { named.isEmpty || named.contains($0) } ?? true
+    let change = retarget(ports[index], at: index).map { command in
+      Advice.command(
+        command, repairs: isRefused,
+        otherwise: "if the Pods listen on the port that they declare, change targetPort")
+    }
     return (
       behind.map { "port \($0)" } ?? ports[index].target, isNamed,
-      isNamed ? [] : retarget(ports[index], at: index) ?? [editTargetPort]
+      isNamed ? [] : [change ?? editTargetPort]
     )
   }
 

@@ -7,14 +7,10 @@ import ServiceAssignment
 extension ServiceExamination {
   func classCheck() -> Check {
     let type = service.service.spec?.type ?? "ClusterIP"
-    let name = service.name.name
     guard type == "LoadBalancer" else {
       return Check(
-        .serviceClass, .failed, .notLoadBalancer, "spec.type is \(type)",
-        fix: [
-          commands.kubectl(
-            "patch service \(name) -p '{\"spec\":{\"type\":\"LoadBalancer\"}}'", in: namespace)
-        ], headline: "its type is not LoadBalancer")
+        .serviceClass, .failed, .notLoadBalancer, "spec.type is \(type)", advice: [typeAdvice],
+        headline: "its type is not LoadBalancer")
     }
     let own = service.service.spec?.loadBalancerClass ?? ""
     guard let served = cluster.loadBalancerClass else {
@@ -35,7 +31,7 @@ extension ServiceExamination {
       return Check(
         .serviceClass, .failed, .otherClass,
         "spec.loadBalancerClass is \(own.isEmpty ? "not set" : own), but MetalLB handles only Services \(served.isEmpty ? "without a class" : "of class \(served)")",
-        fix: ["the class is immutable, so recreate the Service \(wish)"],
+        advice: [.nextStep("the class is immutable, so recreate the Service \(wish)")],
         headline: "its load balancer class is not handled by MetalLB")
     }
     return Check(
@@ -45,8 +41,31 @@ extension ServiceExamination {
         : "\(own); MetalLB handles this class")
   }
 
-  /// Reports status entries that MetalLB did not write.
+  private var typeAdvice: Advice {
+    let spec = service.service.spec
+    guard spec?.type != "ExternalName", spec?.clusterIP != "None" else {
+      return .nextStep("create a Service of type LoadBalancer that has a cluster IP")
+    }
+    var change: JSONObject = ["type": "LoadBalancer"]
+    // The class can be set only together with the type.
+    if let name = cluster.loadBalancerClass, !name.isEmpty {
+      change["loadBalancerClass"] = .string(name)
+    }
+    return .fix(
+      commands.patch(service: service.name, ["spec": .object(change)]),
+      caveat: "this exposes the Service to clients outside the cluster")
+  }
+
+  /// Reports status entries that MetalLB did not write, or a controller that overwrites MetalLB's entries.
   func foreignAddresses() -> Check? {
+    let contested = cluster.states.items.flatMap(\.contestedServices)
+      .filter { $0.service == "\(service.name)" }
+    guard contested.isEmpty else {
+      return Check(
+        .status, .failed, .statusOverwritten,
+        ConfigurationState.ContestedService.message(for: contested),
+        headline: "another controller keeps overwriting its status")
+    }
     let entries = address.view.foreignEntries
     guard cluster.knowsPools, !entries.isEmpty else { return nil }
     let rival = cluster.metalLB?.status?.conditions?.first {
@@ -72,6 +91,7 @@ extension ServiceExamination {
     guard ready == 0 else {
       let nodes = Set(
         slices.flatMap { $0.endpoints ?? [] }.filter(\.isUsable).compactMap(\.nodeName))
+      if let check = endpointsWithoutNode(in: slices, areAll: nodes.isEmpty) { return check }
       return Check(
         .endpoints, .ok,
         "\(ready) ready" + (nodes.isEmpty ? "" : " on \(nodes.sorted().asNodes)"))
@@ -83,43 +103,69 @@ extension ServiceExamination {
       return Check(
         .endpoints, .failed, .noneReady,
         "0 of \(count) ready" + (pod.map { " (Pod \($0.metadata.name): \($0.trouble))" } ?? ""),
-        fix: pod.map { [commands.kubectl("describe pod \($0.metadata.name)", in: namespace)] }
-          ?? [],
+        advice: pod.map { [commands.inspect($0)] } ?? [],
         headline: headline)
     }
     let selector = service.service.spec?.selector ?? [:]
+    let edit = commands.kubectl("edit service \(service.name.name)", in: namespace)
     guard !selector.isEmpty else {
       return Check(
         .endpoints, .failed, .noPodSelected,
         "the Service has no selector and no manually managed endpoints",
-        fix: [commands.kubectl("edit service \(service.name.name)", in: namespace)],
+        advice: [.nextStep("create an EndpointSlice, or set spec.selector", command: edit)],
         headline: headline)
     }
     let meant = likelySelector(selector)
+    let change = meant.map { pod, labels in
+      Advice.command(
+        commands.patch(service: service.name, ["spec": ["selector": .strings(labels)]]),
+        repairs: pod.isReady, otherwise: "select that Pod, and find out why it is not ready")
+    }
     return Check(
       .endpoints, .failed, .noPodSelected,
       "no Pod matches the selector \(selector.inWords)"
-        + (meant.map { "; Pod \($0.pod) has \($0.labels.inWords)" } ?? ""),
-      fix: (meant == nil ? ["start Pods with these labels, or change spec.selector:"] : []) + [
-        commands.kubectl(
-          meant.map {
-            "patch service \(service.name.name) -p '{\"spec\":{\"selector\":\(JSONValue.strings($0.labels).jsonText)}}'"
-          } ?? "edit service \(service.name.name)", in: namespace)
+        + (meant.map { "; Pod \($0.pod.metadata.name) has \($0.labels.inWords)" } ?? ""),
+      advice: [
+        change ?? .nextStep("start Pods with these labels, or change spec.selector", command: edit)
       ],
       headline: headline)
   }
+
+  /// Reports endpoints that are local to no node although the policy is `Local`.
+  ///
+  /// - Parameter areAll: Whether no usable endpoint has a node.
+  private func endpointsWithoutNode(in slices: [EndpointSlice], areAll: Bool) -> Check? {
+    let affected = slices.filter { slice in
+      (slice.endpoints ?? []).contains { $0.isUsable && $0.nodeName == nil }
+    }.map(\.metadata.name).sorted()
+    guard service.service.spec?.externalTrafficPolicy == "Local", let first = affected.first
+    else { return nil }
+    return Check(
+      .endpoints, areAll ? .failed : .warning, .endpointWithoutNode,
+      "externalTrafficPolicy is Local, so the endpoints without a nodeName in EndpointSlice \(affected.inWords()) receive no external traffic",
+      advice: [
+        clusterPolicyFix,
+        .nextStep(
+          "to keep the policy Local, set nodeName on endpoints that run on a node",
+          command: commands.kubectl("edit endpointslice \(first)", in: namespace)),
+      ], headline: areAll ? Self.noEndpointHasNode : nil)
+  }
+
+  static let noEndpointHasNode =
+    "externalTrafficPolicy is Local, but no ready endpoint has a nodeName"
 
   /// Returns the selector that was most likely intended: the labels of a Pod that has the same keys and whose values
   /// differ only by a typo.
   private func likelySelector(
     _ selector: [String: String]
-  ) -> (pod: String, labels: [String: String])? {
-    for pod in service.neighbors ?? [] {
+  ) -> (pod: Pod, labels: [String: String])? {
+    let pods = service.neighbors ?? []
+    for pod in pods.filter(\.isReady) + pods.filter({ !$0.isReady }) {
       let labels = pod.metadata.labels.filter { selector[$0.key] != nil }
       let isNear = selector.allSatisfy { key, value in
         labels[key].map { $0 == value || !value.nearestNames(among: [$0]).isEmpty } ?? false
       }
-      if isNear { return (pod.metadata.name, labels) }
+      if isNear { return (pod, labels) }
     }
     return nil
   }
@@ -148,5 +194,17 @@ extension Pod {
     let scheduled = status?.conditions?.first { $0.type == "PodScheduled" && $0.status == "False" }
     if let scheduled { return scheduled.message ?? scheduled.reason ?? "not scheduled" }
     return status?.phase == "Running" ? "not ready" : (status?.phase ?? "not started").lowercased()
+  }
+
+  /// The last line of the termination message of a container that is not ready, without control characters.
+  var terminationMessage: String? {
+    for status in status?.containerStatuses ?? [] where !status.ready {
+      let exit = status.state?["terminated"] ?? status.lastState?["terminated"]
+      guard let line = exit?["message"]?.stringValue?.split(whereSeparator: \.isNewline).last
+      else { continue }
+      let printable = line.unicodeScalars.filter { $0.properties.generalCategory != .control }
+      return String(String(String.UnicodeScalarView(printable)).prefix(300))
+    }
+    return nil
   }
 }

@@ -21,25 +21,31 @@ extension ServiceExamination {
     let reached = Set(nodes.flatMap { node in endpoints.preferred(on: node, zone(of: node)) })
     guard reached.count < endpoints.count else { return nil }
     let entry = nodes.count == 1 ? nodes.first ?? "" : "the announcing nodes"
-    let annotation = Self.modes.first { service.service.metadata.annotations[$0] != nil }
-    let (cause, change): (String, String) =
-      if let distribution = spec?.trafficDistribution {
-        (
-          "trafficDistribution: \(distribution)",
-          "patch service \(service.name.name) -p '{\"spec\":{\"trafficDistribution\":null}}'"
-        )
-      } else if let annotation {
-        (
-          "annotation \(annotation)",
-          "annotate service \(service.name.name) \(annotation)-"
-        )
-      } else {
-        ("topology hints in the EndpointSlices", "get endpointslices -o yaml")
-      }
+    let annotations = Self.modes.filter { service.service.metadata.annotations[$0] != nil }
+    // The annotations take precedence over the field, so all of them have to be removed.
+    var (causes, patch) = (annotations.map { "annotation \($0)" }, JSONObject())
+    if !annotations.isEmpty {
+      patch["metadata"] = [
+        "annotations": .object(JSONObject(annotations.map { ($0, JSONValue.null) }))
+      ]
+    }
+    if let distribution = spec?.trafficDistribution {
+      causes.append("trafficDistribution: \(distribution)")
+      patch["spec"] = ["trafficDistribution": .null]
+    }
+    let cause = causes.isEmpty ? "topology hints in the EndpointSlices" : causes.inWords()
     return Check(
       .traffic, .warning, .unevenTraffic,
       "external traffic reaches only \(reached.count) of \(endpoints.count.counted("Pod")) because kube-proxy prefers endpoints close to \(entry) (\(cause))",
-      fix: [commands.kubectl(change, in: namespace)])
+      advice: [
+        causes.isEmpty
+          ? .nextStep(
+            "remove the hints",
+            command: commands.kubectl(
+              "edit endpointslices -l \(EndpointSlice.serviceNameLabel)=\(service.name.name)",
+              in: namespace))
+          : .fix(commands.patch(service: service.name, .object(patch)))
+      ])
   }
 
   private func zone(of node: String) -> String? {

@@ -16,8 +16,8 @@ extension ServiceExamination {
     if let failure, (owners.nodes.first?.since).map({ failure.time >= $0 }) ?? true {
       return Check(
         .interface, .warning, .interfaceMissing, failure.message ?? "",
-        fix: address.pool?.l2Advertisements.prefix(1).map { commands.edit($0.source.reference) }
-          ?? [])
+        advice: address.pool?.l2Advertisements.prefix(1)
+          .map { commands.correct($0.source.reference) } ?? [])
     }
     guard let state = state(of: owners) else {
       return owners.interfaces.isEmpty
@@ -27,14 +27,10 @@ extension ServiceExamination {
     guard !links.isEmpty else {
       return Check(
         .interface, .failed, .interfaceMissing, "\(owner) has no interface to announce on",
-        fix: [commands.kubectl("describe node \(owner)")],
+        advice: [commands.inspect(node: owner)],
         headline: "\(owner) cannot announce \(addressList)")
     }
-    let networks = links.flatMap(\.networks).compactMap { CIDRBlock($0) }
-    let outside = address.addresses.filter { address in
-      networks.contains { $0.family == address.family }
-        && !networks.contains { $0.contains(address) }
-    }
+    let outside = addressesOutsideSubnets(of: owners)
     guard outside.isEmpty else {
       return Check(
         .interface, .warning, .outsideSubnet,
@@ -49,38 +45,13 @@ extension ServiceExamination {
     return Check(.interface, .ok, text)
   }
 
-  /// The components that forward Service traffic on a node, by the name of their container.
-  private static let proxies = [
-    "kube-proxy": "kube-proxy", "cilium-agent": "Cilium", "calico-node": "Calico",
-    "antrea-agent": "Antrea", "kube-router": "kube-router", "ovnkube-controller": "OVN",
-    "ovnkube-node": "OVN",
-  ]
-
-  /// Returns nil if there is no proxy Pod, as on K3s, which embeds kube-proxy in its own process.
-  func proxyCheck(_ owners: Owners) -> Check? {
-    guard let owner = owners.nodes.first?.name else { return nil }
-    let found = (service.ownerPods ?? []).compactMap { pod -> (pod: Pod, name: String)? in
-      for container in pod.spec?.containers ?? [] {
-        if let name = Self.proxies[container.name] { return (pod, name) }
-      }
-      return nil
+  /// Returns the addresses that are in none of the subnets that the owner's speaker reported.
+  func addressesOutsideSubnets(of owners: Owners) -> [IPAddress] {
+    let networks = (state(of: owners)?.links ?? []).flatMap(\.networks).compactMap { CIDRBlock($0) }
+    return address.addresses.filter { address in
+      networks.contains { $0.family == address.family }
+        && !networks.contains { $0.contains(address) }
     }
-    guard let first = found.min(by: { $0.name < $1.name }) else { return nil }
-    // A terminating Pod may still exist alongside its replacement.
-    let ready = Set(found.filter(\.pod.isReady).map(\.name))
-    if let (pod, name) = found.first(where: { !ready.contains($0.name) }) {
-      return Check(
-        .dataPlane, .failed, .proxyNotReady, "\(name) is not ready on \(owner): \(pod.trouble)",
-        fix: [
-          commands.kubectl("describe pod \(pod.metadata.name)", in: pod.metadata.namespace)
-        ], headline: "\(name) is not ready on \(owner)")
-    }
-    if cluster.isStrictARPMissing {
-      return Check(
-        .dataPlane, .warning, .strictARPMissing,
-        ProblemSearch.strictARPWarning, fix: commands.strictARPFix)
-    }
-    return Check(.dataPlane, .ok, "\(first.name) is ready on \(owner)")
   }
 
   /// UDP flows that a node does not forward to the Service's Pods.
@@ -91,8 +62,10 @@ extension ServiceExamination {
       return Check(
         .flows, .warning, .untranslatedFlow,
         "\(node) does not forward UDP packets from \(first.from) port \(first.fromPort) to port \(first.port)\(others): the conntrack entry was created before the kube-proxy rules",
-        fix: [
-          "pause the sender for 30 seconds so that the entry expires, or send from a different source port"
+        advice: [
+          .nextStep(
+            "pause the sender for 30 seconds so that the entry expires, or send from a different source port"
+          )
         ])
     }
   }
@@ -126,7 +99,11 @@ extension ServiceExamination {
     case .forbidden:
       return Check(
         .answer, .unknown, .mayNotAsk, WireProof.Silence.forbidden.text,
-        fix: [commands.grant("metallb-tools-probe", in: cluster.location.namespace)])
+        advice: [
+          .nextStep(
+            "ask an administrator to grant the permission",
+            command: commands.grant("metallb-tools-probe", in: cluster.location.namespace))
+        ])
     case .upstream:
       return Check(
         .answer, .unknown, .nobodyToAsk,
@@ -148,7 +125,7 @@ extension ServiceExamination {
     return Check(
       .answer, .failed, .otherHost,
       "MAC address \(hardwareAddress) replies for \(address)\(place), but does not belong to a node",
-      fix: [ProblemSearch.conflictFix(pool: self.address.pool?.name)],
+      advice: [ProblemSearch.conflictAdvice(pool: self.address.pool?.name)],
       headline: "another host is using \(address)")
   }
 
@@ -178,8 +155,7 @@ extension ServiceExamination {
     guard responders.count < 2 else {
       return Check(
         .answer, .failed, .severalAnswers, "received replies from \(responders.inWords())",
-        fix: cluster.isStrictARPMissing
-          ? commands.strictARPFix : [commands.metallb("status nodes")],
+        advice: [cluster.isStrictARPMissing ? commands.enableStrictARP : commands.checkGossip],
         headline: "more than one host replies for \(address)")
     }
     let names = Set(heard.map(\.witness)).sorted()
@@ -189,8 +165,10 @@ extension ServiceExamination {
       return Check(
         .answer, .failed, .silent,
         "\(names.inWords()) sent three requests\(link) and received no reply\(memory)",
-        fix: [
-          "check whether the network between the nodes drops ARP or NDP packets; common causes are port security, MAC spoofing protection, ARP suppression and Wi-Fi"
+        advice: [
+          .nextStep(
+            "check whether the network between the nodes drops ARP or NDP packets; common causes are port security, MAC spoofing protection, ARP suppression and Wi-Fi"
+          )
         ] + platformAdvice, headline: "no node replies to ARP or NDP requests for \(address)")
     }
     let deaf = Set(names).subtracting(replies.map(\.witness)).sorted()
@@ -202,9 +180,9 @@ extension ServiceExamination {
       : Check(.answer, .warning, .silent, "\(text); \(deaf.inWords()) received no reply\(memory)")
   }
 
-  private var platformAdvice: [String] {
+  private var platformAdvice: [Advice] {
     let condition = cluster.metalLB?.status?.conditions?.first { $0.type == "PlatformSupported" }
-    return condition.map { $0.message.isEmpty ? [] : [$0.message] } ?? []
+    return condition.map { $0.message.isEmpty ? [] : [.nextStep($0.message)] } ?? []
   }
 
   private func connectionCheck(
@@ -225,7 +203,10 @@ extension ServiceExamination {
     return connectionCheck(allowed, owners)
   }
 
-  private var sourceRanges: [String] { service.service.spec?.loadBalancerSourceRanges ?? [] }
+  /// The API server accepts ranges with surrounding spaces.
+  var sourceRanges: [String] {
+    (service.service.spec?.loadBalancerSourceRanges ?? []).map { $0.filter { $0 != " " } }
+  }
 
   /// Returns whether `loadBalancerSourceRanges` allows the node to connect.
   private func letsIn(_ node: String) -> Bool {
@@ -260,21 +241,38 @@ extension ServiceExamination {
     let text = "\(witness) connected to \(open.joined(separator: ", "))"
     return deaf.isEmpty
       ? Check(.connection, .ok, text)
-      : Check(.connection, .warning, .noReply, "\(text); \(deaf.inWords()) could not connect")
+      : Check(
+        .connection, .warning, .noReply, "\(text); \(deaf.inWords()) could not connect",
+        advice: [.nextStep("check for a firewall or NetworkPolicy that blocks only some clients")],
+        headline: "connections from \(deaf.inWords()) fail")
   }
 
   private func refused(_ port: Int, by owner: String) -> Check {
-    let target = target(of: port)
+    let target = target(of: port, isRefused: true)
     return Check(
       .connection, .failed, .refused,
       "connection to port \(port) via \(owner) was refused: the Pods are not listening on \(target.text)\(doubt(about: port))",
-      fix: target.fix.isEmpty ? [listening(port)] : target.fix,
+      advice: target.advice.isEmpty ? [testPods(port)] : target.advice,
       headline: "connections to port \(port) are refused")
   }
 
-  /// Returns a command that bypasses the load balancer address to test whether the Pods are listening.
-  private func listening(_ port: Int) -> String {
-    commands.kubectl("port-forward service/\(service.name.name) :\(port)", in: namespace)
+  /// Returns a step that bypasses the load balancer address to test whether the Pods are listening.
+  func testPods(_ port: Int) -> Advice {
+    .nextStep(
+      "test whether the Pods listen on \(target(of: port).text)",
+      command: commands.kubectl(
+        "port-forward service/\(service.name.name) :\(port)", in: namespace))
+  }
+
+  /// Returns a step for the NetworkPolicies that select the Service's Pods, if there are any.
+  var policyAdvice: [Advice] {
+    guard let policies = service.filteringPolicies, !policies.isEmpty else { return [] }
+    return [
+      .nextStep(
+        "check that the NetworkPolicies for the Pods allow the traffic",
+        command: commands.kubectl(
+          "describe networkpolicies \(policies.joined(separator: " "))", in: namespace))
+    ]
   }
 
   /// Reports a port that does not reply. The connection may also have been refused, because the rejection does not
@@ -282,40 +280,35 @@ extension ServiceExamination {
   ///
   /// - Parameter isAlone: Whether no other port replies.
   private func noReply(_ port: Int, by owner: String, isAlone: Bool) -> Check {
-    let target = target(of: port)
-    var fix = target.fix + filterAdvice(owner)
-    let policies = service.filteringPolicies ?? []
-    if !policies.isEmpty {
-      fix += [
-        "check that the NetworkPolicies for the Pods allow the traffic:",
-        commands.kubectl(
-          "describe networkpolicies \(policies.joined(separator: " "))", in: namespace),
-      ]
-    }
+    var advice = target(of: port).advice + filterAdvice(owner) + policyAdvice
     if !sourceRanges.isEmpty {
-      fix.append(
-        "check that the client is within loadBalancerSourceRanges (\(sourceRanges.inWords()))")
+      advice.append(
+        .nextStep(
+          "check that the client is within loadBalancerSourceRanges (\(sourceRanges.inWords()))"))
     }
-    if fix.isEmpty {
-      fix = [
-        "test the Pods directly:", listening(port),
-        "if that fails, the Pods are not listening on \(target.text); if it succeeds, check for a firewall between the client and the Pods",
+    if advice.isEmpty {
+      advice = [
+        testPods(port),
+        .nextStep(
+          "if the Pods respond, check that kube-proxy is running on \(owner) and that no firewall drops the traffic"
+        ),
       ]
     }
     return Check(
       .connection, .failed, .noReply,
       "connection to port \(port) via \(owner) timed out\(isAlone ? "" : ", although other ports respond")\(doubt(about: port))",
-      fix: fix, headline: "connections to port \(port) time out")
+      advice: advice, headline: "connections to port \(port) time out")
   }
 
   /// Returns advice about packet filters that other software installed on the owner's node.
-  private func filterAdvice(_ owner: String) -> [String] {
+  private func filterAdvice(_ owner: String) -> [Advice] {
     (wire.answers[owner]?.filters ?? []).map { filter in
       let what =
         filter.address.map { "has a rule that drops packets to \($0)" }
         ?? "drops packets by default (Docker, for example, sets this policy)"
-      return
-        "on \(owner), nftables chain \"\(filter.chain)\" \(what); inspect it with: nft list chain \(filter.chain)"
+      return .nextStep(
+        "nftables chain \"\(filter.chain)\" \(what); inspect the chain on \(owner)",
+        command: "nft list chain \(filter.chain)")
     }
   }
 
@@ -323,63 +316,5 @@ extension ServiceExamination {
     let ports = service.service.spec?.ports ?? []
     guard !ports.isEmpty, ports.allSatisfy({ ($0.protocol ?? "TCP") != "TCP" }) else { return nil }
     return Check(.connection, .unknown, .onlyTCP, "not tested: only TCP ports can be probed")
-  }
-
-  // MARK: From this machine
-
-  /// - Parameter proven: Whether a node reached the ports on the link, in which case only the path from this machine
-  ///   can be the cause.
-  func fromHere(proven: Bool) -> [Check] {
-    guard !wire.attempts.isEmpty else { return [] }
-    return address.addresses.compactMap { address -> Check? in
-      let attempts = wire.attempts.filter { $0.address == address }
-      guard !attempts.isEmpty else { return nil }
-      let open = attempts.compactMap { attempt -> String? in
-        guard case .open(let time) = attempt.outcome else { return nil }
-        return "port \(attempt.port) in \(time.latencyText)"
-      }
-      guard open.count < attempts.count else {
-        return Check(.fromHere, .ok, "connected to \(open.joined(separator: ", "))")
-      }
-      let failed = attempts.filter {
-        if case .open = $0.outcome { false } else { true }
-      }.map { "port \($0.port): \($0.outcome.text)" }.joined(separator: "; ")
-      guard proven else { return Check(.fromHere, .unknown, .notFromHere, failed) }
-      let ranges =
-        sourceRanges.isEmpty
-        ? []
-        : ["check that the client is within loadBalancerSourceRanges (\(sourceRanges.inWords()))"]
-      return Check(
-        .fromHere, .warning, .notFromHere,
-        "the Service is reachable from the nodes, but not from this machine (\(failed))",
-        fix: ranges + [
-          "flush a possibly stale ARP or NDP entry on this machine:",
-          "ip neigh flush to \(address)",
-          "if that does not help, check the routes and firewalls between this machine and the nodes",
-        ])
-    }
-  }
-}
-
-extension WireProof.Attempt.Outcome {
-  fileprivate var text: String {
-    switch self {
-    case .open(let time): "connected in \(time.latencyText)"
-    case .refused: "connection refused"
-    case .silent: "connection timed out"
-    case .unreachable(let reason): reason
-    }
-  }
-}
-
-extension PastedCommands {
-  /// The steps that enable strict ARP and restart the proxies so that they pick up the setting.
-  var strictARPFix: [String] {
-    [
-      kubectl("get configmap kube-proxy -o yaml", in: "kube-system")
-        + " | sed 's/strictARP: false/strictARP: true/' | "
-        + kubectl("apply -f -", in: "kube-system"),
-      kubectl("rollout restart daemonset kube-proxy", in: "kube-system"),
-    ]
   }
 }

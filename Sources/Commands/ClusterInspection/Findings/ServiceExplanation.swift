@@ -47,20 +47,26 @@ package struct ServiceExplanation: Sendable {
 
   /// Whether a network probe detected the failure.
   var blamesNetwork: Bool {
-    checks.contains { $0.state == .failed && [.answer, .connection].contains($0.link) }
+    checks.contains { check in
+      (check.state == .failed || check.isInconclusive)
+        && [.answer, .connection, .fromHere].contains(check.link)
+    }
   }
 
-  private static let proofs: Set<Check.Link> = [.answer, .connection, .fromHere]
+  /// The first check that failed, or otherwise the first check that makes the result inconclusive.
+  package var cause: Check? {
+    checks.first { $0.state == .failed } ?? checks.first(where: \.isInconclusive)
+  }
 
   private static func result(
     of checks: [Check], _ wire: WireProof, service: ServiceKnowledge
   ) -> InspectionResult {
     if checks.contains(where: { $0.state == .failed }) { return .broken }
-    let isProven = checks.contains { $0.state == .ok && proofs.contains($0.link) }
-    if isProven { return .works }
-    // A failed connection is stronger evidence than a route that was sent to a router.
-    let isDoubtful = wire.attempts.contains { [.refused, .silent].contains($0.outcome) }
-    if !isDoubtful, checks.contains(where: { $0.state == .ok && $0.isSession }) { return .works }
+    if checks.contains(where: \.isInconclusive) { return .unclear }
+    // An ARP reply or an advertised route does not show that traffic reaches the Pods.
+    if checks.contains(where: { $0.state == .ok && [.connection, .fromHere].contains($0.link) }) {
+      return .works
+    }
     let isKnown = checks.contains { $0.link == .address && $0.state != .unknown }
     guard isKnown, !checks.contains(where: { $0.reason == .unreadable }) else { return .unclear }
     let hasSomethingToTry =
@@ -91,7 +97,7 @@ struct ServiceExamination {
     checks.append(address.check(commands, events: service.events))
     guard !address.addresses.isEmpty else { return checks }
     let endpoints = endpointsCheck()
-    let port = endpoints.state == .ok ? portCheck() : nil
+    let port = [.ok, .warning].contains(endpoints.state) ? portCheck() : nil
     return checks + [endpoints, port, advertisedCheck()].compactMap(\.self)
   }
 
@@ -102,16 +108,18 @@ struct ServiceExamination {
     var checks = checksBeforeNodes()
     guard checks[0].state != .failed, !address.addresses.isEmpty else { return checks }
     guard !checks.contains(where: { $0.state == .failed }) else {
-      return checks + [Check(.owner, .notLookedAt, "")] + fromHere(proven: false)
+      return checks + [Check(.owner, .notLookedAt, "")] + localConnectionChecks(after: checks)
     }
     let pool = address.pool
     if pool?.isAnnouncedOnLinks(service.service) ?? true { checks += announcedOnLink() }
     if let pool, pool.isAnnouncedToPeers(service.service) {
       checks += announcedToPeers(pool)
     }
-    let isProven = checks.contains { $0.state == .ok && $0.link == .connection }
+    if let check = proxyNameCheck(probes: checks) {
+      checks.insert(check, at: checks.firstIndex { $0.link == .answer } ?? checks.endIndex)
+    }
     let ping = checks.contains { $0.state == .failed } ? nil : pingCheck()
-    return checks + fromHere(proven: isProven) + (ping.map { [$0] } ?? [])
+    return checks + localConnectionChecks(after: checks) + (ping.map { [$0] } ?? [])
   }
 
   private mutating func announcedOnLink() -> [Check] {

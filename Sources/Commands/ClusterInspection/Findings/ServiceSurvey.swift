@@ -29,6 +29,8 @@ package struct ServiceSurvey: Sendable {
     var age: Duration?
     package var isBGP = false
     package var state: State
+    /// The reason why no node announces the Service, if the API objects show one.
+    var obstacle: String?
 
     package var name: NamespacedName { service.namespacedName }
     package var pool: String? { configuredPool?.name }
@@ -80,6 +82,10 @@ package struct ServiceSurvey: Sendable {
   ) {
     let view = cluster.view
     let lost = cluster.bgpStatuses.value == nil ? SessionReport(cluster).lost : [:]
+    let canExplain = cluster.knows(
+      Node.resource, Pod.resource, EndpointSlice.resource, L2Advertisement.resource,
+      BGPAdvertisement.resource)
+    var elections = ElectionMemory()
     for index in rows.indices where rows[index].state == .notAnnounced {
       let usable = endpoints[rows[index].name] ?? .none
       guard usable.exist else {
@@ -97,7 +103,17 @@ package struct ServiceSurvey: Sendable {
         rows[index].owners = announcers.keys.sorted()
         rows[index].isBGP = true
       }
-      if !rows[index].owners.isEmpty { rows[index].state = .announced }
+      if !rows[index].owners.isEmpty {
+        rows[index].state = .announced
+      } else if canExplain {
+        rows[index].obstacle =
+          service.spec?.externalTrafficPolicy == "Local" && usable.nodes.isEmpty
+          ? ServiceExamination.noEndpointHasNode
+          : AnnouncementObstacle(
+            cluster.situation(of: service, usable), cluster: view,
+            ignoresExclusionLabel: cluster.rules.ignoresExclusionLabel, memory: &elections)?
+            .description
+      }
     }
   }
 

@@ -14,9 +14,11 @@ extension SessionReport {
     let reported: SpeakerAnswer.Session?
     /// The time since the last state change, or nil if it is unknown.
     let age: Duration?
-    /// A description of the error, and how to fix it.
+    /// Whether the speaker rejects the BGPPeer, for example because of its password Secret.
+    let isRejected: Bool
+    /// A description of the error, and what to do about it.
     package private(set) var lastError: String?
-    package private(set) var fix: String?
+    package private(set) var nextStep: String?
 
     package var peer: String { settings.name }
     package var isEstablished: Bool { reported?.state == "Established" }
@@ -52,7 +54,7 @@ extension SessionReport.Session: ReportRow {
   private static let faults: [ReportField<Self>] = [
     .init(column: "LAST ERROR", placeholder: "") { .text($0.lastError) },
     .init(key: "error") { $0.reported?.error.flatMap { try? JSONValue(encoding: $0) } },
-    .init(key: "fix") { .text($0.fix) },
+    .init(key: "nextStep") { .text($0.nextStep) },
   ]
 
   /// The router's address, or the name of the interface on which it is discovered.
@@ -75,18 +77,25 @@ extension SessionReport.Session {
   /// - Parameters:
   ///   - status: The status of the object that the speaker writes.
   ///   - answer: The speaker's response, or nil if the speaker was not queried or did not respond.
+  ///   - outage: The reason why `status` may be outdated, or nil if the speaker keeps it up to date.
+  ///   - rejection: The speaker's error for the BGPPeer, or nil if the speaker accepts it.
   init(
     _ peer: ConfiguredPeer, on node: Node, status: BGPSessionState.Status?,
-    answer: SpeakerAnswer.Session?, advertisements: [ConfiguredBGPAdvertisement], now: Timestamp
+    answer: SpeakerAnswer.Session?, outage: String?, rejection: String?,
+    advertisements: [ConfiguredBGPAdvertisement], now: Timestamp
   ) {
     self.node = node.metadata.name
     settings = peer
-    // If the node is not ready, no speaker updates the object.
-    let isOutdated = answer == nil && !node.isReady
+    isRejected = rejection != nil
+    let isOutdated = answer == nil && outage != nil
     reported =
       isOutdated ? nil : answer ?? status.flatMap { SpeakerAnswer.Session($0, of: peer.name) }
     age = reported?.since.map { now.duration(since: $0) }
-    lastError = isOutdated ? "the node is not ready" : status?.extensions?.lastError
+    lastError = isOutdated ? outage : status?.extensions?.lastError
+    if let rejection {
+      (lastError, nextStep) = (rejection, "correct BGPPeer \(peer.name) or its password Secret")
+      return
+    }
     guard isEstablished else {
       explainFailure(on: node)
       return
@@ -97,11 +106,11 @@ extension SessionReport.Session {
       lastError = "BFD: \(error)"
     } else if reported?.bfd == "down" {
       lastError = "BFD: no packets received from the router"
-      fix = "enable BFD for this neighbor on the router, and allow UDP ports 3784 and 4784"
+      nextStep = "enable BFD for this neighbor on the router, and allow UDP ports 3784 and 4784"
     }
     if lastError == nil, let setting = reported?.pendingSettings?.first {
       lastError = "the new \(setting) takes effect when the session is reestablished"
-      fix = "set the same \(setting) on the router, which resets the session"
+      nextStep = "set the same \(setting) on the router, which resets the session"
     }
     if reported?.sent == 0, !advertisements.contains(where: { $0.selectsPeer(peer.name) }) {
       lastError = "no BGPAdvertisement selects this peer"
@@ -117,7 +126,7 @@ extension SessionReport.Session {
   /// Whether the session started so recently that it is not yet expected to be established.
   var isBeginning: Bool { isMissing && !isDown }
 
-  private var isMissing: Bool { reported != nil && !isEstablished && !isWish }
+  private var isMissing: Bool { (reported != nil || isRejected) && !isEstablished && !isWish }
 
   /// Whether the router's administrator closed the session deliberately (Cease with administrative shutdown or reset,
   /// RFC 8203).
@@ -131,40 +140,40 @@ extension SessionReport.Session {
     switch (error.code, error.subcode) {
     case (2?, 2?):
       lastError = "the router rejected local ASN \(localAS) (Bad Peer AS, 2/2)"
-      fix =
+      nextStep =
         "make spec.myASN of \(object) match the remote AS configured on the router for this neighbor"
     case (2?, 3?):
       lastError = "the router rejected the router ID (Bad BGP Identifier, 2/3)"
-      fix = "set spec.routerID of \(object) to a unique IPv4 address"
+      nextStep = "set spec.routerID of \(object) to a unique IPv4 address"
     case (2?, 6?):
       lastError = "the router rejected the hold time (Unacceptable Hold Time, 2/6)"
-      fix = "set spec.holdTime of \(object) to a value that the router accepts"
+      nextStep = "set spec.holdTime of \(object) to a value that the router accepts"
     case (6?, 1?):
       lastError =
         Int(error.message).map { "the router's prefix limit of \($0) was exceeded" }
         ?? "the router's prefix limit was exceeded"
-      fix =
+      nextStep =
         "raise the limit on the router, or aggregate routes with spec.aggregationLength of the BGPAdvertisement"
     case (6?, 2?), (6?, 4?):
       lastError =
         "the router shut down the session" + (error.message.isEmpty ? "" : ": \"\(error.message)\"")
-      fix =
+      nextStep =
         "if this was not intended, check that the router still has this node configured as a neighbor"
     case (_?, _): lastError = "the router closed the session: \(error.message)"
     case (nil, _) where error.message == SpeakerAnswer.SessionError.refused:
       lastError = error.message
-      fix = "enable BGP on the router, and configure this node as a neighbor"
+      nextStep = "enable BGP on the router, and configure this node as a neighbor"
     case (nil, _) where error.message != SpeakerAnswer.SessionError.noReply:
       lastError = error.message
     case (nil, _) where settings.passwordSecret != nil || settings.password != nil:
       lastError = "connection timed out (TCP MD5 authentication is enabled)"
-      fix =
+      nextStep =
         "check that the router uses the same password; TCP MD5 silently drops packets if the passwords differ or only one side has a password"
     case (nil, _):
       lastError = "connection timed out\(age)"
       // A router that requires a password or TTL security silently drops packets that lack it.
       let required = settings.ttlSecurityHops == nil ? "a password or TTL security" : "a password"
-      fix =
+      nextStep =
         "check that TCP port \(settings.port) of the router is reachable; if the router requires \(required), configure the same on \(object)"
         + (settings.mayNeedMultiHop(from: node)
           ? "; if the router is more than one hop away, set spec.ebgpMultiHop" : "")
@@ -182,11 +191,7 @@ extension ConfiguredPeer {
     case .number(let number) where number == localASN ?? myASN: return false
     case .number, .external: break
     }
-    // The prefix length of the node's subnet is unknown. Most subnets are at least this large.
-    let length = router.family == .ipv4 ? 24 : 64
     let addresses = (node.status?.addresses ?? []).compactMap { IPAddress($0.address) }
-    return !addresses.contains { address in
-      CIDRBlock(address, prefixLength: length)?.contains(router) == true
-    }
+    return !addresses.contains { $0.probablySharesSubnet(with: router) }
   }
 }

@@ -22,21 +22,42 @@ package struct SessionReport: Sendable {
   package private(set) var idlePeers: [String] = []
   /// The nodes that a peer does not select.
   package private(set) var omissions: [(node: String, peer: String)] = []
+  /// The errors of the BGPPeers that are invalid, keyed by name.
+  package private(set) var invalidPeers: [String: String] = [:]
+  /// Whether the filter left only nodes that no peer selects.
+  private var isFilteredOut = false
   /// Whether any source reports session states. Upstream's native and FRR modes do not.
   package let isTold: Bool
   private let nodes: [String]
   private let peers: [String]
 
-  /// - Parameter answers: the speakers' reports about their sessions, by node.
-  package init(_ cluster: ClusterKnowledge, answers: [String: SpeakerAnswer] = [:]) {
+  /// - Parameters:
+  ///   - answers: The speakers' reports about their sessions, keyed by node name.
+  ///   - silences: The reason why each queried speaker sent no report, keyed by node name.
+  package init(
+    _ cluster: ClusterKnowledge, answers: [String: SpeakerAnswer] = [:],
+    silences: [String: WireProof.Silence] = [:]
+  ) {
     let states = cluster.sessions.items
     nodes = (cluster.nodes ?? []).map(\.metadata.name).sorted()
     peers = cluster.configuration.peers.map(\.name).sorted()
     let advertisements = cluster.configuration.pools.flatMap(\.bgpAdvertisements)
     isTold = !states.isEmpty || answers.values.contains { $0.peers != nil }
+    for problem in cluster.invalidPeers {
+      invalidPeers[problem.object.reference.name ?? ""] = "\(problem)"
+    }
+    let errors = cluster.speakerErrors
     for node in (cluster.nodes ?? []).sorted(by: { $0.metadata.name < $1.metadata.name })
     where cluster.speakers == nil || cluster.speaker(on: node.metadata.name) != nil {
       let name = node.metadata.name
+      let outage: String? =
+        if !node.isReady {
+          "the node is not ready"
+        } else if let pod = cluster.speaker(on: name), !pod.isReady {
+          "the speaker is not ready: \(pod.trouble)"
+        } else {
+          silences[name].map { "cannot query the speaker: \($0.text)" }
+        }
       for peer in cluster.configuration.peers {
         guard peer.selectsNode(labels: node.metadata.labels) else {
           omissions.append((name, peer.name))
@@ -45,7 +66,9 @@ package struct SessionReport: Sendable {
         sessions.append(
           Session(
             peer, on: node, status: states.first { $0.isAbout(peer, node: name) }?.status,
-            answer: answers[name]?.peers?.first { $0.peer == peer.name },
+            answer: answers[name]?.peers?.first { $0.peer == peer.name }, outage: outage,
+            rejection: errors[StatusLabel.value(ofNode: name)]?
+              .first { $0.hasPrefix("\(peer.source): ") },
             advertisements: advertisements, now: cluster.now))
       }
     }
@@ -71,7 +94,7 @@ package struct SessionReport: Sendable {
   package mutating func filter(_ word: String) throws(InspectionError) {
     if case .unreadable = absence { return }
     let addresses = Set(sessions.map(\.address)).sorted()
-    guard (nodes + peers + addresses).contains(word) else {
+    guard (nodes + peers + addresses).contains(word) || invalidPeers[word] != nil else {
       let all = (peers + nodes).inWords()
       throw InspectionError(
         "no node, BGPPeer or router address matches \"\(word)\""
@@ -80,6 +103,8 @@ package struct SessionReport: Sendable {
     sessions.removeAll { ![$0.node, $0.peer, $0.address].contains(word) }
     omissions.removeAll { ![$0.node, $0.peer].contains(word) }
     idlePeers.removeAll { $0 != word }
+    invalidPeers = invalidPeers.filter { $0.key == word }
+    isFilteredOut = sessions.isEmpty && nodes.contains(word)
     if sessions.isEmpty, absence == nil { absence = .notSelected }
   }
 
@@ -90,9 +115,11 @@ package struct SessionReport: Sendable {
   }
 
   package var result: InspectionResult {
+    guard invalidPeers.isEmpty, !sessions.contains(where: \.isRejected) else { return .broken }
     switch absence {
     case .noPeer: return .works
-    case .notSelected: return .looksRight
+    // A peer without any session is probably a mistake, but a node does not need a session.
+    case .notSelected: return isFilteredOut ? .looksRight : .unclear
     case .unreadable: return .unclear
     case nil: break
     }

@@ -1,11 +1,11 @@
-import Announcement
+package import Announcement
 import ClusterConfiguration
 import IPAllocation
-import KubernetesAPI
+package import KubernetesAPI
 package import MetalLBAPI
 import NetworkAddresses
 
-/// The state of an installation, and its problems with their fixes.
+/// The state of an installation, and its problems with advice.
 package struct StatusReport: Sendable {
   package struct Pool: Sendable, Hashable {
     package var name: String
@@ -52,21 +52,28 @@ package struct StatusReport: Sendable {
   package private(set) var nodes: [Node] = []
   package var problems: [Problem] = []
   package var unreadable: SourceReader.Unreadable
+  /// The endpoints of the Services whose `externalTrafficPolicy` is `Local`, if they were looked up.
+  package var localEndpoints: [NamespacedName: UsableEndpoints] = [:]
+  /// The nodes whose speaker is ready according to its Pod, but did not respond to a query.
+  let unresponsive: [String]
 
   /// - Parameters:
   ///   - survey: The Services, or nil if the user may not read them.
   ///   - answers: The state that each speaker reported, keyed by node name.
+  ///   - silences: The reason why each other queried speaker sent no state, keyed by node name.
   ///   - plan: The moves that would give each node an even share, or nil if they are not needed.
   package init(
     _ cluster: ClusterKnowledge, survey: ServiceSurvey?, answers: [String: SpeakerAnswer] = [:],
-    plan: RebalancePlan? = nil,
+    silences: [String: WireProof.Silence] = [:], plan: RebalancePlan? = nil,
     unreadable: SourceReader.Unreadable = .init(), commands: PastedCommands = PastedCommands()
   ) {
     self.cluster = cluster
     self.survey = survey
     self.unreadable = unreadable
+    let silent = silences.filter { $0.value == .noAnswer }
+    unresponsive = cluster.members.intersection(silent.keys).sorted()
     pools = cluster.configuration.pools.map { pool($0) }
-    let sessions = SessionReport(cluster, answers: answers)
+    let sessions = SessionReport(cluster, answers: answers, silences: silent)
     nodes = nodeRows(sessions, answers)
     if let plan, plan.count > 0 {
       for index in nodes.indices {
@@ -89,7 +96,8 @@ package struct StatusReport: Sendable {
         BGPAdvertisement.resource,
         BGPPeer.resource, ConfigurationState.resource)
     else { return .unclear }
-    return .works
+    guard unresponsive.isEmpty else { return .unclear }
+    return nodes.contains { $0.sessionsUp == nil } ? .looksRight : .works
   }
 
   /// Reports the node that would hand over the most addresses, and a node that has rejoined and has no addresses.
@@ -112,10 +120,12 @@ package struct StatusReport: Sendable {
     let count = plan.moves.map(\.addresses.count).reduce(0, +)
     return Problem(
       .warning, .unevenShare, "node \(full.name)", text,
-      fix: [
-        "move \(count.counted("address", "addresses")), which may break open connections:",
-        commands.metallb("rebalance --yes"),
-      ])
+      advice: [
+        .fix(
+          commands.metallb("rebalance --yes"),
+          caveat:
+            "this moves \(count.counted("address", "addresses")), which may break open connections")
+      ], nodes: [full.name])
   }
 
   private func pool(_ pool: ConfiguredPool) -> Pool {

@@ -65,8 +65,13 @@ package struct WireProof: Sendable, Hashable {
     package var address: IPAddress
     package var port: Int
     package var outcome: Outcome
+    /// The local address that the machine uses for this destination, or nil if it has no route.
+    package var source: IPAddress?
 
-    package init(address: IPAddress, port: Int, outcome: Outcome) {
+    var isOpen: Bool { if case .open = outcome { true } else { false } }
+
+    package init(address: IPAddress, port: Int, outcome: Outcome, source: IPAddress? = nil) {
+      self.source = source
       self.address = address
       self.port = port
       self.outcome = outcome

@@ -42,12 +42,15 @@ extension Inspector {
         if !error.isNotFound { gaps.append("objects/\(kind.resource.plural).yaml: \(error.words)") }
       }
     }
-    let answers = try await ask(.rules, in: cluster, reader)
-    for node in SpeakerInquiry.speakers(cluster.states.items).keys.sorted() {
-      if let rules = answers[node]?.rules {
-        files.add(rules.map { "\($0)\n" }.joined(), path: "rules/\(node).txt")
-      } else {
-        gaps.append("rules/\(node).txt: the speaker could not be queried")
+    // Without host rules, the speakers lack the capability that is needed to read nftables.
+    if cluster.metalLB?.spec?.extensions?.hostRules == "Enabled" {
+      let answers = try await ask(.rules, in: cluster, reader).answers
+      for node in SpeakerInquiry.speakers(cluster.states.items).keys.sorted() {
+        if let rules = answers[node]?.rules {
+          files.add(rules.map { "\($0)\n" }.joined(), path: "rules/\(node).txt")
+        } else {
+          gaps.append("rules/\(node).txt: the speaker did not report its nftables rules")
+        }
       }
     }
     gaps += try await addLogs(of: namespace, to: &files)

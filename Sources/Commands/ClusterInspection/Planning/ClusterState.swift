@@ -46,6 +46,11 @@ package struct ClusterState: Sendable {
     } catch let error as KubernetesError where error.isNotFound {
       loadBalancerClass = ""
     }
+    // Without the operator, only the controller's arguments specify the class.
+    if loadBalancerClass.isEmpty {
+      let parts = try await SourceReader(client: client).parts(in: namespace)
+      loadBalancerClass = parts?.loadBalancerClass ?? ""
+    }
   }
 }
 

@@ -74,10 +74,14 @@ package struct DrainPlan: Sendable {
         : Set((routes[name] ?? []).compactMap { $0.status?.node })
       guard announcing.contains(node) else { continue }
       let peers = eligible.pool.bgpAdvertisements.filter { $0.selectsService(labels: labels) }
+      var next = announcing.subtracting([node])
+      // With `maxNextHops`, a node that does not advertise the address now takes over.
+      if next.isEmpty, peers.contains(where: { $0.maxNextHops != nil }) {
+        next = Set(BGPAnnouncers(of: service, endpoints[name], in: cluster, view).peers.keys)
+      }
       rows.append(
         Row(
-          service: name, addresses: eligible.addresses, way: .bgp,
-          next: announcing.subtracting([node]).sorted(),
+          service: name, addresses: eligible.addresses, way: .bgp, next: next.sorted(),
           movesOnCordon: !peers.isEmpty && peers.allSatisfy { $0.drainTriggers.contains(.cordoned) }
         ))
     }

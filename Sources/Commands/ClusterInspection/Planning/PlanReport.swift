@@ -1,5 +1,7 @@
 import ClusterConfiguration
 package import KubernetesAPI
+import MetalLBAPI
+import NetworkAddresses
 package import ServiceAssignment
 
 /// The output of `metallb plan`: the Services that a configuration change affects, and the errors in the change.
@@ -23,7 +25,11 @@ package struct PlanReport: Sendable {
     let new = assembler.assemble(after.sources)
     plan = AssignmentPlan(
       services: state.services, before: old, after: new,
-      loadBalancerClass: state.loadBalancerClass, newLoadBalancerClass: after.loadBalancerClass)
+      loadBalancerClass: state.loadBalancerClass, newLoadBalancerClass: after.loadBalancerClass
+    ) { service, configuration in
+      configuration.obstacle(
+        to: service, nodes: state.sources.nodes, knowsPeers: state.sources.bgpPeers != nil)
+    }
     problems = new.problems.filter { !old.problems.contains($0) }.map(\.description)
     warnings = new.warnings.filter { !old.warnings.contains($0) }.map(\.description)
   }
@@ -50,6 +56,40 @@ package struct PlanReport: Sendable {
       "disruptive": .bool(isDisruptive), "changes": plan.changes.json,
       "problems": .strings(problems), "warnings": .strings(warnings),
     ]
+  }
+}
+
+extension ValidatedConfiguration {
+  /// Returns the reason why the advertisements of a Service's pool would not announce the Service, or nil if they would.
+  ///
+  /// - Parameters:
+  ///   - nodes: The labels of each node, or nil if they are unknown.
+  ///   - knowsPeers: Whether the BGPPeers could be read.
+  fileprivate func obstacle(
+    to service: Service, nodes: [[String: String]]?, knowsPeers: Bool
+  ) -> String? {
+    let addresses = service.ingressIPs.compactMap { IPAddress($0) }
+    guard let pool = addresses.compactMap({ self.pool(containing: $0) }).first else { return nil }
+    func anyNode(_ isSelected: ([String: String]) -> Bool) -> Bool {
+      guard let nodes, !nodes.isEmpty else { return true }
+      return nodes.contains(where: isSelected)
+    }
+    let labels = service.metadata.labels
+    let layer2 = pool.l2Advertisements.filter { $0.selectsService(labels: labels) }
+    let bgp = pool.bgpAdvertisements.filter { $0.selectsService(labels: labels) }
+    guard !layer2.isEmpty || !bgp.isEmpty else {
+      return "no advertisement would select the Service"
+    }
+    if layer2.contains(where: { anyNode($0.selectsNode(labels:)) }) { return nil }
+    let routed = bgp.filter { anyNode($0.selectsNode(labels:)) }
+    guard !routed.isEmpty else { return "its advertisements would not select any node" }
+    let reachesPeer = routed.contains { advertisement in
+      peers.contains { peer in
+        advertisement.selectsPeer(peer.name)
+          && anyNode { advertisement.selectsNode(labels: $0) && peer.selectsNode(labels: $0) }
+      }
+    }
+    return reachesPeer || !knowsPeers ? nil : "no node would advertise it to a BGP peer"
   }
 }
 

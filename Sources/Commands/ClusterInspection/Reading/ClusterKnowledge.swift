@@ -30,6 +30,10 @@ package struct ClusterKnowledge: Sendable {
   package var sessions: Source<[BGPSessionState]>
   /// Webhooks without a ready server, if they were looked up.
   package var unservedWebhooks: [UnservedWebhook] = []
+  /// The Pods of kube-proxy. Empty if there are none or the user may not read them.
+  package var kubeProxyPods: [Pod] = []
+  /// The events about Pods that the API server rejected in MetalLB's namespace, if they were looked up.
+  package var failedCreations: [Event] = []
   /// Whether kube-proxy makes every node reply to ARP requests for every address.
   package var isStrictARPMissing = false
   package var now: Timestamp
@@ -70,6 +74,9 @@ package struct ClusterKnowledge: Sendable {
     async let pods = reader.list(Pod.self, in: namespace)
     async let proxy = reader.find(
       ConfigMap.self, "kube-proxy", in: "kube-system", isNoted: false)
+    async let proxyPods = reader.list(
+      Pod.self, in: "kube-system", options: ListOptions(labelSelector: "k8s-app=kube-proxy"),
+      isNoted: false)
     async let layer2Statuses = reader.list(ServiceL2Status.self, in: namespace)
     async let bgpStatuses = reader.list(ServiceBGPStatus.self, in: namespace)
     async let states = reader.list(ConfigurationState.self, in: namespace)
@@ -83,6 +90,7 @@ package struct ClusterKnowledge: Sendable {
       location: location, parts: parts, metalLB: metalLB.value ?? nil, sources: sources,
       nodes: nodes.value, pods: pods.value, layer2Statuses: layer2Statuses,
       bgpStatuses: bgpStatuses, states: states, sessions: sessions, now: now)
+    kubeProxyPods = try await proxyPods.items
     note(reader)
     if case .found(let configMap?) = try await proxy {
       isStrictARPMissing = KubeProxySettings(configMap)?.isStrictARPMissing ?? false
@@ -90,6 +98,34 @@ package struct ClusterKnowledge: Sendable {
   }
 
   package var configuration: ValidatedConfiguration { assessment.configuration }
+
+  /// The configuration errors that do not result from objects that the user may not read.
+  var configurationProblems: [ConfigurationProblem] {
+    assessment.problems.filter { problem in
+      !problem.fault.isMissingReference || knows(Community.resource, BFDProfile.resource)
+    }
+  }
+
+  var invalidPeers: [ConfigurationProblem] {
+    configurationProblems.filter { $0.object.reference.kind == BGPPeer.resource.kind }
+  }
+
+  /// The configuration errors that each speaker reports, keyed by the label value for its node. Unlike
+  /// ``configurationProblems``, they include errors in Secrets.
+  var speakerErrors: [String: [String]] {
+    var errors: [String: [String]] = [:]
+    for state in states.items {
+      guard let node = state.metadata.labels[StatusLabel.nodeName] else { continue }
+      errors[node] = state.errors
+    }
+    return errors
+  }
+
+  /// The step that unblocks gossip.
+  var allowGossip: Advice {
+    .nextStep(
+      "allow TCP and UDP port \(parts?.gossipPort ?? "7946") (memberlist) between the nodes")
+  }
 
   /// The addresses that the controller temporarily does not assign because other hosts use them.
   var quarantines: [(address: IPAddress, details: ConfigurationState.Quarantine)] {
@@ -179,6 +215,8 @@ package struct ClusterKnowledge: Sendable {
           .camelCaseValues,
         ] : [])
     if parts?.make == .ours { view.nodeAddresses = NodeAddresses(nodes ?? []) }
+    let failures = ConfigurationState.kubeProxyFailures(in: states.items)
+    view.notServing = Set(failures.filter(\.value.movesAddresses).keys)
     return view
   }
 
@@ -198,6 +236,15 @@ extension SourceReader {
   package func sessions(in namespace: String) async throws -> Source<[BGPSessionState]> {
     let all = try await list(BGPSessionState.self, isNoted: false)
     return all.isUnreadable ? try await list(BGPSessionState.self, in: namespace) : all
+  }
+}
+
+extension ConfigurationState {
+  /// The errors of a component that rejects the configuration, one per line of its summary.
+  var errors: [String] {
+    guard status?.result == "Invalid" else { return [] }
+    let lines = (status?.errorSummary ?? "").split(separator: "\n").map(String.init)
+    return lines.isEmpty ? ["the configuration is invalid"] : lines
   }
 }
 

@@ -47,6 +47,18 @@ extension WireProof.Attempt {
     } catch {
       outcome = .unreachable(error.plainText)
     }
-    return Self(address: address, port: port, outcome: outcome)
+    return await Self(
+      address: address, port: port, outcome: outcome, source: source(for: address, port: port))
+  }
+
+  /// Returns the local address that the routing table selects. Connecting a UDP socket sends no packets.
+  private static func source(for address: IPAddress, port: Int) async -> IPAddress? {
+    guard let target = try? SocketAddress(ipAddress: address.description, port: port),
+      let channel = try? await DatagramBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+        .connect(to: target).get()
+    else { return nil }
+    let source = channel.localAddress?.ipAddress.flatMap { IPAddress($0) }
+    try? await channel.close()
+    return source
   }
 }

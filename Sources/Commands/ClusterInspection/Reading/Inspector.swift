@@ -23,6 +23,7 @@ package struct Inspector: Sendable {
   /// The MetalLB namespace that the user specified.
   private let metalLBNamespace: String?
   private let time: TimeSource
+  private let sample = SpeakerSample()
 
   package init(
     client: APIClient, commands: PastedCommands = PastedCommands(), probes: Bool = true,
@@ -283,7 +284,7 @@ package struct Inspector: Sendable {
   // MARK: The installation
 
   /// - Parameters:
-  ///   - asksSpeakers: Whether to query the speakers for their own state.
+  ///   - asksSpeakers: Whether to query all speakers for their own state, instead of a sample.
   ///   - namespace: The namespace whose Services are read if the user may not read all Services, or nil for the
   ///     context's namespace.
   package func status(
@@ -305,16 +306,35 @@ package struct Inspector: Sendable {
     cluster.note(reader)
     cluster.unservedWebhooks = try await webhooks
     survey?.admitGaps(in: cluster, isPartial: isPartial)
-    let answers = asksSpeakers && probes ? try await ask(.state, in: cluster, reader) : [:]
+    if cluster.parts?.parts.contains(where: { $0.ready < max($0.desired, 1) }) == true {
+      cluster.failedCreations = try await reader.list(
+        Event.self, in: cluster.location.namespace,
+        options: ListOptions(fieldSelector: "reason=FailedCreate"), isNoted: false
+      ).items
+    }
+    var replies = SpeakerReplies()
+    if probes, asksSpeakers {
+      replies = try await ask(.state, in: cluster, reader)
+    } else if probes {
+      replies = try await sample.replies(now: time.now) {
+        let nodes = Set(cluster.members.shuffled().prefix(SpeakerSample.size))
+        return try await ask(.state, of: nodes, in: cluster, reader)
+      }
+    }
     var plan: RebalancePlan?
+    var localEndpoints: [NamespacedName: UsableEndpoints] = [:]
     if asksSpeakers, let own = survey?.rows.map(\.service) {
-      let endpoints = try await reader.endpoints(ofLocal: own)
-      plan = RebalancePlan(services: own, endpoints: endpoints, in: cluster)
+      localEndpoints = try await reader.endpoints(ofLocal: own)
+      plan = RebalancePlan(services: own, endpoints: localEndpoints, in: cluster)
     }
     await reader.identifyUser()
-    return StatusReport(
-      cluster, survey: survey, answers: answers, plan: plan, unreadable: reader.unreadable,
-      commands: commands)
+    var report = StatusReport(
+      cluster, survey: survey, answers: replies.answers, silences: replies.silences, plan: plan,
+      unreadable: reader.unreadable, commands: commands)
+    if reader.missing.isDisjoint(with: [EndpointSlice.resource]) {
+      report.localEndpoints = localEndpoints
+    }
+    return report
   }
 
   package func sessions() async throws -> (
@@ -322,28 +342,35 @@ package struct Inspector: Sendable {
   ) {
     let reader = SourceReader(client: client, time: time)
     let cluster = try await cluster(reader)
-    let answers = probes ? try await ask(.peers, in: cluster, reader) : [:]
+    let replies = probes ? try await ask(.peers, in: cluster, reader) : SpeakerReplies()
     await reader.identifyUser()
-    return (SessionReport(cluster, answers: answers), reader.unreadable)
+    let report = SessionReport(cluster, answers: replies.answers, silences: replies.silences)
+    return (report, reader.unreadable)
   }
 
-  /// Sends the same query to all speakers, and records which speakers do not respond.
+  /// Sends the same query to several speakers, and records which speakers do not respond.
+  ///
+  /// - Parameter nodes: The nodes of the speakers, or nil for all speakers.
   func ask(
-    _ want: SpeakerQuestion.Want, in cluster: ClusterKnowledge, _ reader: SourceReader
-  ) async throws -> [String: SpeakerAnswer] {
+    _ want: SpeakerQuestion.Want, of nodes: Set<String>? = nil, in cluster: ClusterKnowledge,
+    _ reader: SourceReader
+  ) async throws -> SpeakerReplies {
     let speakers = SpeakerInquiry.speakers(cluster.states.items)
+      .filter { nodes?.contains($0.key) ?? true }
     let namespace = cluster.location.namespace
     do {
       let replies = try await SpeakerInquiry(client: client, namespace: namespace, time: time)
         .ask(speakers.values.map { .init(speaker: $0, want: [want]) }, about: nil)
+      var result = SpeakerReplies(answers: replies.answers)
       for node in speakers.keys {
         guard let silence = replies.silence(of: node) else { continue }
+        result.silences[node] = silence
         reader.note { $0.failed.insert("the speaker on \(node): \(silence.text)") }
       }
-      return replies.answers
+      return result
     } catch let error as KubernetesError where error.isMissingRight {
       reader.note { $0.mayNotAskIn = namespace }
-      return [:]
+      return SpeakerReplies()
     }
   }
 }

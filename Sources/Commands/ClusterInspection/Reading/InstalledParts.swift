@@ -30,6 +30,8 @@ package struct InstalledParts: Sendable, Hashable {
   package private(set) var loadBalancerClass: String?
   /// Whether speakers also announce from nodes that are excluded from external load balancers.
   package private(set) var ignoresExclusionLabel = false
+  /// The port on which speakers gossip, or nil if it is not set explicitly.
+  private(set) var gossipPort: String?
   /// The value of `METALLB_BGP_TYPE`.
   package private(set) var bgpType = ""
 
@@ -63,6 +65,9 @@ package struct InstalledParts: Sendable, Hashable {
       if isSpeaker {
         let speaker = containers.first { $0.name == "speaker" || $0.name == "metallb-speaker" }
         make = speaker?.isUpstreamSpeaker == true ? .upstream : .ours
+        gossipPort =
+          containers.argument("ml-bindport")
+          ?? speaker?.env?.first { $0.name == "METALLB_ML_BIND_PORT" }?.value
         ignoresExclusionLabel = containers.hasFlag("ignore-exclude-lb")
         bgpType = speaker?.env?.first { $0.name == "METALLB_BGP_TYPE" }?.value ?? ""
       }

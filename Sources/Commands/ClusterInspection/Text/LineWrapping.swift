@@ -54,19 +54,4 @@ extension String {
   fileprivate var visibleCount: Int {
     contains("\u{1B}") ? replacing(/\u{1B}\[[0-9]*m/, with: "").count : count
   }
-
-  /// Whether a line of advice is a command instead of a sentence.
-  package var isCommand: Bool {
-    ["kubectl ", "echo ", "ip "].contains { hasPrefix($0) }
-  }
-}
-
-extension [String] {
-  /// The fix comes last, next to the prompt.
-  func fixText(_ style: TerminalStyle) -> String {
-    enumerated().map { index, line in
-      let text = line.isCommand ? line : style.wrapped(line, at: 7)
-      return (index == 0 ? "  fix: " : "       ") + text + "\n"
-    }.joined()
-  }
 }

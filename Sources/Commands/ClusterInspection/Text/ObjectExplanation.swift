@@ -36,9 +36,9 @@ extension StatusReport {
   package func explanation(
     ofPool name: String, _ style: TerminalStyle = .plain, _ commands: PastedCommands
   ) throws(InspectionError) -> ObjectExplanation {
-    let refusals = problems.filter {
-      $0.object.hasSuffix(" \(name)") && $0.reason == .objectRefused
-    }
+    let objects = ["pool", "IPAddressPool", "AddressPool"].map { "\($0) \(name)" }
+    let own = problems.filter { objects.contains($0.object) }
+    let refusals = own.filter { $0.reason == .objectRefused }
     guard let pool = pools.first(where: { $0.name == name }) else {
       guard !refusals.isEmpty else {
         throw missing(name, in: .pools)
@@ -46,11 +46,10 @@ extension StatusReport {
       return ObjectExplanation(
         result: .broken,
         text: refusals.map {
-          "Pool \(name) is \(style.alarming("not working")): \($0.message)\n\($0.fix.fixText(style))"
+          "Pool \(name) is \(style.alarming("not working")): \($0.message)\n\($0.advice.text(style))"
         }
         .joined(), json: json(ofObject: name, .broken, refusals))
     }
-    let own = problems.filter { $0.object.hasSuffix(" \(name)") }
     let knowsAdvertisements = cluster.knows(L2Advertisement.resource, BGPAdvertisement.resource)
     let rest = "has \(pool.free) of \(pool.total) addresses available"
     var result = InspectionResult.looksRight
@@ -73,7 +72,7 @@ extension StatusReport {
     if !waiting.isEmpty {
       text += "Services waiting for an address (from any pool): \(waiting.inWords(limit: 10))\n"
     }
-    for problem in own { text += "\(problem.message)\n\(problem.fix.fixText(style))" }
+    for problem in own { text += "\(problem.message)\n\(problem.advice.text(style))" }
     text += unreadable.text(commands, style)
     return ObjectExplanation(result: result, text: text, json: json(ofObject: name, result, own))
   }
@@ -86,32 +85,69 @@ extension StatusReport {
       throw missing(name, in: .nodes)
     }
     let rows = (survey?.rows ?? []).filter { $0.owners.contains(name) }
-    var reasons: [String] = []
-    if node.speaker != "ready" { reasons.append("speaker: \(node.speaker)") }
-    reasons += node.refusals.map(\.row.sentence)
-    let labels = cluster.view.nodes[name]?.labels ?? [:]
-    for pool in cluster.configuration.pools where !pool.l2Advertisements.isEmpty {
-      if !pool.l2Advertisements.contains(where: { $0.selectsNode(labels: labels) }) {
-        reasons.append("no L2Advertisement for pool \(pool.name) selects the node")
-      }
-    }
-    let own = problems.filter { $0.object.hasSuffix(" \(name)") }
-    let mayNothing = node.speaker != "ready" || !node.refusals.isEmpty
+    let reasons = restrictions(of: node)
+    let own = problems.filter { $0.nodes.contains(name) }
     var text =
       "Node \(name) announces \(rows.count.counted("Service"))\(knowsServices ? "" : " (some objects could not be read)")"
     text += rows.isEmpty ? "" : ": \(rows.map { "\($0.name)" }.inWords(limit: 10))"
     text += "\n\n" + self.text(.nodes, name: name, namespace: nil, isWide: true, style: style)
-    if !reasons.isEmpty { text += "\nRestrictions: \(reasons.joined(separator: "; "))\n" }
+    if !reasons.isEmpty {
+      text += "\nRestrictions:\n" + reasons.map { "  \(style.wrapped($0.text, at: 2))\n" }.joined()
+    }
     if reasons.isEmpty {
       text +=
         "\nThe node has no restrictions. In layer 2 mode, it announces the Services for which it wins the election.\n"
     }
-    for problem in own { text += "\(problem.message)\n\(problem.fix.fixText(style))" }
+    for problem in own { text += "\(problem.message)\n\(problem.advice.text(style))" }
     text += unreadable.text(commands, style)
-    let isBroken = own.contains { $0.state == .failed }
-    let result: InspectionResult =
-      isBroken ? .broken : mayNothing || !knowsServices ? .unclear : .looksRight
-    return ObjectExplanation(result: result, text: text, json: json(ofObject: name, result, own))
+    let isBroken =
+      own.contains { $0.state == .failed } || node.refusals.contains { $0.row.weight == .fault }
+    let isKnown =
+      knowsServices && cluster.speakers != nil && !unresponsive.contains(name)
+      && cluster.knows(L2Advertisement.resource, BGPAdvertisement.resource)
+    let result: InspectionResult = isBroken ? .broken : isKnown ? .looksRight : .unclear
+    var json = json(ofObject: name, result, own)
+    json["restrictions"] = .array(
+      reasons.map { ["reason": .string($0.reason.row.word), "message": .string($0.text)] })
+    return ObjectExplanation(result: result, text: text, json: json)
+  }
+
+  /// Returns the reasons why the node does not announce some or all Services.
+  private func restrictions(of node: Node) -> [(reason: NodeRefusal, text: String)] {
+    var found = node.refusals.map { (reason: $0, text: $0.row.sentence) }
+    if node.speaker == "none" {
+      found.insert((.noSpeaker, NodeRefusal.noSpeaker.row.sentence), at: 0)
+    } else if cluster.speakers != nil, node.speaker != "ready" {
+      found.insert((.noSpeaker, "the speaker is not ready: \(node.speaker)"), at: 0)
+    }
+    let facts = cluster.view.nodes[node.name] ?? NodeFacts()
+    for pool in cluster.configuration.pools {
+      let layer2 = pool.l2Advertisements.filter { $0.selectsNode(labels: facts.labels) }
+      let bgp = pool.bgpAdvertisements.filter { $0.selectsNode(labels: facts.labels) }
+      if layer2.isEmpty, !pool.l2Advertisements.isEmpty {
+        found.append((.notSelected, "no L2Advertisement for pool \(pool.name) selects the node"))
+      }
+      if bgp.isEmpty, !pool.bgpAdvertisements.isEmpty {
+        found.append((.notSelected, "no BGPAdvertisement for pool \(pool.name) selects the node"))
+      }
+      let triggers = facts.drainTriggers
+        .intersection(layer2.flatMap(\.drainTriggers) + bgp.flatMap(\.drainTriggers))
+      guard !triggers.isEmpty else { continue }
+      found.append(
+        (
+          .draining,
+          "the node is being drained (\(triggers.map(\.rawValue).sorted().inWords())), so it announces an address of pool \(pool.name) only if no other node can"
+        ))
+    }
+    let elsewhere = localEndpoints.filter { $0.value.count(on: node.name) == 0 }.keys.sorted()
+    if !elsewhere.isEmpty {
+      found.append(
+        (
+          .noLocalEndpoint,
+          "the node has no ready endpoint for these Services, whose externalTrafficPolicy is Local: \(elsewhere.map { "\($0)" }.inWords(limit: 10))"
+        ))
+    }
+    return found
   }
 
   /// Whether all Services, and the nodes that announce them, can be read.

@@ -53,13 +53,20 @@ package struct PastedCommands: Sendable, Hashable {
   private var installation: [String]
   /// The user's name as reported by the API server, or nil if it is unknown.
   package var user: String?
+  /// The words that start this tool: `kubectl metallb`, or the path of the binary.
+  private var program: String
 
+  /// - Parameter invokedAs: The first argument of the process.
   package init(
-    context: String? = nil, kubeconfig: String? = nil, metalLBNamespace: String? = nil
+    invokedAs: String = "kubectl-metallb", context: String? = nil, kubeconfig: String? = nil,
+    metalLBNamespace: String? = nil
   ) {
+    let isPlugin = invokedAs.split(separator: "/").last?.hasPrefix("kubectl") ?? true
+    program = isPlugin ? "kubectl metallb" : invokedAs.quotedForShell
     installation = metalLBNamespace.map { ["--metallb-namespace", $0] } ?? []
     cluster =
-      (context.map { ["--context", $0] } ?? []) + (kubeconfig.map { ["--kubeconfig", $0] } ?? [])
+      (context.map { ["--context", $0.quotedForShell] } ?? [])
+      + (kubeconfig.map { ["--kubeconfig", $0.quotedForShell] } ?? [])
   }
 
   /// `kubectl --context lab -n shop get pods`
@@ -89,10 +96,13 @@ package struct PastedCommands: Sendable, Hashable {
   /// Returns a command such as `kubectl metallb explain web -n shop --context lab`. The options come last because
   /// kubectl does not accept options before a plugin name.
   package func metallb(_ command: String) -> String {
-    (["kubectl metallb", command] + installation + cluster).joined(separator: " ")
+    ([program, command] + installation + cluster).joined(separator: " ")
   }
 
-  /// Returns a `kubectl metallb` command for another installation.
+  /// The command that installs the operator.
+  var install: String { "\(program) render install | \(kubectl("apply --server-side -f -"))" }
+
+  /// Returns a command of this tool for another installation.
   package func metallb(_ command: String, installation namespace: String) -> String {
     var commands = self
     commands.installation = ["--metallb-namespace", namespace]
@@ -104,6 +114,12 @@ package struct PastedCommands: Sendable, Hashable {
     kubectl(
       "edit \((reference.kind ?? "").lowercased()) \(reference.name ?? "")",
       in: reference.namespace)
+  }
+
+  /// Returns a command that applies a merge patch to a Service.
+  func patch(service: NamespacedName, _ patch: JSONValue) -> String {
+    kubectl(
+      "patch service \(service.name) -p \(patch.jsonText.quotedForShell)", in: service.namespace)
   }
 
   /// Returns a command that applies an inline object. The command still works if it is pasted with leading spaces.

@@ -24,7 +24,13 @@ extension ServiceExplanation {
     }
     // Text that does not fit starts on the next line, which leaves trailing spaces on this line.
     if style.isTerminal { text = text.replacing(#/ +\n/#, with: "\n") }
-    return text + checks.map { $0.fix.fixText(style) }.joined()
+    // Advice for a mere warning would look like the remedy for the failure.
+    let failed = checks.filter { $0.state == .failed || $0.isInconclusive }
+    var advice: [Advice] = []
+    for step in (failed.isEmpty ? checks : failed).flatMap(\.advice) where !advice.contains(step) {
+      advice.append(step)
+    }
+    return text + advice.text(style)
   }
 
   private func headline(_ style: TerminalStyle) -> String {
@@ -33,9 +39,10 @@ extension ServiceExplanation {
     switch result {
     case .works: return "\(subject) is working"
     case .looksRight: return "\(subject) looks correct, but connectivity was not verified"
-    case .unclear: return "\(subject) \(style.warning("could not be verified"))"
+    case .unclear:
+      return "\(subject) \(style.warning("could not be verified"))"
+        + (cause?.headline.map { ": \($0)" } ?? "")
     case .broken:
-      let cause = checks.first { $0.state == .failed }
       return
         "Service \(service) is \(style.alarming("not working")): \(cause?.headline ?? cause?.message ?? "")"
     }

@@ -6,26 +6,35 @@ extension SessionReport {
   private static let shortListLimit = 20
 
   package func text(_ style: TerminalStyle = .plain, isWide: Bool = false) -> String {
-    if let absence { return absence.text + "\n" + (isWide ? omissionText : "") }
+    if let absence { return text(of: absence, style) + (isWide ? omissionText : "") }
     let up = sessions.count(where: \.isEstablished)
     let total = sessions.count.counted("BGP session")
+    let unknown = sessions.count { $0.reported == nil && !$0.isRejected }
     var text =
       isTold
-      ? "\(up) of \(total) established\n\n"
+      ? "\(up) of \(total) established\(unknown > 0 ? ", \(unknown) in an unknown state" : "")\n\n"
       : "\(total) configured; no speaker reports session state\n\n"
     let shown =
       sessions.count > Self.shortListLimit
       ? sessions.filter { !$0.isEstablished } + sessions.filter(\.isEstablished) : sessions
     let table = TextTable(shown, isWide ? .wide : .overview) { session in
-      session.fix.map { String([$0].fixText(style).dropLast()) }
+      session.nextStep.map { String([Advice.nextStep($0)].text(style).dropLast()) }
     }
-    text += table.text(style)
+    text += table.text(style) + invalidPeerText(style)
     for peer in idlePeers {
       text +=
         style.wrapped("warning: BGPPeer \(peer) does not select any node that runs a speaker")
         + "\n"
     }
     return text + (isWide ? omissionText : "")
+  }
+
+  private func text(of absence: Absence, _ style: TerminalStyle) -> String {
+    invalidPeers.isEmpty ? absence.text + "\n" : invalidPeerText(style)
+  }
+
+  private func invalidPeerText(_ style: TerminalStyle) -> String {
+    invalidPeers.values.sorted().map { style.wrapped("error: \($0)") + "\n" }.joined()
   }
 
   private var omissionText: String {
@@ -38,7 +47,7 @@ extension SessionReport {
   package func routesText(
     _ style: TerminalStyle = .plain, namespace: String? = nil
   ) -> String {
-    if let absence { return absence.text + "\n" }
+    if let absence { return text(of: absence, style) }
     var table = TextTable(
       header: [
         "NODE", "PEER", "PREFIX", "NEXT HOP", "LOCALPREF", "COMMUNITIES", "SERVICES",
@@ -60,11 +69,16 @@ extension SessionReport {
       return
         "Showing \(listed) of \(sent.counted("prefix", "prefixes")) that \(session.node) advertises to \(session.peer).\n"
     }
+    let unknown = Set(sessions.filter { $0.reported == nil }.map(\.node)).sorted()
     return table.text(style) + omissions.joined()
+      + (unknown.isEmpty ? "" : "The routes of \(unknown.inWords()) are unknown.\n")
   }
 
   package var json: JSONValue {
-    ["result": .string(result.rawValue), "sessions": sessions.json]
+    [
+      "result": .string(result.rawValue), "sessions": sessions.json,
+      "errors": .strings(invalidPeers.values.sorted()),
+    ]
   }
 }
 

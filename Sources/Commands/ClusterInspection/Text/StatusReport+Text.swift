@@ -53,11 +53,19 @@ extension StatusReport {
     let name = "MetalLB" + (cluster.parts?.version.map { " \($0)" } ?? "")
     let place = "\(name) in namespace \(cluster.location.namespace)"
     switch result {
-    case .works, .looksRight: return "\(place) is healthy"
+    case .works:
+      return "\(place) is healthy"
+        + (problems.isEmpty ? "" : ", with \(style.warning(problems.count.counted("warning")))")
+    case .looksRight: return "\(place) looks healthy, but the state of some BGP sessions is unknown"
     case .unclear:
       let reason =
-        cluster.unanswered.isEmpty
-        ? "some resources could not be read" : "some API requests failed"
+        if !unresponsive.isEmpty {
+          "no response from the speaker on \(unresponsive.inWords())"
+        } else if cluster.unanswered.isEmpty {
+          "some resources could not be read"
+        } else {
+          "some API requests failed"
+        }
       return "\(place) \(style.warning("could not be fully checked")): \(reason)"
     case .broken:
       let count = problems.count { $0.state == .failed }
@@ -96,7 +104,7 @@ extension StatusReport {
     for problem in problems.prefix(limit ?? problems.count) {
       let message = style.wrapped(problem.message, at: width + 3)
       let entry =
-        "\(problem.state.text(style, width: width))   \(message)\n\(problem.fix.fixText(style))"
+        "\(problem.state.text(style, width: width))   \(message)\n\(problem.advice.text(style))"
       left -= entry.count { $0 == "\n" }
       guard left >= 0 || shown == 0 else { break }
       text += entry
@@ -205,10 +213,26 @@ extension StatusReport {
           Set(rows.map(\.ownerText)).sorted().cell,
         ])
       }
-      let free = pool.ranges.flatMap { $0.subtracting(held.keys) }.map(\.notation)
+      guard survey?.isPartial == false else {
+        return (table.isEmpty ? "" : table.text(style))
+          + "Cannot list the available addresses of pool \(pool.name), because not all Services could be read.\n"
+      }
       return (table.isEmpty ? "Pool \(pool.name) has no assigned addresses.\n" : table.text(style))
-        + "Available: \(free.isEmpty ? "none" : free.inWords(limit: 10))\n"
+        + "Available: \(availableText(of: pool, assigned: Array(held.keys)))\n"
     }.joined(separator: "\n")
+  }
+
+  /// Lists the first ranges from which the controller can still assign addresses.
+  private func availableText(of pool: ConfiguredPool, assigned: [IPAddress]) -> String {
+    let taken = assigned + cluster.quarantines.map(\.address)
+    var free: [AddressRange] = []
+    for range in pool.ranges.flatMap({ $0.subtracting(taken) }) where free.count <= Self.rowLimit {
+      free += pool.avoidBuggyIPs ? range.withoutBuggyAddresses(limit: Self.rowLimit + 1) : [range]
+    }
+    guard free.count > Self.rowLimit else {
+      return free.isEmpty ? "none" : free.map(\.notation).inWords(limit: Self.rowLimit)
+    }
+    return free.prefix(Self.rowLimit).map(\.notation).joined(separator: ", ") + " and more"
   }
 
   // MARK: JSON

@@ -1,4 +1,3 @@
-import ErrorText
 import LinuxNetwork
 import MetalLBAPI
 import NetworkAddresses
@@ -20,18 +19,12 @@ enum ForeignFilters {
   }
 
   /// Returns diagnostic output that lists all chains that drop packets, followed by the contents of MetalLB's own
-  /// table.
-  static func allRules() async -> [String] {
-    do {
-      return try await NetworkThread.run(name: "nftables") {
-        let socket = try NetfilterSocket()
-        let chains = Set(try socket.droppingChains().map { "chain \($0) drops packets" })
-        return chains.sorted() + HostTable.listing(socket)
-      }
-    } catch {
-      return [
-        "cannot read the nftables rules (requires the NET_ADMIN capability, which hostRules adds): \(error.plainText)"
-      ]
+  /// table. Returns nil if the speaker lacks the NET_ADMIN capability.
+  static func allRules() async -> [String]? {
+    try? await NetworkThread.run(name: "nftables") {
+      let socket = try NetfilterSocket()
+      let chains = Set(try socket.droppingChains().map { "chain \($0) drops packets" })
+      return chains.sorted() + HostTable.listing(socket)
     }
   }
 

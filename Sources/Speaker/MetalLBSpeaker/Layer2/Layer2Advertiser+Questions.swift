@@ -46,11 +46,13 @@ extension Layer2Advertiser {
         networks: networks[link.name, default: []].map(\.description))
     }
     let outcome = subject.flatMap { serviceAnnouncer.outcome(of: $0.service.facts.key) }
+    // A node whose speaker is away keeps its addresses, but gossip does not reach it.
+    let members = view.cluster.members.subtracting(view.cluster.away.keys)
     var state = SpeakerAnswer.State(
       outcome: outcome?.word, reason: outcome?.reason?.word, links: links,
-      members: view.cluster.members.count)
+      members: members.count)
     state.explanation = outcome?.reason?.sentence
-    let unseen = Set(view.cluster.nodes.keys).subtracting(view.cluster.members).sorted()
+    let unseen = Set(view.cluster.nodes.keys).subtracting(members).sorted()
     state.unseen = unseen.isEmpty ? nil : Array(unseen.prefix(50))
     if let subject {
       let sent = announcer.sentFrames(about: subject.service.addresses)

@@ -1,0 +1,216 @@
+import Announcement
+import ClusterInspection
+import GoldenFiles
+import KubernetesAPI
+import MetalLBAPI
+import Testing
+
+/// Tests that `metallb status` reports problems that leave the existing Services announced.
+@Suite struct InstallationProblemTests {
+  struct Scenario: CustomTestStringConvertible, Sendable {
+    var testDescription: String
+    var reason: FindingReason
+    var result = InspectionResult.broken
+    /// A value that the problem's message must contain.
+    var mentions: String
+    var change: @Sendable (inout ClusterKnowledge) -> Void
+
+    var report: StatusReport {
+      var cluster = ShopCluster { $0.metalLB = ShopCluster.metalLB() }.cluster
+      change(&cluster)
+      return StatusReport(cluster, survey: ServiceSurvey([ShopCluster().service], in: cluster))
+    }
+  }
+
+  private static func kubeProxy(on node: String, isReady: Bool = true) -> Pod {
+    var pod = ShopCluster.pod("kube-proxy-\(node)", in: "kube-system", on: node, isReady: isReady)
+    pod.metadata.ownerReferences = [
+      OwnerReference(apiVersion: "apps/v1", kind: "DaemonSet", name: "kube-proxy", uid: "1")
+    ]
+    return pod
+  }
+
+  private static func report(_ failure: KubeProxyFailure, in cluster: inout ClusterKnowledge) {
+    var state = ConfigurationState(metadata: ObjectMeta(name: "speaker-worker-1"), status: .init())
+    state.status?.extensions = .init()
+    state.status?.extensions?.kubeProxyFailures = [.init(node: "worker-2", reason: failure)]
+    cluster.states = .found([state])
+  }
+
+  static let scenarios = [
+    Scenario(testDescription: "the resource is degraded", reason: .degraded, mentions: "no image") {
+      $0.metalLB = ShopCluster.metalLB(
+        ("Degraded", "True", "ImageUnavailable", "no image"),
+        ("Stalled", "True", "ImageUnavailable", "no image"))
+    },
+    Scenario(testDescription: "the resource is stalled", reason: .degraded, mentions: "quota") {
+      $0.metalLB = ShopCluster.metalLB(("Stalled", "True", "PodsRejected", "quota"))
+    },
+    Scenario(testDescription: "another controller competes", reason: .platform, mentions: "K3s") {
+      $0.metalLB = ShopCluster.metalLB(("PlatformSupported", "False", "ServiceLBPresent", "K3s"))
+    },
+    Scenario(
+      testDescription: "the cloud is unsupported", reason: .platform, result: .works,
+      mentions: "AWS"
+    ) {
+      $0.metalLB = ShopCluster.metalLB(("PlatformSupported", "False", "CloudUnsupported", "AWS"))
+    },
+    Scenario(
+      testDescription: "only another project's operator runs", reason: .operatorMissing,
+      mentions: "operator"
+    ) {
+      var other = ShopCluster.deployment("operator")
+      other.metadata = ObjectMeta(
+        name: "backup-controller-manager", labels: ["control-plane": "controller-manager"])
+      $0.parts = InstalledParts(
+        deployments: [other, ShopCluster.deployment("controller")],
+        daemonSets: [ShopCluster.daemonSet(ready: 3, of: 3)])
+    },
+    Scenario(testDescription: "a speaker is missing", reason: .partNotReady, mentions: "worker-3") {
+      $0.pods?.removeLast()
+    },
+    Scenario(testDescription: "the gossip port is taken", reason: .partNotReady, mentions: "7946") {
+      var pod = ShopCluster.speaker(on: "worker-3", isReady: false, waiting: "CrashLoopBackOff")
+      pod.status?.containerStatuses?[0].lastState = [
+        "terminated": ["message": "memberlist cannot listen on port 7946\n"]
+      ]
+      $0.pods?[2] = pod
+    },
+    Scenario(testDescription: "speakers reject a Secret", reason: .objectRefused, mentions: "long")
+    {
+      $0.states = .found(
+        ["worker-1", "worker-2"].map {
+          ShopCluster.invalidState(on: $0, "BGPPeer metallb-system/a: the password is too long")
+        })
+    },
+    Scenario(
+      testDescription: "a speaker reports a warning", reason: .likelyMistake, result: .works,
+      mentions: "3784"
+    ) {
+      let warnings = Condition(
+        type: "configReconcilerWarnings", status: "True", lastTransitionTime: ShopCluster.now,
+        reason: "LikelyMistakes", message: "BGPPeer metallb-system/a: port 3784 is in use")
+      $0.states = .found([
+        ConfigurationState(
+          metadata: ObjectMeta(name: "speaker-worker-1"), status: .init(conditions: [warnings]))
+      ])
+    },
+    Scenario(
+      testDescription: "the pool is the unedited sample", reason: .documentationAddress,
+      result: .works, mentions: "192.0.2.0/28"
+    ) {
+      $0.nodes = ShopCluster { $0.numberNodes("10.1.0") }.nodes
+    },
+    Scenario(
+      testDescription: "a kube-proxy Pod is not ready", reason: .proxyNotReady, mentions: "worker-2"
+    ) {
+      $0.kubeProxyPods = (1...3).map { kubeProxy(on: "worker-\($0)", isReady: $0 != 2) }
+    },
+    Scenario(
+      testDescription: "kube-proxy lost its rules", reason: .proxyNotReady, mentions: "worker-2"
+    ) {
+      $0.kubeProxyPods = (1...3).map { kubeProxy(on: "worker-\($0)") }
+      report(.rulesMissing, in: &$0)
+    },
+  ]
+
+  @Test(arguments: scenarios) func `The problem is reported once`(scenario: Scenario) {
+    let report = scenario.report
+    #expect(report.problems.map(\.reason) == [scenario.reason])
+    #expect(report.problems.first?.message.contains(scenario.mentions) == true)
+    #expect(report.result == scenario.result)
+  }
+
+  @Test func `The output for each problem matches the golden file`() throws {
+    let sections = Self.scenarios.map {
+      "# \($0.testDescription)\n\($0.report.allProblemsText(commands: PastedCommands()))"
+    }
+    try expectGolden(sections.joined(separator: "\n"), "status-problems.txt")
+  }
+
+  @Test func `A speaker that does not respond makes the result inconclusive`() {
+    let shop = ShopCluster()
+    let survey = ServiceSurvey([shop.service], in: shop.cluster)
+    for (silence, result) in [
+      (WireProof.Silence.noAnswer, InspectionResult.unclear), (.busy, .works),
+    ] {
+      let report = StatusReport(shop.cluster, survey: survey, silences: ["worker-1": silence])
+      #expect(report.result == result)
+    }
+  }
+
+  @Test(arguments: [false, true])
+  func `The explanation of a Service names a broken kube-proxy on an announcing node`(isBGP: Bool) {
+    let shop = ShopCluster { if isBGP { $0.useRouter() } }
+    var cluster = shop.cluster
+    cluster.kubeProxyPods = (1...3).map { Self.kubeProxy(on: "worker-\($0)") }
+    Self.report(.notResponding, in: &cluster)
+    let explanation = ServiceExplanation(shop.knowledge, in: cluster)
+    let check = explanation.checks.first { $0.reason == .proxyNotReady }
+    #expect(explanation.result == .unclear)
+    #expect(check?.advice.fixes == ["kubectl -n kube-system delete pod kube-proxy-worker-2"])
+  }
+
+  @Test func `A second writer of a Service's status is a failure even without the operator`() {
+    var state = ConfigurationState(metadata: ObjectMeta(name: "controller"), status: .init())
+    state.status?.extensions = .init()
+    state.status?.extensions?.contestedServices = [.init(service: "shop/web", manager: "other")]
+    let shop = ShopCluster { $0.states = [state] }
+    let report = StatusReport(shop.cluster, survey: nil)
+    #expect(report.problems.map(\.reason) == [.statusOverwritten])
+    #expect(report.result == .broken)
+    #expect(shop.explain().cause?.reason == .statusOverwritten)
+  }
+
+  @Test func `The cause of an unannounced Service and a label for another proxy are named`() {
+    let shop = ShopCluster {
+      $0.owners = []
+      $0.service.spec?.externalTrafficPolicy = "Local"
+      $0.service.metadata.labels["service.kubernetes.io/service-proxy-name"] = "other"
+    }
+    var survey = ServiceSurvey([shop.service], in: shop.cluster)
+    survey.note(
+      [shop.service.namespacedName: UsableEndpoints(exist: true, nodes: [])], in: shop.cluster)
+    let problems = StatusReport(shop.cluster, survey: survey).problems
+    #expect(problems.map(\.reason) == [.noOwner, .otherProxy])
+    #expect(problems.first?.message.contains("nodeName") == true)
+  }
+
+  @Test func `The available addresses exclude buggy and quarantined addresses`() {
+    let shop = ShopCluster {
+      $0.pools = [ShopCluster.pool("gold", ["192.0.2.0/23"]) { $0.avoidBuggyIPs = true }]
+      $0.states = [ExplainedFault.quarantine("192.0.2.9", seconds: 60)]
+    }
+    let text = StatusReport(shop.cluster, survey: ServiceSurvey([shop.service], in: shop.cluster))
+      .text(.pools, name: nil, namespace: nil, isWide: false)
+    #expect(
+      text.mentions("192.0.2.1-192.0.2.7", "192.0.2.10-192.0.2.254", "192.0.3.1-192.0.3.254"),
+      "\(text)")
+  }
+
+  @Test func `The explanation of a node lists deliberate restrictions and succeeds`() throws {
+    let shop = ShopCluster {
+      $0.l2Advertisements = [
+        ShopCluster.advertisement("gold") {
+          $0.extensions = .init()
+          $0.extensions?.drainOn = ["Cordoned"]
+        }
+      ]
+      $0.nodes[0].spec = .init()
+      $0.nodes[0].spec?.unschedulable = true
+      $0.nodes[0].metadata.labels[NodeFacts.exclusionLabel] = ""
+    }
+    var report = StatusReport(shop.cluster, survey: ServiceSurvey([shop.service], in: shop.cluster))
+    report.localEndpoints = [
+      shop.service.namespacedName: UsableEndpoints(exist: true, nodes: ["worker-2"])
+    ]
+    func reasons(_ node: String) throws -> [String] {
+      let explanation = try report.explanation(ofNode: node, .plain, PastedCommands())
+      #expect(explanation.result == .looksRight)
+      return (explanation.json["restrictions"]?.arrayValue ?? [])
+        .compactMap { $0["reason"]?.stringValue }
+    }
+    #expect(try reasons("worker-1") == ["excluded", "draining", "noLocalEndpoint"])
+    #expect(try reasons("worker-2") == [])
+  }
+}
