@@ -412,7 +412,8 @@ let wings: [[Target]] = [
           "ErrorText", "Timekeeping", "NetworkAddresses", "KubernetesAPI", "KubernetesYAML",
           "MetalLBAPI",
           "LegacyConfiguration", "ClusterConfiguration", "ConfigurationWatch", "IPAllocation",
-          "ServiceAssignment", "Layer2", "Announcement", "KubernetesClient", nioCore, nioPosix,
+          "ServiceAssignment", "Layer2", "Announcement", "OperatorRendering", "KubernetesClient",
+          nioCore, nioPosix,
         ]),
       shell(
         "KubectlPlugin",
@@ -444,7 +445,7 @@ let wings: [[Target]] = [
           "NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI",
           "LegacyConfiguration", "ClusterConfiguration", "KubernetesClient", "IPAllocation",
           "ServiceAssignment", "Layer2", "Announcement", "KubernetesTesting", "LabCluster",
-          "ManualTime", "Timekeeping", "GoldenFiles",
+          "ManualTime", "Timekeeping", "OperatorRendering", "GoldenFiles",
         ], exclude: ["Golden"]),
     ]),
   wing(

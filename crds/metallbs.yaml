@@ -1624,6 +1624,24 @@ spec:
                       to ports that no Service uses. Each speaker then maintains the nftables table "inet metallb" and
                       has the NET_ADMIN capability. Requires kube-proxy in nftables or iptables mode.
                     enum: [Enabled, Disabled]
+                  exclusionLabelPolicy:
+                    type: string
+                    description: >-
+                      How speakers treat the node label node.kubernetes.io/exclude-from-external-load-balancers, which
+                      kubeadm and Talos add to control plane nodes. With "Honor", labeled nodes do not announce
+                      addresses. With "Ignore", the label has no effect. The default is "Honor", unless the operator
+                      runs with IGNORE_EXCLUDE_LB=true.
+                    enum: [Honor, Ignore]
+                  excludedInterfaces:
+                    type: array
+                    description: >-
+                      Regular expressions for network interfaces on which speakers never announce in layer 2 mode, such
+                      as "^wg" or "^eth1$". An expression can match any part of the name. The list is added to the
+                      default list, which covers the loopback interface and the interfaces of containers and virtual
+                      machines. Changing the list restarts the speakers.
+                    items:
+                      type: string
+                      minLength: 1
           status:
             type: object
             description: State of the installation, as reported by the operator.

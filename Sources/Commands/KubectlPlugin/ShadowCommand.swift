@@ -1,6 +1,8 @@
 package import ArgumentParser
 package import ClusterInspection
+import ErrorText
 import KubernetesAPI
+import KubernetesYAML
 import MetalLBAPI
 
 package struct ShadowCommand: AsyncParsableCommand {
@@ -12,15 +14,28 @@ package struct ShadowCommand: AsyncParsableCommand {
       address or layer 2 node, and objects that would be rejected. It only reads from the Kubernetes API, and does \
       not announce addresses or take part in elections.
 
+      The comparison uses the workloads that the operator would create for the MetalLB resource. If the running \
+      workloads have settings that would be lost, the command lists them and prints a MetalLB resource that keeps them.
+
       Exits with 0 if there are no differences, 2 if there are differences, and 1 on error.
 
       Examples:
         # Compare once
         kubectl metallb shadow
 
+        # Check a MetalLB resource before you apply it
+        kubectl metallb shadow -f metallb.yaml
+
         # Keep comparing as the cluster changes
         kubectl metallb shadow --watch
       """)
+
+  @Option(
+    name: [.customShort("f"), .long],
+    help: ArgumentHelp(
+      "File with the MetalLB resource to preview. Defaults to the resource in the cluster, or to an empty resource.",
+      valueName: "file"))
+  var filename: String?
 
   @OptionGroup var options: InspectionOptions
 
@@ -36,6 +51,7 @@ package struct ShadowCommand: AsyncParsableCommand {
   ) async throws {
     var options = options
     if news != nil { options.watch = true }
+    let proposed = try filename.map(Self.readMetalLB)
     let inspector = try options.makeInspector("shadow")
     let style = TerminalStyle.standardOutput()
     let changes = ClusterChanges(
@@ -45,11 +61,24 @@ package struct ShadowCommand: AsyncParsableCommand {
         BGPAdvertisement.resource, ServiceL2Status.resource, Node.resource,
       ], news: news)
     try await options.present("Reading cluster state", changes: changes) {
-      var report = try await inspector.shadow()
+      var report = try await inspector.shadow(with: proposed)
       report.hear(moves())
       return Finding(
         result: report.isDifferent ? .broken : .looksRight, text: report.text(style),
         json: report.json)
     }
+  }
+
+  private static func readMetalLB(_ path: String) throws -> MetalLB {
+    let text = try readText(path)
+    do {
+      let objects = try JSONValue.objects(manifest: text)
+      if let object = objects.first(where: { $0["kind"] == "MetalLB" }) {
+        return try object.decode(MetalLB.self)
+      }
+    } catch {
+      throw ValidationError("\(path): \(error.plainText)")
+    }
+    throw ValidationError("\(path): no MetalLB resource found")
   }
 }

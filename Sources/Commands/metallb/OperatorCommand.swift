@@ -76,6 +76,7 @@ struct OperatorCommand: AsyncParsableCommand {
     let installer = Operator(client: client, options: options, metrics: registry, logger: logger)
     let readiness = Readiness(["operator"] + WebhookService.Check.all)
     readiness.check("operator") { installer.failure }
+    readiness.checkAuthentication(of: client)
     let health = HealthEndpoint(
       address: .everywhere(port: port), readiness: readiness, logger: logger)
     if !environment.tls.cipherSuites.isEmpty, environment.tls.forServers.cipherSuites.isEmpty {

@@ -108,6 +108,7 @@ struct ProcessOptions: ParsableArguments {
     for problem in tls.leftOut {
       logger.warning("ignoring invalid TLS environment variable", error: problem)
     }
+    readiness.checkAuthentication(of: client)
     let health = HealthEndpoint(address: healthAddress, readiness: readiness, logger: logger)
     guard port != 0 else { return [health] }
     let source: CertificateSource =
@@ -120,6 +121,13 @@ struct ProcessOptions: ParsableArguments {
         address: .everywhere(port: port), security: .tls(source, tls.limits), registry: registry,
         authorizer: MetricsAuthorizer(client: client), logger: logger),
     ]
+  }
+}
+
+extension Readiness {
+  /// Makes the process unready while the API server keeps rejecting the client's credentials.
+  func checkAuthentication(of client: APIClient) {
+    check("authentication") { client.authenticationFailure }
   }
 }
 

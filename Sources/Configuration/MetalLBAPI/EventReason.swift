@@ -31,4 +31,5 @@ package enum EventReason: String, Sendable, Hashable, CaseIterable {
 
   // On the MetalLB resource.
   case available = "Available"
+  case imagePullTimedOut = "ImagePullTimedOut"
 }

@@ -57,6 +57,11 @@ package struct MetalLB: KubernetesResource {
     /// `Disabled` (the default) or `Enabled`, which makes announced addresses reply to ping and reject connections to
     /// closed ports.
     package var hostRules: String?
+    /// Whether speakers announce from nodes that are labeled as excluded from external load balancers. If omitted, the
+    /// operator's `IGNORE_EXCLUDE_LB` variable decides.
+    package var exclusionLabelPolicy: ExclusionLabelPolicy?
+    /// Regular expressions for interfaces that speakers do not use in layer 2 mode, in addition to the defaults.
+    package var excludedInterfaces: [String]?
 
     package init(
       gossipProfile: String? = nil, bmpCollector: BMPCollector? = nil, bfdScheduling: String? = nil,
@@ -68,6 +73,12 @@ package struct MetalLB: KubernetesResource {
       self.nodeFailure = nodeFailure
       self.hostRules = hostRules
     }
+  }
+
+  /// How speakers treat the node label `node.kubernetes.io/exclude-from-external-load-balancers`.
+  package enum ExclusionLabelPolicy: String, Codable, Sendable, Hashable, CaseIterable {
+    case honor = "Honor"
+    case ignore = "Ignore"
   }
 
   /// A BGP Monitoring Protocol (BMP) monitoring station.

@@ -38,6 +38,16 @@ package struct APIClient: Sendable {
     namespace = configuration.namespace
   }
 
+  /// A message for readiness checks if the API server has rejected the credentials of every request for 30 seconds, or
+  /// `nil` otherwise.
+  package var authenticationFailure: String? {
+    guard transport.hasAuthenticationFailed else { return nil }
+    return """
+      the API server rejects this Pod's token (401 Unauthorized); check that the Pod's \
+      ServiceAccount exists, and then delete the Pod
+      """
+  }
+
   /// Returns a copy of the client with a different request timeout.
   package func timeout(_ timeout: Duration) -> APIClient {
     var copy = self

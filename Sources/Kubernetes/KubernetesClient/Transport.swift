@@ -46,6 +46,7 @@ final class Transport: Sendable {
   let server: String
   let credentials: CredentialProvider
   let time: TimeSource
+  private let authentication = Mutex(AuthenticationState())
   private let userAgent: String
   private let hostHeader: String?
   private let options: HTTPClient.Configuration
@@ -83,6 +84,12 @@ final class Transport: Sendable {
     self.options = options
   }
 
+  var hasAuthenticationFailed: Bool { authentication.withLock { $0.hasFailed } }
+
+  private func record(_ status: HTTPResponseStatus) {
+    authentication.withLock { $0.record(status: Int(status.code), at: time.now) }
+  }
+
   /// Enables TCP keepalive so that the kernel detects a dead connection within 30 seconds, which terminates its watch.
   private static func detectDeadPeer(_ channel: any Channel) -> EventLoopFuture<Void> {
     #if canImport(Darwin)
@@ -118,6 +125,7 @@ final class Transport: Sendable {
       } interrupt: {
         task.cancel()
       }
+      record(response.status)
       return APIResponse(
         code: Int(response.status.code), retryAfter: response.headers.retryAfter,
         body: response.body ?? ByteBuffer())
@@ -138,9 +146,11 @@ final class Transport: Sendable {
     var message = HTTPClientRequest(url: server + request.target)
     message.headers = headers
     do {
-      return try await alarm.limit { [message] in
-        (try await pool.http.execute(message, deadline: .distantFuture), pool)
+      let response = try await alarm.limit { [message] in
+        try await pool.http.execute(message, deadline: .distantFuture)
       }
+      record(response.status)
+      return (response, pool)
     } catch {
       throw try Self.connectionError(error, request)
     }

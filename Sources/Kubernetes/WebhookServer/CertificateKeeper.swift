@@ -43,6 +43,8 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
     /// The CA that signed the Secret's certificate, and the time since which all targets have trusted it.
     var trusted: (authority: String, since: ContinuousClock.Instant)?
     var paces: [InjectionTarget: InjectionPace] = [:]
+    /// The backoff for writes that admission changed, and that may therefore be repeated without end.
+    var secretPace = InjectionPace()
     var isReady = false
     /// Whether webhooks are disabled because reading the Secret is forbidden.
     var isOff = false
@@ -129,6 +131,8 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
       for: secret.map { $0.data ?? [:] }, served: served.certificates, now: time.wall)
     switch plan {
     case .write(let certificates, let reason):
+      let delay = state.withLock { $0.secretPace.delay(at: time.now) }
+      guard delay == .zero else { return .requeue(after: delay) }
       guard try await store(certificates, in: secret, because: reason) else {
         // Another replica wrote the Secret first. The informer will deliver it shortly.
         return .requeue(after: .milliseconds(200))
@@ -141,6 +145,10 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
       let wait = try await inject(certificates, secret)
       if let wait { next = min(next, wait) }
       if let wait = try serve(certificates) { next = min(next, wait) }
+      // There is no event when an informer regains access to a target that does not exist.
+      if targets.contains(where: { $0.informer.unavailable?.isForbidden == true }) {
+        next = min(next, Self.checkInterval)
+      }
       return .requeue(after: next)
     }
   }
@@ -163,15 +171,16 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
     _ certificates: WebhookCertificates, in existing: Secret?, because reason: String
   ) async throws -> Bool {
     let data = certificates.secretData
+    let stored: Secret
     do {
       if var secret = existing {
         secret.data = (secret.data ?? [:]).merging(data) { _, new in new }
         if certificates.authorityKey == nil { secret.data?["ca.key"] = nil }
-        _ = try await client.update(
+        stored = try await client.update(
           secret, options: WriteOptions(fieldManager: Self.fieldManager))
       } else {
         let metadata = ObjectMeta(name: secretName.name, namespace: secretName.namespace)
-        _ = try await client.create(
+        stored = try await client.create(
           Secret(metadata: metadata, data: data),
           options: WriteOptions(fieldManager: Self.fieldManager))
       }
@@ -182,6 +191,12 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
     }
     logger.info(
       "issued certificates", metadata: ["secret": "\(secretName)", "reason": "\(reason)"])
+    if data.contains(where: { stored.data?[$0.key] != $0.value }) {
+      state.withLock { $0.secretPace.repaired(at: time.now) }
+      logger.warning(
+        "an admission policy changed the certificates; exclude the Secret from the policy",
+        metadata: ["secret": "\(secretName)"])
+    }
     return true
   }
 
@@ -196,7 +211,11 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
     for (target, informer) in targets {
       guard let object = informer.store.values.first,
         let changed = object.injecting(bundle, service: target.service)
-      else { continue }
+      else {
+        // The target is gone or up to date, so it no longer matters that an update was forbidden.
+        _ = state.withLock { $0.refused.remove(target) }
+        continue
+      }
       let now = time.now
       let delay = state.withLock { $0.paces[target, default: InjectionPace()].delay(at: now) }
       guard delay == .zero else {
@@ -283,10 +302,14 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
     return wait
   }
 
-  /// Reports readiness once every target trusts the served certificate. Only missing RBAC permissions revoke it. Other
-  /// problems get repaired, and removing the server from the Service in the meantime would not help.
+  /// Reports readiness once every target trusts the served certificate. Only missing RBAC permissions revoke it, until
+  /// they are restored. Other problems get repaired, and removing the server from the Service in the meantime would
+  /// not help.
   private func report(_ waiting: [InjectionTarget], isServed: Bool) {
-    if let complaint = complaint() { return readiness(complaint) }
+    if let complaint = complaint() {
+      state.withLock { $0.isReady = false }
+      return readiness(complaint)
+    }
     let isNews = state.withLock { state in
       guard !state.isReady, isServed, waiting.isEmpty else { return false }
       state.isReady = true

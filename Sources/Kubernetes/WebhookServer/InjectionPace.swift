@@ -1,7 +1,7 @@
 /// Limits how fast two writers can overwrite each other's changes to an object. The first few repairs are immediate,
 /// and later ones back off exponentially.
-struct InjectionPace: Sendable {
-  typealias Instant = ContinuousClock.Instant
+package struct InjectionPace: Sendable {
+  package typealias Instant = ContinuousClock.Instant
 
   /// The number of consecutive repairs that are not delayed.
   private static let free = 5
@@ -12,14 +12,17 @@ struct InjectionPace: Sendable {
   private var count = 0
   private var last: Instant?
 
+  package init() {}
+
   /// Returns the delay before the next repair, or zero if it may happen now.
-  func delay(at now: Instant) -> Duration {
+  package func delay(at now: Instant) -> Duration {
     guard let last, count >= Self.free, last.duration(to: now) < Self.peace else { return .zero }
     let pause = min(Self.longest, .seconds(1 << min(6, count - Self.free)))
     return max(.zero, pause - last.duration(to: now))
   }
 
-  mutating func repaired(at now: Instant) {
+  /// Records a repair.
+  package mutating func repaired(at now: Instant) {
     if let last, last.duration(to: now) >= Self.peace { count = 0 }
     count += 1
     last = now

@@ -19,26 +19,43 @@ struct ImagePull: Sendable {
   let objects: OwnedObjects
   let client: APIClient
   let time: TimeSource
+  /// Called with a message when the speakers restart although some nodes may lack the image.
+  let onTimeout: @Sendable (String) -> Void
 
+  /// Images are compared as the operator applied them, because admission policies can rewrite the stored images.
+  ///
   /// - Parameter running: The DaemonSet of the running speakers.
   func progress(over running: DaemonSet?) async throws -> Progress {
     let (images, namespace) = (settings.environment.images, settings.namespace)
     let image = images.speaker.description
     // Upstream's image has no command that only waits.
     guard !images.areUpstreams, let running, let speakers = running.status?.numberReady,
-      speakers > 0, let old = running.image(of: ComponentName.speaker), old != image
+      speakers > 0, let old = objects.appliedImage(of: running), old != image
     else { return .finished }
-    let pull: DaemonSet? = try objects.object(ComponentName.speakerImage, namespace: namespace)
-    guard let pull, pull.image(of: ComponentName.speakerImage) == image,
-      let begin = pull.metadata.creationTimestamp
+    let name = ComponentName.speakerImage
+    let key = ObjectKey(DaemonSet.resource, NamespacedName(namespace: namespace, name: name))
+    guard let pull = objects.object(key),
+      objects.appliedImage(of: try pull.value.decode(DaemonSet.self)) == image
     else { return .running }
+    // The DaemonSet can be left over from an attempt with another image.
+    let begin =
+      ManagedFields(pull.value).time(by: FieldManager.objects) ?? pull.metadata.creationTimestamp
     let pods = try await client.list(
-      Pod.self, namespace: namespace,
-      options: ListOptions(labelSelector: "component=\(ComponentName.speakerImage)")
-    ).items.filter { $0.spec?.containers?.first?.image == image }
-    let progress = Self.progress(
-      states: pods.compactMap { $0.status?.containerStatuses?.first?.state }, speakers: speakers,
-      elapsed: time.wall.duration(since: begin))
+      Pod.self, namespace: namespace, options: ListOptions(labelSelector: "component=\(name)")
+    ).items.filter { $0.metadata.annotations[AppliedImage.annotation, default: image] == image }
+    // A policy can inject other containers.
+    let states = pods.compactMap { $0.status?.containerStatuses?.first { $0.name == name }?.state }
+    let elapsed = begin.map { time.wall.duration(since: $0) } ?? Self.limit
+    let progress = Self.progress(states: states, speakers: speakers, elapsed: elapsed)
+    if progress == .finished,
+      Self.progress(states: states, speakers: speakers, elapsed: .zero) != .finished
+    {
+      onTimeout(
+        """
+        not every node has pulled the speaker image \(image) within five minutes; restarting the \
+        speakers anyway
+        """)
+    }
     guard case .failed(let reason) = progress else { return progress }
     return .failed(
       """
@@ -62,19 +79,17 @@ struct ImagePull: Sendable {
   static func progress(states: [JSONValue], speakers: Int, elapsed: Duration) -> Progress {
     let waiting = states.compactMap { $0["waiting"] }
     let refused = waiting.filter { refusals.contains($0["reason"]?.stringValue ?? "") }
-    let creating = waiting.filter { $0["reason"]?.stringValue == "ContainerCreating" }
+    let creating = waiting.filter {
+      ["ContainerCreating", "PodInitializing"].contains($0["reason"]?.stringValue ?? "")
+    }
     // A container that started and then failed must also have pulled the image.
     let present = states.count - refused.count - creating.count
     if present >= speakers { return .finished }
-    if present == 0, refused.count >= speakers, let first = refused.first {
-      return .failed(first["message"]?.stringValue ?? first["reason"]?.stringValue ?? "")
+    // If no Pod reports a state, the cluster does not run these Pods, and waiting longer would not help.
+    if present == 0, !states.isEmpty, refused.count >= speakers || elapsed >= limit {
+      let error = refused.first.flatMap { $0["message"]?.stringValue ?? $0["reason"]?.stringValue }
+      return .failed(error ?? "no pull has finished within five minutes")
     }
     return elapsed < limit ? .running : .finished
-  }
-}
-
-extension DaemonSet {
-  fileprivate func image(of container: String) -> String? {
-    spec?.template.spec.containers?.first { $0.name == container }?.image
   }
 }

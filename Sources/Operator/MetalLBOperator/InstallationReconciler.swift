@@ -23,6 +23,10 @@ final class InstallationReconciler: Sendable {
   private let networkOperator: NetworkOperatorHandover?
   private let speakerReports: SpeakerReports
   private let reporter: MetalLBReporter
+  private let takeover: TakeoverCheck
+  private let stalePods: StalePodRestarter
+  private let time: TimeSource
+  private let deadline: Mutex<ProgressDeadline>
   /// The error of the last attempt to write the ConfigMap `config`.
   private let configFailure = Mutex<String?>(nil)
 
@@ -32,7 +36,8 @@ final class InstallationReconciler: Sendable {
     sweep: FRRConfigurationSweep,
     frrK8sDefinitions: FRRK8sDefinitions,
     webhookServer: WebhookServerSettings, networkOperator: NetworkOperatorHandover?,
-    speakerReports: SpeakerReports, reporter: MetalLBReporter
+    speakerReports: SpeakerReports, reporter: MetalLBReporter, takeover: TakeoverCheck,
+    stalePods: StalePodRestarter, deadline: ProgressDeadline, time: TimeSource
   ) {
     self.metalLBs = metalLBs
     self.settings = settings
@@ -46,6 +51,10 @@ final class InstallationReconciler: Sendable {
     self.networkOperator = networkOperator
     self.speakerReports = speakerReports
     self.reporter = reporter
+    self.takeover = takeover
+    self.stalePods = stalePods
+    self.deadline = Mutex(deadline)
+    self.time = time
   }
 
   /// Records another reconciler's failure to write the ConfigMap.
@@ -58,6 +67,13 @@ final class InstallationReconciler: Sendable {
   }
 
   func reconcile() async throws -> ReconcileResult {
+    let restart = try await stalePods.run()
+    let result = try await reconcile(during: restart)
+    let needsRetry = !restart.pending.isEmpty || restart.problem?.reason == .failedToSync
+    return needsRetry ? .requeue(after: StalePodRestarter.interval) : result
+  }
+
+  private func reconcile(during restart: StalePodRestarter.Status) async throws -> ReconcileResult {
     guard let metalLB = metalLBs.current else { return try await removeAll() }
     let spec = metalLB.spec ?? MetalLB.Spec()
     let environment = settings.environment
@@ -72,6 +88,11 @@ final class InstallationReconciler: Sendable {
     do {
       let running = try await speakers.daemonSet()
       let backend = BGPBackend.effective(for: metalLB, environment: environment, speaker: running)
+      if let blocked = try await takeover.prepare(metalLB, backend) {
+        try await reporter.report(metalLB, .unknown, blocked)
+        // The operator does not watch the workloads of another installation.
+        return .requeue(after: pods.interval)
+      }
       let contradictions = environment.problems(of: spec, backend: backend)
       guard contradictions.isEmpty else {
         let text = contradictions.joined(separator: "; ")
@@ -85,10 +106,11 @@ final class InstallationReconciler: Sendable {
       try await sweep.run(
         leaving: running, for: backend,
         telling: environment.frrK8sNamespace(of: spec, backend: backend))
-      let pull = try await imagePull.progress(over: running)
+      let pull = restart.holdsSpeakers ? .finished : try await imagePull.progress(over: running)
       let unknownKinds = try await installer.install(
-        metalLB, backend, over: running, isAwaitingImage: pull != .finished)
-      let readiness = try await readiness(of: backend, pull)
+        metalLB, backend, over: running, isAwaitingImage: pull != .finished,
+        holdsSpeakers: restart.holdsSpeakers)
+      let readiness = try await readiness(of: backend, pull).waiting(for: restart.pending)
       let missingPods =
         try await pods.rejection(for: backend)
         ?? (readiness == .withoutNodes ? .withoutNodes(spec) : nil)
@@ -98,12 +120,16 @@ final class InstallationReconciler: Sendable {
           .init(reason: .nodeFailureUnavailable, message: $0)
         }
       if readiness.isSettled { try await sweep.finish(for: backend) }
-      try await reporter.report(metalLB, .running(readiness), missingPods ?? problem)
+      let (conflict, timeout) = (self.conflict(), self.timeout(of: metalLB, readiness))
+      // A timeout is a symptom, so it ranks below its possible causes but above problems that do not affect a rollout.
+      let cause = problem?.effect == .unrelatedToRollout ? nil : problem
+      let problems = [restart.problem, missingPods, conflict, cause, timeout, problem]
+      try await reporter.report(metalLB, .running(readiness), problems.compactMap(\.self).first)
       // There is no event when a Pod reports its image, when a Pod is rejected, or when a missing kind is installed.
       if pull != .finished { return .requeue(after: .seconds(5)) }
       if !readiness.isSettled { return .requeue(after: pods.interval) }
       let isKindMissing = !unknownKinds.isEmpty || problem?.reason == .nodeFailureUnavailable
-      return isKindMissing ? .requeue(after: .seconds(60)) : .done
+      return isKindMissing || conflict != nil ? .requeue(after: .seconds(60)) : .done
     } catch is CancellationError {
       throw CancellationError()
     } catch {
@@ -137,6 +163,32 @@ final class InstallationReconciler: Sendable {
     }
     let details = try await pods.pendingPods(for: backend)
     return .waiting(([workloads] + details).joined(separator: "; "))
+  }
+
+  /// Returns the problem that another client keeps reverting the operator's changes, if one does.
+  private func conflict() -> MetalLBConditions.Problem? {
+    let conflicts = installer.objects.conflicts
+    guard !conflicts.isEmpty else { return nil }
+    return .init(
+      reason: .conflictingWriter,
+      message: """
+        \(conflicts.joined(separator: "; ")); exclude the operator's objects from that tool, and \
+        change the MetalLB resource instead
+        """)
+  }
+
+  /// Returns the problem that the rollout has stopped making progress, if it has.
+  private func timeout(of metalLB: MetalLB, _ readiness: Readiness) -> MetalLBConditions.Problem? {
+    let isExceeded = deadline.withLock {
+      $0.isExceeded(by: readiness, generation: metalLB.metadata.generation, now: time.now)
+    }
+    guard isExceeded, case .waiting(let state) = readiness else { return nil }
+    return .init(
+      reason: .progressDeadlineExceeded,
+      message: """
+        the rollout has stopped making progress: \(state); check these Pods and their nodes, because later \
+        steps, such as a change of the BGP backend, wait for them
+        """)
   }
 
   /// The reason why the installation does not match the MetalLB object.

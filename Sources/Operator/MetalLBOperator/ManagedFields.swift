@@ -21,6 +21,13 @@ struct ManagedFields {
     }
   }
 
+  /// Returns the other manager that changed the object most recently, not counting changes to its status.
+  func lastManager(otherThan manager: String) -> String? {
+    entries.filter { $0["manager"]?.stringValue != manager && $0["subresource"] != "status" }
+      .max { ($0["time"]?.stringValue ?? "") < ($1["time"]?.stringValue ?? "") }?["manager"]?
+      .stringValue
+  }
+
   /// Whether the object still has fields that upstream's operator wrote before it switched to server-side apply. A
   /// forced apply only shares ownership of those fields and never removes them.
   var hasPredecessor: Bool { entries.contains(where: Self.isPredecessor) }

@@ -83,7 +83,7 @@ struct MetalLBConditions: Sendable, Hashable {
 
 extension MetalLBConditions.Problem {
   /// What a problem means for a tool that waits for the rollout.
-  fileprivate enum Effect {
+  enum Effect {
     /// The rollout cannot finish until a user intervenes.
     case blocksRollout
     /// The problem can resolve itself.
@@ -92,7 +92,7 @@ extension MetalLBConditions.Problem {
     case unrelatedToRollout
   }
 
-  fileprivate var effect: Effect {
+  var effect: Effect {
     switch reason {
     case .failedToSync, .waitingForNetworkOperator: .delaysRollout
     case .monitorsUnavailable, .nodeFailureUnavailable, .refusedByFRR: .unrelatedToRollout

@@ -38,7 +38,20 @@ struct OperatorParts: Sendable {
       informer: Informer(client: client, time: time, logger: logger), namespace: namespace)
     let objects = OwnedObjects(
       client: client, kinds: OwnedKinds.all(on: facts.platform), namespace: namespace, time: time,
-      logger: logger)
+      logger: logger
+    ) { key, delay in
+      guard key == .configuration(in: namespace) else {
+        return queue.add(.installation, after: delay)
+      }
+      queue.add(.addressPools, after: delay)
+      // The status of the MetalLB resource reports the conflict.
+      queue.add(.installation)
+    }
+    let stalePods = StalePodRestarter(
+      settings: settings, objects: objects, client: client, time: time, logger: logger)
+    stalePods.accounts.enqueue(into: queue) {
+      $0.old?.metadata.uid == $0.new?.metadata.uid ? nil : .installation
+    }
     // These objects are read only to check whether they replace all entries of a user's ConfigMap.
     let currentObjects = CurrentObjects(
       client: client, namespace: namespace, time: time, logger: logger)
@@ -65,7 +78,12 @@ struct OperatorParts: Sendable {
         priorities: priorities,
         floatingIPPorts: { currentObjects.l2Advertisements.store.values.floatingIPPorts }),
       imagePull: ImagePull(
-        settings: settings, objects: objects, client: client, time: time),
+        settings: settings, objects: objects, client: client, time: time,
+        onTimeout: { [recorder] message in
+          guard let metalLB = metalLBs.current else { return }
+          recorder.record(
+            .warning, reason: EventReason.imagePullTimedOut.rawValue, message, on: metalLB)
+        }),
       speakers: RunningSpeakers(objects: objects, client: client, namespace: namespace),
       pods: PodDiagnosis(
         objects: objects, client: client, namespace: namespace,
@@ -80,7 +98,11 @@ struct OperatorParts: Sendable {
         restarts: options.restartsWebhookServers, logger: logger),
       networkOperator: openShift.map {
         NetworkOperatorHandover(openShift: $0, client: client, logger: logger)
-      }, speakerReports: speakerReports, reporter: reporter)
+      }, speakerReports: speakerReports, reporter: reporter,
+      takeover: TakeoverCheck(
+        settings: settings, platform: facts.platform, objects: objects, client: client,
+        logger: logger),
+      stalePods: stalePods, deadline: ProgressDeadline(limit: options.progressDeadline), time: time)
     addressPools = AddressPoolReconciler(
       metalLBs: metalLBs,
       addressPools: Informer(client: client, isOptional: true, time: time, logger: logger),
@@ -96,7 +118,7 @@ struct OperatorParts: Sendable {
     informers =
       [
         metalLBs.informer, addressPools.addressPools, addressPools.configMaps,
-        speakerReports.states,
+        speakerReports.states, stalePods.accounts,
       ]
       + currentObjects.informers + objects.informers + (openShift?.informers ?? [])
     enqueueChanges(of: objects)

@@ -5,23 +5,42 @@ import Logging
 import OperatorRendering
 import Synchronization
 import Timekeeping
+import WebhookServer
 
 /// Caches and modifies the objects that the operator owns.
 ///
 /// There is one informer per kind, restricted to the inventory label. Each rendered object is compared with the live
 /// object, so that only changes are written. Until the informer observes a write, the API server's response is used as
-/// the live object.
+/// the live object. If another client keeps reverting an object, the repairs back off and the conflict is reported.
 final class OwnedObjects: Sendable {
   /// The informers, in the order in which leftovers are deleted.
   let informers: [Informer<LiveObject>]
   private let client: APIClient
   private let logger: Logger
   private let pending = Mutex(PendingWrites<ObjectKey, LiveObject>())
+  private let time: TimeSource
+  private let retry: @Sendable (ObjectKey, Duration) -> Void
+  private let history = Mutex<[ObjectKey: History]>([:])
 
+  /// The content that this process last applied to an object, and how often it had to apply that content again.
+  private struct History {
+    var applied: RenderedObject
+    /// The resource version that the last write returned.
+    var version: String?
+    var repairs = InjectionPace()
+    var conflict: (message: String, expiry: ContinuousClock.Instant)?
+  }
+
+  /// How long a conflict is still reported after the last postponed repair.
+  private static let conflictRetention = Duration.seconds(60)
+
+  /// - Parameter retry: Called with an object whose repair was postponed, and with the delay after which to apply it.
   init(
     client: APIClient, kinds: [ResourceKind], namespace: String, time: TimeSource,
-    logger: Logger
+    logger: Logger, retry: @escaping @Sendable (ObjectKey, Duration) -> Void
   ) {
+    self.time = time
+    self.retry = retry
     self.client = client
     self.logger = logger
     informers = kinds.map { kind in
@@ -53,18 +72,35 @@ final class OwnedObjects: Sendable {
     informer(of: kind)?.unavailable?.isNotFound != true
   }
 
+  /// The objects that another client keeps changing, as user-facing messages.
+  var conflicts: [String] {
+    let now = time.now
+    return history.withLock { $0.values.compactMap(\.conflict) }
+      .filter { now < $0.expiry }.map(\.message).sorted()
+  }
+
+  /// Returns the image that was applied to the main container of a DaemonSet, which a policy may have rewritten since.
+  func appliedImage(of daemonSet: DaemonSet) -> String? {
+    let key = ObjectKey(DaemonSet.resource, daemonSet.namespacedName)
+    // A policy may also have removed the annotation.
+    return daemonSet.metadata.annotations[AppliedImage.annotation]
+      ?? history.withLock { $0[key]?.applied }.flatMap(AppliedRecord.image)
+      ?? daemonSet.spec?.template.spec.containers?.first { $0.name == daemonSet.metadata.name }?
+      .image
+  }
+
   /// Applies a rendered object. It writes only if that changes the live one.
   func apply(_ object: RenderedObject) async throws {
     let key = ObjectKey(object)
     let live = self.object(key)
-    if let live, !ManagedFields(live.value).hasPredecessor,
-      AppliedState.isCurrent(live.value, desired: object.value, manager: FieldManager.objects)
-    {
+    if let live, !ManagedFields(live.value).hasPredecessor, AppliedRecord.isCurrent(live, object) {
       return
     }
+    guard !postponeRepair(of: object, live) else { return }
     pending.withLock { $0.begin(key) }
+    var written: LiveObject
     do {
-      var written = try await write(object)
+      written = try await write(object)
       if let entries = ManagedFields(written.value).takingOver(
         by: FieldManager.objects, isFirst: live == nil)
       {
@@ -82,8 +118,42 @@ final class OwnedObjects: Sendable {
       pending.withLock { _ = $0.fail(key) }
       throw error
     }
+    let version = written.metadata.resourceVersion
+    let isChange = history.withLock { history in
+      defer { history[key]?.version = version }
+      guard let last = history[key], last.applied == object else {
+        history[key] = History(applied: object)
+        return true
+      }
+      guard version != (live?.metadata.resourceVersion ?? last.version) else { return false }
+      history[key]?.repairs.repaired(at: time.now)
+      return true
+    }
+    guard isChange else { return }
     logger.info(
       live == nil ? "applied object" : "updated object", metadata: ["object": "\(key)"])
+  }
+
+  /// Returns whether the same content has been applied so often that the next attempt must wait.
+  private func postponeRepair(of object: RenderedObject, _ live: LiveObject?) -> Bool {
+    let (key, now) = (ObjectKey(object), time.now)
+    let manager = live.flatMap {
+      ManagedFields($0.value).lastManager(otherThan: FieldManager.objects)
+    }
+    let writer = manager.map { "field manager \($0)" } ?? "another client or an admission policy"
+    let delay = history.withLock { history -> Duration in
+      guard let last = history[key], last.applied == object else { return .zero }
+      let delay = last.repairs.delay(at: now)
+      if delay > .zero {
+        history[key]?.conflict = (
+          "\(writer) keeps \(live == nil ? "deleting" : "changing") \(key)",
+          now.advanced(by: delay + Self.conflictRetention)
+        )
+      }
+      return delay
+    }
+    if delay > .zero { retry(key, delay) }
+    return delay > .zero
   }
 
   /// Removes all objects of the inventory except those that `isKept` selects.
@@ -101,6 +171,7 @@ final class OwnedObjects: Sendable {
 
   /// Deletes the object with this exact UID. It is not an error if the object is already gone.
   func delete(_ object: LiveObject, _ key: ObjectKey) async throws {
+    history.withLock { $0[key] = nil }
     pending.withLock { $0.begin(key) }
     do {
       try await client.delete(
@@ -124,7 +195,8 @@ final class OwnedObjects: Sendable {
   private func write(_ object: RenderedObject) async throws -> LiveObject {
     try LiveObject(
       await client.apply(
-        object.value, object.resource, fieldManager: FieldManager.objects, force: true))
+        AppliedRecord.annotated(object), object.resource, fieldManager: FieldManager.objects,
+        force: true))
   }
 
   /// Transfers the fields of upstream's older operator to our field manager, provided that the resource version is

@@ -16,6 +16,14 @@ enum Readiness: Sendable, Hashable {
     }
   }
 
+  /// Returns the readiness with descriptions of further steps that have not finished.
+  func waiting(for steps: [String]) -> Readiness {
+    guard !steps.isEmpty else { return self }
+    var all = steps
+    if case .waiting(let workloads) = self { all.append(workloads) }
+    return .waiting(all.joined(separator: "; "))
+  }
+
   /// A workload with its live object; `nil` if that does not exist yet.
   enum Workload: Sendable, Hashable {
     case deployment(String, Deployment?)

@@ -23,6 +23,14 @@ enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   case monitorsUnavailable = "MonitorsUnavailable"
   /// No node can pull the new speaker image, so the speakers keep running the old image.
   case imageUnavailable = "ImageUnavailable"
+  /// Replacing the workloads of another installation would lose some of their settings.
+  case takeoverBlocked = "TakeoverBlocked"
+  /// Running Pods use a ServiceAccount that has been deleted.
+  case serviceAccountMissing = "ServiceAccountMissing"
+  /// Another client keeps reverting the operator's changes to an object.
+  case conflictingWriter = "ConflictingWriter"
+  /// A rollout has made no progress for ten minutes.
+  case progressDeadlineExceeded = "ProgressDeadlineExceeded"
   /// The `nodeFailure` option is set but cannot be enabled.
   case nodeFailureUnavailable = "NodeFailureUnavailable"
   case kubernetesTooOld = "KubernetesVersionUnsupported"

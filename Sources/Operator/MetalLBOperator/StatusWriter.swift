@@ -11,6 +11,9 @@ final class StatusWriter: Sendable {
   private let time: TimeSource
   /// The pending writes, keyed by object UID.
   private let pending = Mutex(PendingWrites<String, LiveObject>())
+  /// The conditions that were last sent and those that the API server stored, keyed by object UID. They differ if
+  /// admission changes the status or another client adds conditions.
+  private let lastWrites = Mutex<[String: (sent: [Condition], stored: [Condition])]>([:])
 
   init(client: APIClient, time: TimeSource) {
     self.client = client
@@ -28,8 +31,10 @@ final class StatusWriter: Sendable {
     to make: (_ previous: [Condition], _ now: Timestamp) -> [Condition]
   ) async throws -> StatusChange? {
     let uid = object.metadata.uid ?? ""
-    let previous =
+    let stored =
       try pending.withLock { $0.written(uid, after: object.metadata) }?.conditions ?? present ?? []
+    let last = lastWrites.withLock { $0[uid] }
+    let previous = last.flatMap { $0.stored == stored ? $0.sent : nil } ?? stored
     let conditions = make(previous, time.wall)
     guard conditions != previous else { return nil }
     let value: JSONValue = [
@@ -45,6 +50,8 @@ final class StatusWriter: Sendable {
     do {
       let answer = try await apply(value, R.resource, observedGeneration: observedGeneration)
       let written = try LiveObject(answer)
+      let result = try written.conditions
+      lastWrites.withLock { $0[uid] = (conditions, result) }
       pending.withLock { _ = $0.finish(uid, written: written) }
     } catch {
       pending.withLock { _ = $0.fail(uid) }
@@ -73,6 +80,7 @@ final class StatusWriter: Sendable {
   /// Forgets deleted objects.
   func forget(except uids: Set<String>) {
     pending.withLock { $0.removeAll { !uids.contains($0) } }
+    lastWrites.withLock { $0 = $0.filter { uids.contains($0.key) } }
   }
 }
 

@@ -19,9 +19,11 @@ struct WorkloadInstaller: Sendable {
   /// - Parameters:
   ///   - running: The DaemonSet of the running speakers.
   ///   - isAwaitingImage: Whether to leave the speakers unchanged until the nodes have pulled the new image.
+  ///   - holdsSpeakers: Whether to leave the speakers unchanged because they are being restarted.
   /// - Returns: The Prometheus Operator kinds that were skipped because the cluster has no CRD for them.
   func install(
-    _ metalLB: MetalLB, _ backend: BGPBackend, over running: DaemonSet?, isAwaitingImage: Bool
+    _ metalLB: MetalLB, _ backend: BGPBackend, over running: DaemonSet?, isAwaitingImage: Bool,
+    holdsSpeakers: Bool
   ) async throws -> [String] {
     var input = input(metalLB, backend)
     try await priorities.settle(&input, over: running)
@@ -31,7 +33,7 @@ struct WorkloadInstaller: Sendable {
     let speaker = ObjectKey(
       DaemonSet.resource, NamespacedName(namespace: namespace, name: ComponentName.speaker))
     var speakersWait =
-      try isAwaitingFRRK8s(for: backend, over: running) || isAwaitingImage
+      try isAwaitingFRRK8s(for: backend, over: running) || isAwaitingImage || holdsSpeakers
     var failures: [any Error] = []
     var unknownKinds: Set<String> = []
     var hasLimits = true
@@ -55,7 +57,9 @@ struct WorkloadInstaller: Sendable {
       {
         unknownKinds.insert(object.resource.kind)
       } catch {
-        if object.name.name == ComponentName.speakerImage {
+        if object.name.name == ComponentName.speakerImage,
+          error.asKubernetesError?.isTransient != true
+        {
           // A quota or policy forbids the image pull Pods, but the upgrade can proceed without them.
           speakersWait = try isAwaitingFRRK8s(for: backend, over: running)
           continue

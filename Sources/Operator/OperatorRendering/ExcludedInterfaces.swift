@@ -1,18 +1,41 @@
 import KubernetesAPI
 import KubernetesYAML
+import MetalLBAPI
 
 /// The ConfigMap `metallb-excludel2`: interfaces on which no speaker announces.
 enum ExcludedInterfaces {
   /// Regular expressions for the interfaces of the node's own Pods, containers and virtual machines.
-  private static let patterns = [
+  static let patterns = [
     "^docker.*", "^cbr.*", "^dummy.*", "^virbr.*", "^lxcbr.*", "^veth.*", "^lo$", "^cali.*",
     "^tunl.*", "^flannel.*", "^kube-ipvs.*", "^cni.*", "^nodelocaldns.*", "^lxc.*",
   ]
 
+  /// The Pod annotation that restarts the speakers when the list changes, because they read it only at startup.
+  static let annotation = "metallb.io/excluded-interfaces"
+
+  private static let fileName = "excludel2.yaml"
+  private static let key = "announcedInterfacesToExclude"
+
+  /// Returns the value of ``annotation``, or `nil` for the default list.
+  static func checksum(_ input: RenderingInput) -> String? {
+    let added = additions(input)
+    return added.isEmpty ? nil : String(JSONValue.strings(added).jsonBytes.stableHash, radix: 16)
+  }
+
+  /// Returns the list in a ConfigMap. It is empty if the ConfigMap has no valid list.
+  static func patterns(in configMap: ConfigMap) -> [String] {
+    let document = try? JSONValue(yaml: configMap.data?[fileName] ?? "")
+    return document?[key]?.arrayValue?.compactMap(\.stringValue) ?? []
+  }
+
+  private static func additions(_ input: RenderingInput) -> [String] {
+    Set(input.spec.extensions?.excludedInterfaces ?? []).subtracting(patterns).sorted()
+  }
+
   static func configMap(_ input: RenderingInput) throws -> ConfigMap {
-    let document: JSONValue = ["announcedInterfacesToExclude": .strings(patterns)]
+    let document: JSONValue = [key: .strings(patterns + additions(input))]
     return ConfigMap(
       metadata: input.metadata(ObjectName.excludedInterfaces, component: ComponentName.speaker),
-      data: ["excludel2.yaml": try document.yamlText()])
+      data: [fileName: try document.yamlText()])
   }
 }

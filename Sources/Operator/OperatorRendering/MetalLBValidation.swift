@@ -24,7 +24,7 @@ package enum MetalLBValidation {
         spec.controllerConfig?.affinity, field: "spec.controllerConfig.affinity")
       + AffinityCheck.problems(spec.speakerConfig?.affinity, field: "spec.speakerConfig.affinity")
       + intervalProblems(spec) + backendProblems(spec, environment) + blockProblems(spec)
-      + collectorProblems(spec)
+      + collectorProblems(spec) + interfaceProblems(spec)
   }
 
   /// Checks tolerations. In `core/v1`, only `NoExecute` evicts Pods, so `tolerationSeconds` is meaningless for other
@@ -95,6 +95,16 @@ package enum MetalLBValidation {
           message: "must be a number from 1 to 65535, got 0"))
     }
     return problems
+  }
+
+  /// Checks the regular expressions, because a speaker does not start with an invalid expression.
+  private static func interfaceProblems(_ spec: MetalLB.Spec) -> [MetalLBProblem] {
+    (spec.extensions?.excludedInterfaces ?? []).enumerated().compactMap { index, pattern in
+      guard (try? Regex(pattern)) == nil else { return nil }
+      return MetalLBProblem(
+        field: "spec.extensions.excludedInterfaces[\(index)]",
+        message: "\"\(pattern)\" is not a valid regular expression; use a value such as ^wg")
+    }
   }
 
   private static func blockProblems(_ spec: MetalLB.Spec) -> [MetalLBProblem] {

@@ -82,7 +82,8 @@ extension Roles {
   private var namespaceRules: [PolicyRule] {
     [
       .allow(Verbs.readAndWrite, "configmaps", "secrets", "services"),
-      .allow(["delete", "get"], "serviceaccounts"),
+      // Pods are restarted when their ServiceAccount is recreated.
+      .allow(["delete", "get", "list", "watch"], "serviceaccounts"),
       // Pods are only created as a dry run, to find out which priority classes the namespace admits.
       .allow(["create", "delete", "list"], "pods"),
       // The namespace itself, which owns cluster-scoped objects.

@@ -47,6 +47,11 @@ package struct RenderingInput: Sendable, Hashable {
   /// Whether the speakers' Pods contain FRR.
   var runsFRRInSpeaker: Bool { backend == .frr }
 
+  /// Whether speakers also announce from nodes that are labeled as excluded from external load balancers.
+  package var ignoresExclusionLabel: Bool {
+    spec.extensions?.exclusionLabelPolicy.map { $0 == .ignore } ?? environment.ignoresExclusionLabel
+  }
+
   var logLevel: String { spec.logLevel.flatMap { $0.isEmpty ? nil : $0 } ?? "info" }
 
   /// Metadata of an object in the operator's namespace.

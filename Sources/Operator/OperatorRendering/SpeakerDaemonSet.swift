@@ -27,6 +27,7 @@ enum SpeakerDaemonSet {
       annotations[SecurityContextConstraints.requiredAnnotation] =
         ObjectName.speakerSecurityContextConstraints
     }
+    annotations[ExcludedInterfaces.annotation] = ExcludedInterfaces.checksum(input)
     var spec = DaemonSet.Spec(
       selector: LabelSelector(matchLabels: labels),
       template: PodTemplateSpec(
@@ -46,7 +47,7 @@ enum SpeakerDaemonSet {
     container.command = ["/speaker"]
     container.args =
       input.commonArguments(generation)
-      + (input.environment.ignoresExclusionLabel ? ["--ignore-exclude-lb"] : [])
+      + (input.ignoresExclusionLabel ? ["--ignore-exclude-lb"] : [])
       + gratuitousInterval(input, generation) + externalFRRArguments(input)
       + input.tlsArguments(generation)
     container.env = variables(input)

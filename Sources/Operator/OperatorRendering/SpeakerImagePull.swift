@@ -32,7 +32,13 @@ enum SpeakerImagePull {
     var spec = DaemonSet.Spec(
       selector: LabelSelector(matchLabels: labels),
       template: PodTemplateSpec(metadata: ObjectMeta(labels: labels), spec: pod))
+    spec.template.metadata.annotations[AppliedImage.annotation] = container.image
     spec.updateStrategy = ["type": "RollingUpdate", "rollingUpdate": ["maxUnavailable": "100%"]]
     return DaemonSet(metadata: input.metadata(name, component: name), spec: spec)
   }
+}
+
+/// The image that the operator specified for a DaemonSet or its Pods, before an admission policy rewrote it.
+package enum AppliedImage {
+  package static let annotation = "metallb.io/applied-image"
 }

@@ -4,6 +4,7 @@ import KubernetesAPI
 import Layer2
 import MetalLBAPI
 import NetworkAddresses
+import OperatorRendering
 import ServiceAssignment
 import Testing
 
@@ -12,7 +13,7 @@ import Testing
 /// Tests of `metallb shadow` against upstream MetalLB.
 @Suite struct ShadowReportTests {
   private func report(_ shop: ShopCluster) -> ShadowReport {
-    ShadowReport([shop.service], endpoints: [:], in: shop.cluster)
+    ShadowReport([shop.service], endpoints: [:], in: shop.cluster, migrated: shop.cluster)
   }
 
   /// Returns an upstream cluster whose owner is the node that both implementations elect.
@@ -45,6 +46,63 @@ import Testing
     try expectGolden(report.text(.plain), "shadow-listen.txt")
     #expect(report.json["heard"]?[0]?["silenceMilliseconds"] == 5200)
     #expect(report.json["heard"]?[1] == nil)
+  }
+
+  /// Compares upstream speakers that have extra flags with the workloads for a MetalLB resource.
+  private func report(
+    _ shop: ShopCluster, flags: [String], spec: MetalLB.Spec? = nil
+  ) throws -> ShadowReport {
+    var container = Container(name: "speaker", image: "example.org/speaker")
+    container.args = flags + ["--ml-bindaddr=status.podIP", "--ml-labels=app=metallb"]
+    container.env = [EnvVar(name: "METALLB_ML_SECRET_KEY", value: "")]
+    container.env?[0].valueFrom = .init()
+    container.env?[0].valueFrom?.secretKeyRef = .init(name: "memberlist", key: "secretkey")
+    var speaker = ShopCluster.daemonSet(container, ready: 3, of: 3)
+    speaker.spec?.template.metadata.labels = speaker.metadata.labels
+    speaker.spec?.template.spec.tolerations = [
+      Toleration(key: "node-role.kubernetes.io/master", operator: "Exists", effect: "NoSchedule")
+    ]
+    let preview = try MigrationPreview(
+      metalLB: MetalLB(
+        metadata: ObjectMeta(name: "metallb", namespace: ShopCluster.namespace), spec: spec),
+      platform: .kubernetes, deployments: [], daemonSets: [try speaker.jsonValue()],
+      excludedInterfaces: nil)
+    return try ShadowReport([shop.service], endpoints: [:], in: shop.cluster, preview: preview)
+  }
+
+  @Test func `A lost flag is reported with its effect and with the resource that keeps it`() throws
+  {
+    let flags = ["--ignore-exclude-lb"]
+    let shop = try upstream { shop in
+      for index in shop.nodes.indices {
+        shop.nodes[index].metadata.labels[NodeFacts.exclusionLabel] = ""
+      }
+    }
+    let lost = try report(shop, flags: flags)
+    #expect(lost.moves.map(\.expected) == [nil])
+    try expectGolden(lost.text(.plain), "shadow-settings.txt")
+    let spec = try #require(lost.json["metalLB"]).decode(MetalLB.self).spec
+    #expect(try !report(shop, flags: flags, spec: spec).isDifferent)
+  }
+
+  @Test func `Services of a class that would no longer be handled are reported`() throws {
+    let shop = try upstream {
+      $0.loadBalancerClass = "example.com/lb"
+      $0.service.spec?.loadBalancerClass = "example.com/lb"
+    }
+    let lost = try report(shop, flags: ["--lb-class=example.com/lb"])
+    #expect(lost.abandoned == [shop.service.namespacedName])
+    #expect(lost.json[path: ["metalLB", "spec", "loadBalancerClass"]] == "example.com/lb")
+  }
+
+  @Test func `The node selector of the MetalLB resource decides which nodes can announce`() throws {
+    var shop = try upstream()
+    let index = try #require(shop.nodes.firstIndex { $0.metadata.name != shop.owners?.first?.node })
+    shop.nodes[index].metadata.labels["role"] = "edge"
+    var spec = MetalLB.Spec()
+    spec.nodeSelector = ["role": "edge"]
+    let moves = try report(shop, flags: [], spec: spec).moves
+    #expect(moves.map(\.expected) == [shop.nodes[index].metadata.name])
   }
 
   @Test func `A different owner is reported`() throws {

@@ -23,10 +23,26 @@ import Testing
     (
       "metallb.io/adopt", "on the ConfigMap `config`",
       "Set this to `\"true\"` to let the operator take over a ConfigMap that you created. The operator waits until every entry of the ConfigMap also exists as a custom resource. See [AddressPool and the ConfigMap](../configuration/addresspool.md)."
-    )
+    ),
+    (
+      "metallb.io/force-takeover", "on the MetalLB resource",
+      "Set this to `\"true\"` to let the operator replace the workloads of another installation even if some of their settings are lost. See [Keep custom settings](../installation/migration.md#keep-custom-settings)."
+    ),
   ]
 
   private static let internalAnnotations: [Key] = [
+    (
+      "metallb.io/applied-hash", "on objects that the operator creates",
+      "A hash of the content that the operator applied, before admission policies changed it. If you remove this annotation, the operator applies the object again."
+    ),
+    (
+      "metallb.io/applied-image", "on DaemonSets and on the `speaker-image` Pods",
+      "The image that the operator specified, before admission policies changed it."
+    ),
+    (
+      "metallb.io/excluded-interfaces", "on speaker Pods",
+      "A hash of `spec.extensions.excludedInterfaces`. It restarts the speakers when the list changes."
+    ),
     (
       "metallb.io/question", "on ConfigurationState",
       "Contains a request from a command such as `metallb explain` to a speaker."

@@ -109,7 +109,7 @@ import Testing
           ),
           (
             "IGNORE_EXCLUDE_LB", standard(defaults.ignoresExclusionLabel),
-            "Set to `true` to also announce from nodes that have the `node.kubernetes.io/exclude-from-external-load-balancers` label. kubeadm sets this label on control plane nodes."
+            "Set to `true` to also announce from nodes that have the `node.kubernetes.io/exclude-from-external-load-balancers` label. kubeadm sets this label on control plane nodes. `spec.extensions.exclusionLabelPolicy` of the MetalLB resource takes precedence."
           ),
         ]
       ),

@@ -151,6 +151,11 @@ enum ReasonDescriptions {
       )
     case .available:
       (.metalLB, "Normal", "The controller and the speakers became ready.")
+    case .imagePullTimedOut:
+      (
+        .metalLB, "Warning",
+        "Not every node pulled the new speaker image within five minutes. The operator restarts the speakers anyway."
+      )
     }
   }
 
@@ -333,6 +338,26 @@ enum ReasonDescriptions {
       (
         .degraded,
         "No node can pull the new speaker image. The speakers continue to run the previous image."
+      )
+    case .takeoverBlocked:
+      (
+        .degraded,
+        "The workloads of another installation have settings that the MetalLB resource would not keep, so the operator leaves those workloads running. See [Keep custom settings](../installation/migration.md#keep-custom-settings)."
+      )
+    case .serviceAccountMissing:
+      (
+        .degraded,
+        "The ServiceAccount of running Pods was deleted. Apply the installation manifest again, and the operator restarts the Pods."
+      )
+    case .conflictingWriter:
+      (
+        .degraded,
+        "Another client, such as a GitOps tool, keeps changing or deleting an object that the operator manages. The operator restores the object less and less often, down to once a minute."
+      )
+    case .progressDeadlineExceeded:
+      (
+        .degraded,
+        "A rollout has made no progress for ten minutes. The message names the workloads that are not ready."
       )
     case .nodeFailureUnavailable:
       (

@@ -31,6 +31,30 @@ import Timekeeping
     throw NothingFailed()
   }
 
+  @Test(arguments: [false, true])
+  func `only a lasting 401 counts as an authentication failure`(isWatch: Bool) async throws {
+    let clock = ManualClock()
+    try await ScriptedServer.run { request, response in
+      try await response.fail(Int(request.query("labelSelector") ?? "") ?? 500)
+    } _: { server in
+      let client = client(server, time: TimeSource(clock: clock))
+      let steps: [(status: Int, hasFailed: Bool)] = [
+        (401, false), (401, false), (403, false), (401, false), (502, false), (401, true),
+        (502, true), (404, false),
+      ]
+      for (index, step) in steps.enumerated() {
+        let selector = "\(step.status)"
+        if isWatch {
+          _ = try? await client.watch(kind, options: WatchOptions(labelSelector: selector))
+        } else {
+          _ = try? await client.list(kind, options: ListOptions(labelSelector: selector))
+        }
+        #expect((client.authenticationFailure != nil) == step.hasFailed, "step \(index)")
+        clock.advance(by: .seconds(20))
+      }
+    }
+  }
+
   @Test(arguments: [429, 503]) func `a request is retried after the Retry-After delay`(
     code: Int
   ) async throws {

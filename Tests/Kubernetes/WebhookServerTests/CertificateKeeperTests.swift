@@ -190,6 +190,31 @@ import Timekeeping
     }
   }
 
+  @Test func `Readiness returns when a forbidden update is no longer needed`() async throws {
+    try await withFixture { fixture in
+      let target = fixture.registration
+      let read = ["get", "list", "watch"]
+      let client = try await fixture.cluster.account(
+        "keeper",
+        [
+          PolicyRule(apiGroups: [""], resources: ["secrets"], verbs: read + ["create", "update"]),
+          PolicyRule(
+            apiGroups: [target.resource.group], resources: [target.resource.plural], verbs: read),
+        ])
+      let (states, continuation) = AsyncStream<Bool>.makeStream()
+      let keeper = CertificateKeeper(
+        secret: fixture.secret, names: ["localhost"], targets: [target], client: client,
+        logger: quiet, readiness: { continuation.yield($0 == nil) })
+      try await running([keeper]) { _ in
+        for await isReady in states where isReady { break }
+        try await fixture.register(port: 1)
+        for await isReady in states where !isReady { break }
+        try await fixture.cluster.client.delete(target.resource, target.name)
+        #expect(await states.contains(true))
+      }
+    }
+  }
+
   @Test func `Webhooks are disabled if the service account cannot read the Secret`()
     async throws
   {

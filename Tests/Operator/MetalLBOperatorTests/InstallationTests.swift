@@ -77,6 +77,13 @@ import Testing
     #expect(
       ImagePull.progress(states: [running, creating], speakers: 2, elapsed: ImagePull.limit)
         == .finished)
+    // The timeout does not roll out an image that no node has.
+    let initializing: JSONValue = ["waiting": ["reason": "PodInitializing"]]
+    #expect(
+      ImagePull.progress(
+        states: [Self.refused, initializing], speakers: 2, elapsed: ImagePull.limit)
+        == .failed("not found"))
+    #expect(ImagePull.progress(states: [], speakers: 2, elapsed: ImagePull.limit) == .finished)
   }
 
   @Test func `Speakers restart with a new image once their nodes have it`() async throws {

@@ -20,6 +20,7 @@ struct OperatorFixture {
   let metrics = PrometheusRegistry.described()
   /// How long Pods must be missing before the operators report why.
   var podDiagnosisInterval = Duration.seconds(10)
+  var progressDeadline = Duration.seconds(600)
 
   var client: APIClient { cluster.client }
   var namespace: String { cluster.namespace }
@@ -53,6 +54,7 @@ struct OperatorFixture {
     options.platformSurveyInterval = .milliseconds(200)
     options.restartsWebhookServers = true
     options.podDiagnosisInterval = podDiagnosisInterval
+    options.progressDeadline = progressDeadline
     let user = if let user { user } else { try await operatorClient() }
     let counting = user.guardingWrites { [writes] in writes.increment() }
     let service = Operator(
@@ -78,6 +80,15 @@ struct OperatorFixture {
     return try await client.create(
       MetalLB(
         metadata: ObjectMeta(name: name, namespace: namespace ?? self.namespace), spec: spec))
+  }
+
+  /// Creates a MetalLB resource that replaces existing workloads whatever their settings.
+  func forceTakeover() async throws {
+    _ = try await client.create(
+      MetalLB(
+        metadata: ObjectMeta(
+          name: "metallb", namespace: namespace,
+          annotations: [WorkloadTakeover.forceAnnotation: "true"])))
   }
 
   /// Creates a MetalLB resource and reports its workloads as ready.

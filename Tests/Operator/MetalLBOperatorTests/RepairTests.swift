@@ -64,6 +64,43 @@ import Testing
     }
   }
 
+  @Test func `A client that keeps reverting an object is reported`() async throws {
+    try await withOperatorFixture { fixture in
+      let (client, namespace) = (fixture.client, fixture.namespace)
+      try await fixture.withOperator {
+        try await fixture.installMetalLB()
+        var degraded: Condition?
+        while degraded == nil {
+          _ = try await client.patch(
+            ConfigMap.self, "metallb-excludel2", namespace: namespace,
+            .merge(["data": ["excludel2.yaml": "x"]]),
+            options: WriteOptions(fieldManager: "gitops"))
+          try await fixture.cluster.eventually(ConfigMap.self, "metallb-excludel2", "restored") {
+            $0?.data?["excludel2.yaml"] != "x"
+          }
+          degraded = try await client.get(MetalLB.self, "metallb", namespace: namespace)
+            .status?.conditions?.first { $0.type == "Degraded" && $0.status == "True" }
+        }
+        #expect(degraded?.reason == "ConflictingWriter")
+        #expect(degraded?.message.contains("gitops") == true)
+      }
+    }
+  }
+
+  @Test func `A rollout without progress is reported until it finishes`() async throws {
+    try await withOperatorFixture { fixture in
+      var fixture = fixture
+      (fixture.progressDeadline, fixture.podDiagnosisInterval) = (.zero, .milliseconds(200))
+      try await fixture.withOperator {
+        try await fixture.createMetalLB()
+        try await fixture.eventuallyCondition(
+          "Degraded", "True", reason: "ProgressDeadlineExceeded")
+        try await fixture.reportWorkloadsReady()
+        try await fixture.eventuallyCondition("Degraded", "False")
+      }
+    }
+  }
+
   @Test(.needsClusterOfItsOwn) func `Nothing is written when nothing changed`() async throws {
     try await withOperatorFixture(isAlone: true) { fixture in
       let variables = ["DEPLOY_SERVICEMONITORS": "true"]
@@ -152,7 +189,7 @@ import Testing
             template: PodTemplateSpec(metadata: ObjectMeta(labels: labels), spec: pod))),
         options: WriteOptions(fieldManager: manager))
       try await fixture.withOperator {
-        try await fixture.createMetalLB()
+        try await fixture.forceTakeover()
         try await fixture.cluster.eventually(DaemonSet.self, "speaker", "one container is left") {
           $0?.spec?.template.spec.containers?.map(\.name) == ["speaker"]
         }
@@ -180,7 +217,7 @@ import Testing
             template: PodTemplateSpec(metadata: ObjectMeta(labels: labels), spec: pod))),
         options: WriteOptions(fieldManager: "manager"))
       try await fixture.withOperator {
-        try await fixture.createMetalLB()
+        try await fixture.forceTakeover()
         try await fixture.cluster.eventually(DaemonSet.self, "speaker", "FRR is beside it") {
           $0?.spec?.template.spec.containers?.contains { $0.name == "reloader" } ?? false
         }

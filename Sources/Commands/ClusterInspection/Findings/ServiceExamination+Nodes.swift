@@ -132,12 +132,13 @@ extension ServiceExamination {
           caveat: "on Talos, also remove the label from machine.nodeLabels, or Talos restores it")
         : .nextStep("remove the label, and then check the Service again", command: unlabel)
     ]
-    if let part = cluster.parts?["operator"] {
+    if cluster.parts?["operator"] != nil {
+      let patch = #"{"spec":{"extensions":{"exclusionLabelPolicy":"Ignore"}}}"#
       advice.append(
         .nextStep(
           "alternatively, configure the speakers to ignore the label",
           command: commands.kubectl(
-            "set env deployment/\(part.object) IGNORE_EXCLUDE_LB=true",
+            "patch metallb metallb --type=merge -p '\(patch)'",
             in: cluster.location.namespace)))
     }
     return advice

@@ -1,8 +1,10 @@
 package import Announcement
 import ClusterConfiguration
 package import KubernetesAPI
-import MetalLBAPI
+import KubernetesYAML
+package import MetalLBAPI
 import NetworkAddresses
+import OperatorRendering
 package import ServiceAssignment
 
 /// The output of `metallb shadow`: how this version's decisions would differ from those of the running MetalLB.
@@ -25,6 +27,12 @@ package struct ShadowReport: Sendable {
   package private(set) var moves: [Move] = []
   /// The objects that would be rejected, with the reason.
   package private(set) var refused: [String] = []
+  /// The Services that MetalLB would no longer handle, because their class would no longer match.
+  package private(set) var abandoned: [NamespacedName] = []
+  /// The settings of the existing workloads that the operator would not keep.
+  private(set) var lostSettings: [WorkloadTakeover.LostSetting] = []
+  /// The MetalLB resource that keeps those settings.
+  private(set) var preservingResource: JSONValue?
   /// The most recent moves of Service addresses that were observed on a link.
   private var heard: [(service: NamespacedName, move: HeardMove)] = []
   private var servicesByAddress: [IPAddress: NamespacedName] = [:]
@@ -32,27 +40,34 @@ package struct ShadowReport: Sendable {
   /// - Parameters:
   ///   - services: All LoadBalancer Services.
   ///   - endpoints: The endpoints of the announced Services.
-  package init(
+  ///   - cluster: The cluster as it is now.
+  ///   - migrated: The cluster with the settings and the speakers that it would have after the migration.
+  init(
     _ services: [Service], endpoints: [NamespacedName: UsableEndpoints],
-    in cluster: ClusterKnowledge
+    in cluster: ClusterKnowledge, migrated: ClusterKnowledge
   ) {
     refused = cluster.assessment.problems.map(\.description)
     let plan = AssignmentPlan(
       takingOver: services, by: cluster.assessment,
-      loadBalancerClass: cluster.loadBalancerClass ?? "")
+      loadBalancerClass: migrated.loadBalancerClass ?? "")
     addresses = plan.changes
     let survey = ServiceSurvey(services, in: cluster)
     let owners = Dictionary(grouping: cluster.layer2Statuses.items.inForce) { $0.service }
+    let handled = Set(ServiceSurvey(services, in: migrated).rows.map(\.name))
     for row in survey.rows where !row.addresses.isEmpty {
       self.services += 1
       for address in row.addresses { servicesByAddress[address] = row.name }
+      guard handled.contains(row.name) else {
+        abandoned.append(row.name)
+        continue
+      }
       let nodes = Set((owners[row.name] ?? []).compactMap { $0.status?.node ?? $0.node })
       // While an address is moving, two nodes report it.
       guard nodes.count == 1, let node = nodes.first else { continue }
       announced += 1
       var move = Move(service: row.name, node: node)
       do throws(Ineligibility) {
-        let standing = try cluster.standing(of: row.service, endpoints[row.name])
+        let standing = try migrated.standing(of: row.service, endpoints[row.name])
         move.expected = standing.order.first
       } catch {
         move.reason = error.row
@@ -61,7 +76,21 @@ package struct ShadowReport: Sendable {
     }
   }
 
-  package var isDifferent: Bool { !addresses.isEmpty || !moves.isEmpty || !refused.isEmpty }
+  /// Compares the running MetalLB with the workloads that the operator would run.
+  init(
+    _ services: [Service], endpoints: [NamespacedName: UsableEndpoints],
+    in cluster: ClusterKnowledge, preview: MigrationPreview
+  ) throws {
+    self.init(
+      services, endpoints: endpoints, in: cluster, migrated: try preview.applied(to: cluster))
+    lostSettings = preview.takeover.lostSettings
+    preservingResource = preview.preservingResource
+  }
+
+  package var isDifferent: Bool {
+    !addresses.isEmpty || !moves.isEmpty || !refused.isEmpty || !abandoned.isEmpty
+      || !lostSettings.isEmpty
+  }
 
   /// Records the moves observed on a link that concern Service addresses.
   package mutating func hear(_ moves: [HeardMove]) {
@@ -71,12 +100,15 @@ package struct ShadowReport: Sendable {
   }
 
   package func text(_ style: TerminalStyle) -> String {
-    let kept = services - addresses.count { !$0.before.isEmpty }
+    let kept = services - abandoned.count - addresses.count { !$0.before.isEmpty }
     var lines = [
       "\(kept) of \(services.counted("Service")) would keep the same address.",
       "\(announced - moves.count) of \(announced.counted("layer 2 Service")) would stay on the same node.",
     ]
     lines += addresses.map(\.description)
+    lines += abandoned.map {
+      "Service \($0) would no longer be handled, because its class differs from spec.loadBalancerClass"
+    }
     lines += moves.map { move in
       let what =
         move.expected.map { "would move from \(move.node) to \($0)" }
@@ -88,13 +120,25 @@ package struct ShadowReport: Sendable {
       lines += refused.map { "  \($0)" }
     }
     lines += heard.suffix(20).map { "\($1.time.rfc3339)  Service \($0): \($1)" }
-    return lines.map { style.wrapped($0) + "\n" }.joined()
+    if !lostSettings.isEmpty {
+      lines.append(
+        "\(lostSettings.count.counted("setting")) of the running workloads would be lost:")
+      lines += lostSettings.map { "  \($0)" }
+    }
+    let manifest = try? preservingResource?.yamlText()
+    if manifest != nil {
+      lines.append("To keep the settings that have a field, use this resource:")
+    }
+    return lines.map { style.wrapped($0) + "\n" }.joined() + (manifest.map { "---\n\($0)" } ?? "")
   }
 
   package var json: JSONValue {
     [
       "services": .integer(Int64(services)), "announced": .integer(Int64(announced)),
       "addresses": addresses.json, "refused": .strings(refused),
+      "abandoned": .strings(abandoned.map(\.description)),
+      "lostSettings": .strings(lostSettings.map(\.description)),
+      "metalLB": preservingResource ?? .null,
       "heard": .array(heard.map { $1.json(of: $0) }),
       "nodes": .array(
         moves.map { move in
@@ -111,8 +155,9 @@ package struct ShadowReport: Sendable {
 extension Inspector {
   /// Compares this version with the running MetalLB, without writing anything or querying a speaker.
   ///
+  /// - Parameter proposed: The MetalLB resource to preview. The default is the cluster's resource, or an empty one.
   /// - Throws: ``InspectionError`` if the user may not read the objects that determine addresses and nodes.
-  package func shadow() async throws -> ShadowReport {
+  package func shadow(with proposed: MetalLB? = nil) async throws -> ShadowReport {
     let reader = SourceReader(client: client)
     async let found = reader.loadBalancers()
     var cluster = try await cluster(reader)
@@ -124,6 +169,7 @@ extension Inspector {
     try cluster.require(
       Service.resource, Node.resource, Namespace.resource, EndpointSlice.resource,
       IPAddressPool.resource, L2Advertisement.resource, ServiceL2Status.resource)
-    return ShadowReport(services, endpoints: endpoints, in: cluster)
+    let preview = try await MigrationPreview(reader, cluster: cluster, proposed: proposed)
+    return try ShadowReport(services, endpoints: endpoints, in: cluster, preview: preview)
   }
 }

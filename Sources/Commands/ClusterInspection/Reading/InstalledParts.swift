@@ -88,6 +88,13 @@ package struct InstalledParts: Sendable, Hashable {
     }
   }
 
+  /// Changes the settings to those of an installation of this version.
+  mutating func migrate(loadBalancerClass: String, ignoresExclusionLabel: Bool) {
+    make = .ours
+    self.loadBalancerClass = loadBalancerClass
+    self.ignoresExclusionLabel = ignoresExclusionLabel
+  }
+
   package subscript(name: String) -> Part? { parts.first { $0.name == name } }
 
   /// The version of the installation, taken from the speakers or otherwise from the controller.

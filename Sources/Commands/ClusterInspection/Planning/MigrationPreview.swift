@@ -1,0 +1,155 @@
+import KubernetesAPI
+import KubernetesClient
+import MetalLBAPI
+import OperatorRendering
+
+/// The workloads that the operator would run in place of the existing workloads.
+struct MigrationPreview: Sendable {
+  let takeover: WorkloadTakeover
+  private let input: RenderingInput
+  private let oldSpeaker: PodSpec?
+
+  /// - Parameters:
+  ///   - deployments: The Deployments in MetalLB's namespace.
+  ///   - daemonSets: The DaemonSets in MetalLB's namespace.
+  ///   - excludedInterfaces: The ConfigMap that the speakers read their excluded interfaces from.
+  init(
+    metalLB: MetalLB, platform: Platform, deployments: [JSONValue], daemonSets: [JSONValue],
+    excludedInterfaces: ConfigMap?
+  ) throws {
+    let namespace = metalLB.metadata.namespace ?? ""
+    let environment = try Self.environment(of: deployments, namespace: namespace)
+    let daemonSet = Self.find(ComponentName.speaker, in: daemonSets)
+    let backend = BGPBackend.effective(
+      for: metalLB, environment: environment, speaker: try daemonSet?.decode(DaemonSet.self))
+    input = RenderingInput(
+      metalLB: metalLB, environment: environment, platform: platform, backend: backend)
+    let speaker = Self.workload(ComponentName.speaker, in: daemonSets)
+    let controller = Self.workload(ComponentName.controller, in: deployments)
+    oldSpeaker = speaker?.template.spec
+    takeover = try WorkloadTakeover(
+      of: [speaker, controller].compactMap(\.self), excludedInterfaces: excludedInterfaces,
+      by: input)
+  }
+
+  /// The MetalLB resource that keeps the lost settings, or `nil` if no field would keep any of them.
+  var preservingResource: JSONValue? {
+    guard takeover.preservingSpec != (input.metalLB.spec ?? MetalLB.Spec()) else { return nil }
+    let metadata = ObjectMeta(name: MetalLB.singletonName, namespace: input.environment.namespace)
+    return try? MetalLB(metadata: metadata, spec: takeover.preservingSpec).jsonValue()
+  }
+
+  /// Returns the cluster with the settings and the speakers that it would have after the migration.
+  func applied(to cluster: ClusterKnowledge) throws -> ClusterKnowledge {
+    var result = cluster
+    result.parts?.migrate(
+      loadBalancerClass: input.metalLB.spec?.loadBalancerClass ?? "",
+      ignoresExclusionLabel: input.ignoresExclusionLabel)
+    let rendered = try Workloads.render(input).first {
+      $0.resource == DaemonSet.resource && $0.name.name == ComponentName.speaker
+    }
+    guard let template = try rendered?.value.decode(DaemonSet.self).spec?.template
+    else { return result }
+    let members = cluster.members
+    result.pods = (cluster.nodes ?? []).compactMap { node in
+      guard runsSpeaker(node, template.spec, isMember: members.contains(node.metadata.name))
+      else { return nil }
+      var pod = Pod(metadata: template.metadata, spec: PodSpec(), status: PodStatus())
+      pod.spec?.nodeName = node.metadata.name
+      pod.status?.conditions = [PodCondition(type: "Ready", status: "True")]
+      return pod
+    }
+    return result
+  }
+
+  /// Returns whether a node would run a ready speaker. Affinity is not evaluated, so a node keeps its current state
+  /// unless a change of the node selector or the tolerations affects it.
+  private func runsSpeaker(_ node: Node, _ new: PodSpec, isMember: Bool) -> Bool {
+    guard let old = oldSpeaker else { return new.admits(node) }
+    let losesAffinity = old.affinity?["nodeAffinity"] != nil && new.affinity == nil
+    return old.admits(node) == new.admits(node) && !losesAffinity ? isMember : new.admits(node)
+  }
+
+  static func workload(_ component: String, in objects: [JSONValue]) -> ExistingWorkload? {
+    find(component, in: objects).flatMap { ExistingWorkload(component, $0) }
+  }
+
+  /// Returns the workload of a component, with the labels of the manifests or those of the Helm chart.
+  private static func find(_ component: String, in objects: [JSONValue]) -> JSONValue? {
+    objects.first { object in
+      let labels = object[path: ["spec", "template", "metadata", "labels"]]
+      return [("app", "component"), ("app.kubernetes.io/name", "app.kubernetes.io/component")]
+        .contains { labels?[$0.0] == "metallb" && labels?[$0.1]?.stringValue == component }
+    }
+  }
+
+  /// Returns the environment of the installed operator, or the default environment if there is no operator.
+  private static func environment(
+    of deployments: [JSONValue], namespace: String
+  ) throws -> OperatorEnvironment {
+    let containers = try deployments.flatMap {
+      try $0.decode(Deployment.self).spec?.template.spec.containers ?? []
+    }
+    let manager = containers.first { $0.env?.contains { $0.name == "SPEAKER_IMAGE" } == true }
+    var variables: [String: String] = [:]
+    for variable in manager?.env ?? [] { variables[variable.name] = variable.value }
+    variables["OPERATOR_NAMESPACE"] = namespace
+    // The preview is for this version's image, whatever its name.
+    (variables["CONTROLLER_IMAGE"], variables["SPEAKER_IMAGE"]) = ("metallb", "metallb")
+    variables["UPSTREAM_IMAGES"] = nil
+    return try OperatorEnvironment(variables: variables)
+  }
+}
+
+extension MigrationPreview {
+  /// Reads the workloads from the cluster.
+  ///
+  /// - Parameter proposed: The MetalLB resource to preview. The default is the cluster's resource, or an empty one.
+  /// - Throws: ``InspectionError`` if the user may not read the workloads.
+  init(_ reader: SourceReader, cluster: ClusterKnowledge, proposed: MetalLB?) async throws {
+    let namespace = cluster.location.namespace
+    func list(_ kind: ResourceKind) async throws -> [JSONValue] {
+      try await reader.read(kind, in: namespace) {
+        try await reader.client.list(kind, namespace: namespace).items
+      }.items
+    }
+    let deployments = try await list(Deployment.resource)
+    let daemonSets = try await list(DaemonSet.resource)
+    var cluster = cluster
+    cluster.note(reader)
+    try cluster.require(Deployment.resource, DaemonSet.resource)
+    var configMap: ConfigMap?
+    if let speaker = Self.workload(ComponentName.speaker, in: daemonSets), !speaker.isManaged,
+      let name = speaker.excludedInterfacesConfigMap
+    {
+      configMap = try await reader.client.find(ConfigMap.self, name, namespace: namespace)
+    }
+    let groups = try await reader.client.json("/apis")["groups"]?.arrayValue ?? []
+    var metalLB =
+      proposed ?? cluster.metalLB ?? MetalLB(metadata: ObjectMeta(name: MetalLB.singletonName))
+    metalLB.metadata.namespace = namespace
+    try self.init(
+      metalLB: metalLB,
+      platform: Platform(apiGroups: groups.compactMap { $0["name"]?.stringValue }),
+      deployments: deployments, daemonSets: daemonSets, excludedInterfaces: configMap)
+  }
+}
+
+extension PodSpec {
+  fileprivate func admits(_ node: Node) -> Bool { selects(node) && tolerates(node) }
+
+  private func selects(_ node: Node) -> Bool {
+    (nodeSelector ?? [:]).allSatisfy { key, value in
+      (node.metadata.labels[key] ?? (key == "kubernetes.io/os" ? "linux" : nil)) == value
+    }
+  }
+
+  /// Returns whether a DaemonSet with this template tolerates a node's taints. Kubernetes adds tolerations for its own
+  /// taints.
+  private func tolerates(_ node: Node) -> Bool {
+    (node.spec?.taints ?? []).allSatisfy { taint in
+      taint.effect == "PreferNoSchedule" || taint.key.hasPrefix("node.kubernetes.io/")
+        || (tolerations ?? []).contains { $0.tolerates(taint) }
+    }
+  }
+}

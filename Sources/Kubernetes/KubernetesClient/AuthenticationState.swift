@@ -1,0 +1,23 @@
+/// Tracks whether the API server has stopped accepting a client's credentials.
+///
+/// This happens when the ServiceAccount of a running Pod is deleted or recreated. Single 401 responses are normal, for
+/// example when a token is rotated.
+struct AuthenticationState: Sendable {
+  /// How long every response must have been a 401 before the failure is reported.
+  static let tolerance = Duration.seconds(30)
+
+  private var firstRejection: ContinuousClock.Instant?
+  private(set) var hasFailed = false
+
+  mutating func record(status: Int, at now: ContinuousClock.Instant) {
+    // A server error can come from a proxy, so it does not show whether the credentials are valid.
+    guard status < 500 else { return }
+    guard status == 401 else {
+      self = Self()
+      return
+    }
+    let first = firstRejection ?? now
+    firstRejection = first
+    hasFailed = first.duration(to: now) >= Self.tolerance
+  }
+}

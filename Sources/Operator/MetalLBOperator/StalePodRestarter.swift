@@ -1,0 +1,146 @@
+import ControllerRuntime
+import ErrorText
+import KubernetesAPI
+import KubernetesClient
+import Logging
+import MetalLBAPI
+import OperatorRendering
+import Synchronization
+import Timekeeping
+
+/// Restarts the Pods whose ServiceAccount has been recreated, as happens when the operator is reinstalled.
+///
+/// It deletes the Pods instead of changing their template, because a DaemonSet replaces all of its unready Pods at the
+/// same time.
+final class StalePodRestarter: Sendable {
+  struct Status: Sendable, Hashable {
+    /// A description of each workload that still has stale Pods.
+    var pending: [String] = []
+    /// Whether the speakers' template must stay unchanged until their restart has finished.
+    var holdsSpeakers = false
+    /// The reason why Pods cannot get a valid token without the user's help.
+    var problem: MetalLBConditions.Problem?
+  }
+
+  private struct Workload {
+    var description: String
+    var account: String
+    var selector: String
+    /// The number of Pods, for a DaemonSet.
+    var expected: Int?
+    var isSpeaker = false
+  }
+
+  /// The interval for checking on a restart, because the operator does not watch Pods.
+  static let interval = Duration.seconds(5)
+
+  let accounts: Informer<ServiceAccount>
+  private let settings: OperatorSettings
+  private let objects: OwnedObjects
+  private let client: APIClient
+  private let time: TimeSource
+  private let logger: Logger
+  /// For each workload without stale Pods, the UID of its ServiceAccount when its Pods were checked.
+  private let checked = Mutex<[String: String]>([:])
+
+  init(
+    settings: OperatorSettings, objects: OwnedObjects, client: APIClient, time: TimeSource,
+    logger: Logger
+  ) {
+    accounts = Informer(
+      client: client, namespace: settings.namespace, isOptional: true, time: time, logger: logger)
+    self.settings = settings
+    self.objects = objects
+    self.client = client
+    self.time = time
+    self.logger = logger
+  }
+
+  /// Deletes the next stale Pods. An API error is returned in the status, so that it does not block other changes.
+  func run() async throws -> Status {
+    var status = Status()
+    guard accounts.unavailable == nil else { return status }
+    for workload in try workloads() {
+      do {
+        try await restart(workload, &status)
+      } catch let error as KubernetesError {
+        status.problem = .init(
+          reason: .failedToSync,
+          message: "cannot check or restart the Pods of \(workload.description): \(error.plainText)"
+        )
+      }
+    }
+    return status
+  }
+
+  private func restart(_ workload: Workload, _ status: inout Status) async throws {
+    let namespace = settings.namespace
+    let account = accounts.store[NamespacedName(namespace: namespace, name: workload.account)]
+    let uid = account?.metadata.uid ?? ""
+    guard checked.withLock({ $0[workload.description] }) != uid else { return }
+    let pods = try await client.list(
+      Pod.self, namespace: namespace, options: ListOptions(labelSelector: workload.selector)
+    ).items.filter { $0.spec?.serviceAccountName == workload.account }
+    guard let account else {
+      guard !pods.isEmpty else { return checked.withLock { $0[workload.description] = uid } }
+      // The Pods stay, because the API server would reject their replacements.
+      status.problem = .init(
+        reason: .serviceAccountMissing,
+        message: """
+          ServiceAccount \(workload.account) does not exist, so the Pods of \
+          \(workload.description) cannot use the Kubernetes API; apply the installation manifest \
+          again
+          """)
+      return
+    }
+    let stale = StalePods(pods, account: account, expected: workload.expected, now: time.wall)
+    guard stale.count > 0 else { return checked.withLock { $0[workload.description] = uid } }
+    status.pending.append(
+      """
+      \(workload.description): restarting Pods because ServiceAccount \(workload.account) was \
+      recreated, \(stale.count) remaining
+      """)
+    for pod in stale.next {
+      do {
+        try await client.delete(pod)
+      } catch let error as KubernetesError where error.isNotFound || error.isConflict {
+        continue
+      }
+      logger.info(
+        "restarted Pod because its ServiceAccount was recreated",
+        metadata: ["pod": "\(pod.metadata.name)", "serviceAccount": "\(workload.account)"])
+    }
+    if workload.isSpeaker { status.holdsSpeakers = stale.isAdvancing }
+  }
+
+  private func workloads() throws -> [Workload] {
+    func selector(_ selector: LabelSelector) -> String {
+      (selector.matchLabels ?? [:]).map { "\($0.key)=\($0.value)" }.sorted().joined(separator: ",")
+    }
+    let (namespace, names) = (settings.namespace, settings.environment.names)
+    var workloads = [
+      Workload(
+        description: "the webhook server", account: names(AccountName.webhookServer),
+        selector: WebhookServerPods.selector)
+    ]
+    for name in [ComponentName.controller, ComponentName.statusCleaner] {
+      let deployment: Deployment? = try objects.object(name, namespace: namespace)
+      guard let spec = deployment?.spec, let account = spec.template.spec.serviceAccountName
+      else { continue }
+      workloads.append(
+        Workload(
+          description: "Deployment \(name)", account: account, selector: selector(spec.selector)))
+    }
+    for name in [ComponentName.speaker, ComponentName.frrK8s] {
+      let daemonSet: DaemonSet? = try objects.object(name, namespace: namespace)
+      guard let spec = daemonSet?.spec, let account = spec.template.spec.serviceAccountName
+      else { continue }
+      workloads.append(
+        Workload(
+          description: "DaemonSet \(name)", account: account, selector: selector(spec.selector),
+          expected: daemonSet?.status?.desiredNumberScheduled ?? 0,
+          isSpeaker: name == ComponentName.speaker))
+    }
+    return workloads
+  }
+}

@@ -1,0 +1,50 @@
+import KubernetesAPI
+
+/// The Pods of one workload that are older than their ServiceAccount, and the next step in restarting them.
+///
+/// A token is bound to the UID of its ServiceAccount, so these Pods get 401 responses. The API server admits a Pod only
+/// if its ServiceAccount exists. A Pod that is older than its ServiceAccount therefore started with a previous UID, and
+/// the operator needs no record of that UID, which a reinstallation would lose.
+struct StalePods: Sendable, Hashable {
+  /// How long a Pod may take to exit or to become ready before it counts as stuck.
+  static let timeout = Duration.seconds(120)
+
+  /// The number of stale Pods that are not terminating yet.
+  private(set) var count = 0
+  /// The Pods to delete now.
+  private(set) var next: [Pod] = []
+  /// Whether the restart is making progress.
+  private(set) var isAdvancing = false
+
+  /// - Parameters:
+  ///   - pods: The Pods of the workload.
+  ///   - expected: The number of Pods of a DaemonSet, whose Pods keep forwarding traffic and therefore restart one at a
+  ///     time. Pass `nil` to restart all Pods together.
+  init(_ pods: [Pod], account: ServiceAccount, expected: Int?, now: Timestamp) {
+    guard let accountCreated = account.metadata.creationTimestamp else { return }
+    let own = pods.filter { pod in
+      // Nothing would replace a Pod that has no controller.
+      pod.spec?.serviceAccountName == account.metadata.name
+        && pod.metadata.ownerReferences.contains { $0.controller == true }
+        && !["Failed", "Succeeded"].contains(pod.status?.phase ?? "")
+    }
+    func isStale(_ pod: Pod) -> Bool {
+      pod.metadata.creationTimestamp.map { $0 < accountCreated } ?? false
+    }
+    func isRecent(_ time: Timestamp) -> Bool { now.duration(since: time) < Self.timeout }
+    let active = own.filter { $0.metadata.deletionTimestamp == nil }
+    let stale = active.filter(isStale).sorted { $0.metadata.name < $1.metadata.name }
+    count = stale.count
+    guard let first = stale.first else { return }
+    guard let expected else {
+      (next, isAdvancing) = (stale, true)
+      return
+    }
+    // A Pod on an unreachable node never finishes terminating.
+    let isExiting = own.compactMap(\.metadata.deletionTimestamp).contains(where: isRecent)
+    let replacements = active.filter { !isStale($0) }
+    if !isExiting, own.count >= expected, replacements.allSatisfy(\.isReady) { next = [first] }
+    let starts = [accountCreated] + replacements.compactMap(\.metadata.creationTimestamp)
+    isAdvancing = !next.isEmpty || isExiting || starts.contains(where: isRecent)
+  }
+}

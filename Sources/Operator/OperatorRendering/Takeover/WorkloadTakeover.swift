@@ -1,0 +1,372 @@
+package import KubernetesAPI
+package import MetalLBAPI
+
+/// The settings of another installation's workloads that would be lost if the operator replaced those workloads.
+///
+/// Users of upstream's manifests configure MetalLB by patching the workloads. A setting counts as lost unless it has
+/// upstream's default value, the operator would render the same value, or the MetalLB resource sets the corresponding
+/// field. Unknown flags, variables and Pod fields count as lost too. Ports, probes and security contexts that differ
+/// between upstream's releases are not compared.
+package struct WorkloadTakeover: Sendable {
+  /// The annotation on the MetalLB resource that makes the operator replace the workloads regardless.
+  package static let forceAnnotation = "metallb.io/force-takeover"
+
+  package struct LostSetting: Sendable, Hashable, CustomStringConvertible {
+    /// How to keep a setting.
+    package enum Remedy: Sendable, Hashable {
+      /// Set this field of the MetalLB resource.
+      case field(String)
+      /// Set this variable in the operator's environment.
+      case variable(String, value: String)
+      /// The operator has no equivalent.
+      case unsupported
+    }
+
+    /// The kind and the name of the object, such as `DaemonSet speaker`.
+    package var object: String
+    /// The flag, variable or field, such as `--lb-class`.
+    package var name: String
+    /// The value, if it is short and cannot be a credential.
+    package var value: String?
+    package var remedy: Remedy
+
+    package var description: String {
+      let advice =
+        switch remedy {
+        case .field(let path): "set \(path)"
+        case .variable(let name, let value): "set \(name)=\(value) in the operator's environment"
+        case .unsupported: "the operator has no equivalent"
+        }
+      return "\(object) has \(name)\(value.map { "=\($0)" } ?? "") (\(advice))"
+    }
+  }
+
+  package private(set) var lostSettings: [LostSetting] = []
+  /// The spec of the MetalLB resource with the fields added that keep the lost settings.
+  package private(set) var preservingSpec: MetalLB.Spec
+
+  private let input: RenderingInput
+
+  /// - Parameters:
+  ///   - workloads: The existing workloads. Those that this operator already manages are ignored.
+  ///   - excludedInterfaces: The ConfigMap that ``ExistingWorkload/excludedInterfacesConfigMap`` names.
+  package init(
+    of workloads: [ExistingWorkload], excludedInterfaces: ConfigMap?, by input: RenderingInput
+  ) throws {
+    self.input = input
+    preservingSpec = input.spec
+    // If the workloads disagree about a shared field, the controller's value is kept, because it assigns the addresses.
+    for old in workloads.sorted(by: { $0.isSpeaker && !$1.isSpeaker }) where !old.isManaged {
+      let rendered =
+        try old.isSpeaker
+        ? SpeakerDaemonSet.render(input).jsonValue()
+        : ControllerDeployment.render(input).jsonValue()
+      guard let new = ExistingWorkload(old.component, rendered) else { continue }
+      compareOptions(old, new)
+      comparePodSettings(old, new)
+      findUnsupportedFields(old, new)
+      guard old.isSpeaker else { continue }
+      findRemovedDefaults(old)
+      if let excludedInterfaces { compare(excludedInterfaces) }
+    }
+  }
+
+  // MARK: Flags and variables
+
+  /// Options that only connect the components, that differ between upstream's releases, or that have no effect here.
+  private static let ignoredOptions: Set = [
+    "--pod-name", "--host", "--deployment", "--ml-secret-name", "--ml-secret-key-path",
+    "--ml-labels", "METALLB_ML_SECRET_KEY", "--webhook-mode", "--webhook-secret", "--webhook-http2",
+    "--cert-dir", "--cert-service-name", "--disable-cert-rotation", "--disable-epslices",
+    "--enable-pprof", "--pprof-bind-address", "--bgp-debounce-timeout", "FRR_CONFIG_FILE",
+    "FRR_RELOADER_PID_FILE", "GOMAXPROCS", "GOMEMLIMIT", "GOGC", "GODEBUG",
+  ]
+
+  /// The values that options have by default or in upstream's manifests.
+  private static let defaultOptions: [String: Set<String>] = [
+    "--port": ["7472", "9120", "29150"], "--health-probe-port": ["17472"],
+    "--ml-bindport": ["7946"], "--ml-bindaddr": ["status.podIP", "status.hostIP"],
+    "--log-level": ["info"], "--config": ["config"], "--namespace": ["metadata.namespace"],
+    "--gratuitous-arp-interval": ["0"], "--tls-min-version": ["VersionTLS13"],
+    // The operator keeps the backend of the running speakers.
+    "METALLB_BGP_TYPE": ["native", "frr", "frr-k8s"],
+  ]
+
+  private static let operatorVariables = [
+    "--port": "METRICS_PORT", "--health-probe-port": "OPERAND_LIVENESS_PORT",
+    "--ml-bindport": "MEMBER_LIST_BIND_PORT", "--tls-min-version": "TLS_MIN_VERSION",
+    "--tls-cipher-suites": "TLS_CIPHER_SUITES", "--tls-curve-preferences": "TLS_CURVE_PREFERENCES",
+  ]
+
+  private func isDefault(_ name: String, _ value: String, of old: ExistingWorkload) -> Bool {
+    if Self.ignoredOptions.contains(name) { return true }
+    if Self.defaultOptions[name]?.contains(value) == true { return true }
+    // On OpenShift, the cluster's TLS profile applies.
+    if name.hasPrefix("--tls-"), input.platform == .openshift { return true }
+    switch name {
+    case "--namespace": return value == input.namespace
+    // Upstream's manifests set this for the controller's webhooks.
+    case "--tls-min-version": return value == "VersionTLS12" && !old.isSpeaker
+    // The components find the ConfigMap of a legacy Helm chart by its labels.
+    case "--config": return old.metadata.name != old.component
+    case "--ignore-exclude-lb", "--ml-wan-config", "--frrk8s-secret-passthrough":
+      return ["0", "f", "false"].contains(value.lowercased())
+    default: return false
+    }
+  }
+
+  private mutating func compareOptions(_ old: ExistingWorkload, _ new: ExistingWorkload) {
+    for (name, value) in old.options.sorted(by: { $0.key < $1.key })
+    where value != new.options[name] && !isDefault(name, value, of: old) {
+      let isKnown = value != ExistingWorkload.unresolved && !value.contains("$(")
+      let remedy = isKnown ? preserve(option: name, value) : .unsupported
+      // An unknown option can hold a credential, such as the password in a proxy URL.
+      record(name, of: old, value: remedy == .unsupported ? nil : value, remedy)
+    }
+  }
+
+  /// Adds an option to ``preservingSpec``. Returns `nil` if the MetalLB resource already decides about the option.
+  private mutating func preserve(option name: String, _ value: String) -> LostSetting.Remedy? {
+    if let variable = Self.operatorVariables[name] { return .variable(variable, value: value) }
+    switch name {
+    case "--lb-class": return set(\.loadBalancerClass, "loadBalancerClass", to: value)
+    case "--log-level": return set(\.logLevel, "logLevel", to: value)
+    case "--gratuitous-arp-interval":
+      return set(\.speakerGratuitousARPInterval, "speakerGratuitousARPInterval", to: "\(value)s")
+    case "--ignore-exclude-lb":
+      if input.ignoresExclusionLabel { return nil }
+      return set(
+        \.extensions.orEmpty.exclusionLabelPolicy, "extensions.exclusionLabelPolicy", to: .ignore)
+    case "--ml-profile":
+      guard let profile = MetalLB.GossipProfile(anySpelling: value) else { return .unsupported }
+      return set(
+        \.extensions.orEmpty.gossipProfile, "extensions.gossipProfile", to: profile.rawValue)
+    case "--frrk8s-namespace", "--frrk8s-secret-passthrough":
+      let external = BGPBackend.frrK8sExternal.rawValue
+      guard ["", external].contains(input.spec.bgpBackend ?? "") else { return nil }
+      let remedy =
+        name == "--frrk8s-namespace"
+        ? set(\.frrk8sConfig.orEmpty.namespace, "frrk8sConfig.namespace", to: value)
+        : set(\.frrk8sConfig.orEmpty.secretPassthrough, "frrk8sConfig.secretPassthrough", to: true)
+      if remedy != nil { preservingSpec.bgpBackend = external }
+      return remedy
+    default: return .unsupported
+    }
+  }
+
+  // MARK: Pod settings
+
+  private mutating func comparePodSettings(_ old: ExistingWorkload, _ new: ExistingWorkload) {
+    let (pod, rendered) = (old.template.spec, new.template.spec)
+    let selector = (pod.nodeSelector ?? [:]).filter {
+      !$0.key.hasSuffix("kubernetes.io/os") || $0.value != "linux"
+    }
+    if selector.contains(where: { rendered.nodeSelector?[$0.key] != $0.value }) {
+      let remedy =
+        old.isSpeaker
+        ? set(\.nodeSelector, "nodeSelector", to: selector)
+        : set(\.controllerNodeSelector, "controllerNodeSelector", to: selector)
+      record("nodeSelector", of: old, remedy)
+    }
+    let tolerations = (pod.tolerations ?? []).filter { rendered.tolerations?.contains($0) != true }
+    if !tolerations.isEmpty {
+      let remedy =
+        old.isSpeaker
+        ? set(\.speakerTolerations, "speakerTolerations", to: tolerations)
+        : set(\.controllerTolerations, "controllerTolerations", to: tolerations)
+      record("tolerations", of: old, remedy)
+    }
+    if let affinity = pod.affinity, !affinity.isEmpty {
+      preserve(\.affinity, "affinity", affinity, of: old)
+    }
+    if let name = pod.priorityClassName, !name.isEmpty, name != rendered.priorityClassName {
+      preserve(\.priorityClassName, "priorityClassName", name, of: old)
+    }
+    if let name = pod.runtimeClassName, !name.isEmpty {
+      preserve(\.runtimeClassName, "runtimeClassName", name, of: old)
+    }
+    if let resources = old.container.resources, !resources.isEmpty,
+      resources != new.container.resources
+    {
+      preserve(\.resources, "resources", resources, of: old)
+    }
+    let generated = ["prometheus.io/", "kubectl.kubernetes.io/", "checksum/"]
+    let annotations = old.template.metadata.annotations.filter { annotation in
+      !generated.contains { annotation.key.hasPrefix($0) }
+        && new.template.metadata.annotations[annotation.key] == nil
+    }
+    if !annotations.isEmpty { preserve(\.annotations, "annotations", annotations, of: old) }
+  }
+
+  /// Adds a Pod setting to the `speakerConfig` or the `controllerConfig` of ``preservingSpec``.
+  private mutating func preserve<Value>(
+    _ field: WritableKeyPath<MetalLB.ComponentConfig, Value?>, _ name: String, _ value: Value,
+    of old: ExistingWorkload
+  ) {
+    let configuration: WritableKeyPath<MetalLB.Spec, MetalLB.ComponentConfig> =
+      old.isSpeaker ? \.speakerConfig.orEmpty : \.controllerConfig.orEmpty
+    let path = "\(old.component)Config.\(name)"
+    let remedy = set(configuration.appending(path: field), path, to: value)
+    record(name, of: old, remedy)
+  }
+
+  /// Pod fields that are compared elsewhere, or that only the operator decides about.
+  private static let knownPodFields: Set = [
+    "nodeSelector", "tolerations", "affinity", "priorityClassName", "runtimeClassName",
+    "containers", "initContainers", "volumes", "serviceAccount", "serviceAccountName",
+    "automountServiceAccountToken", "enableServiceLinks", "securityContext", "restartPolicy",
+    "shareProcessNamespace", "terminationGracePeriodSeconds",
+  ]
+
+  private static let defaultPodFields: JSONObject = [
+    "dnsPolicy": "ClusterFirst", "schedulerName": "default-scheduler",
+  ]
+
+  private static let knownContainers: Set = [
+    "frr", "reloader", "frr-metrics", "cp-frr-files", "cp-reloader", "cp-metrics", "cp-liveness",
+    "kube-rbac-proxy", "kube-rbac-proxy-frr",
+  ]
+
+  private static let knownMounts = [
+    MountPath.excludedInterfaces, MountPath.memberlistSecret, MountPath.memberlistSettings,
+    MountPath.metricsCertificates, MountPath.webhookCertificates, "/etc/frr_reloader",
+  ]
+
+  private mutating func findUnsupportedFields(_ old: ExistingWorkload, _ new: ExistingWorkload) {
+    let pod = old.template.spec
+    var names: [String] = []
+    for (name, value) in old.podFields where !Self.knownPodFields.contains(name) && !value.isEmpty {
+      if value != (new.podFields[name] ?? Self.defaultPodFields[name]) { names.append(name) }
+    }
+    if pod.securityContext?.sysctls?.isEmpty == false { names.append("securityContext.sysctls") }
+    if old.container.securityContext?.privileged == true {
+      names.append("securityContext.privileged")
+    }
+    names += ["envFrom", "lifecycle"].filter { old.containerFields[$0]?.isEmpty == false }
+    if let command = old.container.command?.first, !command.hasSuffix(old.component),
+      !command.hasSuffix("metallb")
+    {
+      names.append("a custom command")
+    }
+    for container in (pod.initContainers ?? []) + (pod.containers ?? [])
+    where container.name != old.container.name && !Self.knownContainers.contains(container.name) {
+      names.append("container \(container.name)")
+    }
+    let paths = Self.knownMounts + [old.options["--ml-secret-key-path"] ?? ""]
+    var volumes = paths.compactMap { old.volume(at: $0)?.name }
+    if let settings = old.volume(at: MountPath.memberlistSettings),
+      settings.configMap?.name != ObjectName.memberlistSettings
+    {
+      volumes.removeAll { $0 == settings.name }
+    }
+    for mount in old.container.volumeMounts ?? [] where !volumes.contains(mount.name) {
+      names.append("a volume at \(mount.mountPath)")
+    }
+    for label in old.template.metadata.labels.keys.sorted()
+    where new.template.metadata.labels[label] == nil && !label.hasPrefix("app.kubernetes.io/")
+      && !["helm.sh/chart", "chart", "heritage", "release"].contains(label)
+    {
+      names.append("the Pod label \(label)")
+    }
+    if old.value[path: ["spec", "updateStrategy", "type"]] == "OnDelete" {
+      names.append("updateStrategy OnDelete")
+    }
+    for name in names { record(name, of: old, .unsupported) }
+  }
+
+  /// Upstream's manifests exclude interfaces at least since this release.
+  private static let firstWithExcludedInterfaces = SemanticVersion(0, 13, 12)
+
+  /// Finds defaults that the user has removed from the speakers, and that the operator would restore.
+  private mutating func findRemovedDefaults(_ old: ExistingWorkload) {
+    if old.options["--ml-bindaddr"] == nil || old.options["--ml-labels"] == nil {
+      record("gossip disabled", of: old, .unsupported)
+    } else if old.gossipKey == nil {
+      record("no gossip key in a Secret", of: old, .unsupported)
+    }
+    let tolerations = old.template.spec.tolerations ?? []
+    let taints = Toleration.controlPlane.map { Taint(key: $0.key ?? "", effect: "NoSchedule") }
+    if !taints.contains(where: { taint in tolerations.contains { $0.tolerates(taint) } }) {
+      record("no toleration for control plane nodes", of: old, .unsupported)
+    }
+    let tag = (try? ImageReference(old.container.image ?? ""))?.tag ?? ""
+    if old.excludedInterfacesConfigMap == nil,
+      let version = SemanticVersion(String(tag.drop { $0 == "v" })),
+      version >= Self.firstWithExcludedInterfaces
+    {
+      record("no ConfigMap of excluded interfaces", of: old, .unsupported)
+    }
+  }
+
+  // MARK: Excluded interfaces
+
+  private mutating func compare(_ configMap: ConfigMap) {
+    guard configMap.metadata.labels[Inventory.label] == nil else { return }
+    let object = "ConfigMap \(configMap.metadata.name)"
+    // A default expression without its anchors still counts as that default.
+    func core(_ pattern: String) -> String { pattern.filter { $0 != "^" && $0 != "$" } }
+    let patterns = ExcludedInterfaces.patterns(in: configMap)
+    let defaults = ExcludedInterfaces.patterns
+    let added = patterns.filter { !defaults.map(core).contains(core($0)) }
+    if !added.isEmpty,
+      let remedy = set(
+        \.extensions.orEmpty.excludedInterfaces, "extensions.excludedInterfaces", to: added)
+    {
+      lostSettings.append(
+        LostSetting(
+          object: object, name: "additional interfaces", value: added.joined(separator: ","),
+          remedy: remedy))
+    }
+    // Upstream added the expression for lxc in 0.15.
+    for pattern in defaults where pattern != "^lxc.*" && !patterns.map(core).contains(core(pattern))
+    {
+      lostSettings.append(
+        LostSetting(object: object, name: "no entry for \(pattern)", remedy: .unsupported))
+    }
+  }
+
+  // MARK: Results
+
+  /// Sets a field of ``preservingSpec``. Returns `nil` if the MetalLB resource sets the field, because the user's choice
+  /// takes precedence.
+  private mutating func set<Value>(
+    _ field: WritableKeyPath<MetalLB.Spec, Value?>, _ path: String, to value: Value
+  ) -> LostSetting.Remedy? {
+    guard case .none = input.spec[keyPath: field] else { return nil }
+    preservingSpec[keyPath: field] = value
+    return .field("spec.\(path)")
+  }
+
+  private mutating func record(
+    _ name: String, of old: ExistingWorkload, value: String? = nil, _ remedy: LostSetting.Remedy?
+  ) {
+    guard let remedy else { return }
+    lostSettings.append(
+      LostSetting(object: old.description, name: name, value: value, remedy: remedy))
+  }
+}
+
+extension JSONValue {
+  /// Whether the value is equivalent to an omitted field.
+  fileprivate var isEmpty: Bool {
+    isNull || self == false || self == "" || arrayValue?.isEmpty == true
+      || objectValue?.isEmpty == true
+  }
+}
+
+/// A section of the MetalLB spec in which every field is optional.
+private protocol SpecSection {
+  static var empty: Self { get }
+}
+
+extension MetalLB.Extensions: SpecSection { fileprivate static var empty: Self { Self() } }
+extension MetalLB.ComponentConfig: SpecSection { fileprivate static var empty: Self { Self() } }
+extension MetalLB.FRRK8sConfig: SpecSection { fileprivate static var empty: Self { Self() } }
+
+extension Optional where Wrapped: SpecSection {
+  /// The section, which is created when one of its fields is set.
+  fileprivate var orEmpty: Wrapped {
+    get { self ?? .empty }
+    set { self = newValue }
+  }
+}
