@@ -328,7 +328,10 @@ let wings: [[Target]] = [
         ], exclude: ["Golden"]),
       tests(
         "Layer2Transport",
-        ["NetworkAddresses", "Layer2", "LinuxNetwork", "NamespaceTesting", logging, metricsTestKit]),
+        [
+          "NetworkAddresses", "Layer2", "LinuxNetwork", "NamespaceTesting", "FRRTesting", logging,
+          metricsTestKit,
+        ]),
       tests(
         "BFDTransport",
         [

@@ -154,6 +154,15 @@ spec:
                             on the node. "RulesMissing" means that the node does not translate Service addresses. In the
                             last two cases, other nodes take over the node's addresses.
                           enum: [NotResponding, RulesOutdated, RulesMissing]
+                  nodeAddresses:
+                    type: array
+                    description: >-
+                      IP addresses that are configured on the network interfaces of this speaker's node, including
+                      virtual IPs of keepalived or kube-vip. The controller assigns these addresses only to Services
+                      that request them. Reported by speakers only.
+                    maxItems: 1024
+                    items:
+                      type: string
                   deadNodes:
                     type: array
                     description: >-

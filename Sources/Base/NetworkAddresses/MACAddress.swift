@@ -40,6 +40,10 @@ package struct MACAddress: Sendable, Hashable {
 
   /// Whether the group bit is set, as in every multicast and the broadcast address.
   package var isGroup: Bool { number >> 40 & 1 == 1 }
+
+  /// Whether this is the address of a VRRP virtual router, which all routers of a group share: `00:00:5e:00:01:xx` for
+  /// IPv4 or `00:00:5e:00:02:xx` for IPv6 (RFC 9568 §7.3).
+  package var isVirtualRouter: Bool { number >> 8 == 0x5e_0001 || number >> 8 == 0x5e_0002 }
 }
 
 extension MACAddress: Comparable {

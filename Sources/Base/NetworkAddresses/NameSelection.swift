@@ -2,19 +2,28 @@
 package enum NameSelection: Hashable, Sendable {
   case all
   case named(Set<String>)
+  /// The union of ``all`` and a list of names. The names are kept because some interfaces are used only if named.
+  case allIncluding(Set<String>)
 
   package func contains(_ name: String) -> Bool {
     switch self {
-    case .all: true
+    case .all, .allIncluding: true
     case .named(let names): names.contains(name)
+    }
+  }
+
+  /// The names that are listed explicitly.
+  package var names: Set<String> {
+    switch self {
+    case .all: []
+    case .named(let names), .allIncluding(let names): names
     }
   }
 
   /// Returns the union of two selections, which is how several advertisements for one address are combined.
   package func union(_ other: NameSelection) -> NameSelection {
-    switch (self, other) {
-    case (.named(let left), .named(let right)): .named(left.union(right))
-    case (.all, _), (_, .all): .all
-    }
+    let names = self.names.union(other.names)
+    if case (.named, .named) = (self, other) { return .named(names) }
+    return names.isEmpty ? .all : .allIncluding(names)
   }
 }

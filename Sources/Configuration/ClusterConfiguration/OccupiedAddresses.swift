@@ -37,6 +37,7 @@ package struct OccupiedAddresses: Sendable, Hashable {
   package static let apiServerSlice = (namespace: "default", selector: "metadata.name=kubernetes")
 
   package var nodes = NodeAddresses()
+  package var configured = ConfiguredAddresses()
   /// The Pod networks of all Nodes.
   package var podNetworks: [CIDRBlock] = []
   /// The cluster IPs of Services.
@@ -77,11 +78,14 @@ package struct OccupiedAddresses: Sendable, Hashable {
 
   /// Returns one warning for each pool and kind of address, sorted by pool.
   func warnings(about configuration: ValidatedConfiguration) -> [ConfigurationWarning] {
+    let owners = nodes.nodes.merging(configured.holders.compactMapValues { $0.min() }) { node, _ in
+      node
+    }
     let hosts: [(String, [IPAddress: String])] = [
       (
         "node addresses",
         Dictionary(
-          uniqueKeysWithValues: nodes.nodes.map { ($0.key, "\($0.key) of node \($0.value)") })
+          uniqueKeysWithValues: owners.map { ($0.key, "\($0.key) of node \($0.value)") })
       ),
       ("API server addresses", Dictionary(uniqueKeysWithValues: apiServers.map { ($0, "\($0)") })),
     ]

@@ -16,6 +16,8 @@ package enum ServiceAnnotation: String, Sendable, Hashable, CaseIterable {
   case allocatedFromPool = "ip-allocated-from-pool"
   /// The number of addresses of each family, each on another node. Upstream does not have it.
   case addressCount = "addresses"
+  /// Written by the controller: the nodes on which the Service's addresses are configured. Upstream does not have it.
+  case configuredOnNodes = "ip-configured-on-nodes"
 
   /// Whether the annotation has a deprecated key, and whether speakers need it. Speakers do not cache other
   /// annotations.
@@ -23,7 +25,7 @@ package enum ServiceAnnotation: String, Sendable, Hashable, CaseIterable {
     switch self {
     case .addressPool, .loadBalancerIPs, .allocatedFromPool: (hasTwin: true, isForSpeakers: false)
     case .allowSharedIP: (hasTwin: true, isForSpeakers: true)
-    case .addressCount: (hasTwin: false, isForSpeakers: true)
+    case .addressCount, .configuredOnNodes: (hasTwin: false, isForSpeakers: true)
     }
   }
 
@@ -56,6 +58,8 @@ package struct ServiceAnnotations: Sendable, Hashable {
   /// The number of addresses of each family, as it is written.
   package var writtenCount: String?
   package var allocatedFromPool: String?
+  /// Pairs of an address and a node, as they are written.
+  package var configuredOnNodes: String?
 
   package init(_ metadata: ObjectMeta) {
     guard metadata.annotations.keys.contains(where: ServiceAnnotation.mayBeOurs) else { return }
@@ -72,6 +76,7 @@ package struct ServiceAnnotations: Sendable, Hashable {
       case .allowSharedIP: (sharingKey, hasSharingKey) = (value, true)
       case .allocatedFromPool: allocatedFromPool = value
       case .addressCount: writtenCount = value
+      case .configuredOnNodes: configuredOnNodes = value
       }
     }
   }

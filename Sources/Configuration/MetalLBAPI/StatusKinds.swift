@@ -191,6 +191,8 @@ package struct ConfigurationState: KubernetesResource {
     package var deadNodes: [String]?
     /// The nodes on which kube-proxy has failed. Set only on a speaker's object.
     package var kubeProxyFailures: [FailedKubeProxy]?
+    /// The IP addresses that are configured on the speaker's node. Absent until the speaker has reported them.
+    package var nodeAddresses: [String]?
 
     package init(quarantined: [Quarantine]? = nil, deadNodes: [String]? = nil) {
       self.quarantined = quarantined

@@ -42,7 +42,7 @@ package struct Allocator: Sendable {
   private var claims: [ServiceKey: Claim] = [:]
   var table = PoolTable([])
   var holders = AddressHolders()
-  /// Addresses that are never allocated because another host on the link uses them.
+  /// Addresses that are not allocated automatically because another host on the link uses them.
   package private(set) var quarantined: Set<IPAddress> = []
   /// Addresses of the cluster itself, which are allocated only if a Service requests them explicitly.
   package private(set) var reserved: Set<IPAddress> = []
@@ -128,10 +128,13 @@ package struct Allocator: Sendable {
   ///
   /// The Service's previous addresses are treated as free. On success, the new claim replaces the previous one. On
   /// failure, the previous claim is kept.
+  ///
+  /// A request for a quarantined address ends the quarantine, because the other host may have released the address.
   @discardableResult
   package mutating func allocate(
     _ request: ServiceRequest
   ) throws(AllocationError) -> Assignment {
+    for address in request.requestedAddresses { endQuarantine(of: address) }
     let previous = forget(request.service)
     do {
       let placement = try choose(for: request)

@@ -13,6 +13,8 @@ struct Informers: Sendable {
   let services: Informer<KubernetesAPI.Service>
   let configuration: ConfigurationInformers
   let states: Informer<ConfigurationState>
+  /// The speakers' reports of the addresses on their nodes, which are withheld from automatic allocation.
+  let speakerStates: Informer<ConfigurationState>
   /// Node labels are used to find selectors that match no node and objects that select the same nodes. Node addresses
   /// are withheld from automatic allocation. Upstream's RBAC rules do not allow watching Nodes.
   let nodes: Informer<Node>
@@ -39,6 +41,16 @@ struct Informers: Sendable {
       fieldSelector: "metadata.name=\(ConfigurationStateWriter.Component.controller.name)",
       isOptional: true,
       time: time, logger: logger)
+    speakerStates = Informer(
+      client: client, namespace: options.namespace,
+      labelSelector: "\(StatusLabel.componentType)=speaker", isOptional: true, time: time,
+      logger: logger
+    ) { state in
+      state.metadata.annotations = [:]
+      state.metadata.ownerReferences = []
+      state.status?.conditions = nil
+      state.status?.errorSummary = nil
+    }
     nodes = Informer(client: client, isOptional: true, time: time, logger: logger) { node in
       let (spec, addresses) = (node.spec, node.status?.addresses)
       node = Node(
@@ -75,7 +87,7 @@ struct Informers: Sendable {
 
   var all: [any ServiceLifecycle.Service] {
     let secrets: [any ServiceLifecycle.Service] = memberlistSecret.map { [$0] } ?? []
-    return [services, states, nodes, serviceCIDRs, apiServerSlices, layer2Statuses]
+    return [services, states, speakerStates, nodes, serviceCIDRs, apiServerSlices, layer2Statuses]
       + configuration.all + secrets
   }
 
@@ -87,7 +99,8 @@ struct Informers: Sendable {
 
   /// Waits until ``occupied`` is known, with a short timeout so that address assignment is not held up.
   func waitForOccupiedAddresses(_ time: TimeSource) async throws {
-    _ = try await time.limit(.seconds(5)) { [nodes, serviceCIDRs, apiServerSlices] in
+    _ = try await time.limit(.seconds(5)) { [nodes, speakerStates, serviceCIDRs, apiServerSlices] in
+      try await speakerStates.waitForSync()
       try await nodes.waitForSync()
       try await serviceCIDRs.waitForSync()
       try await apiServerSlices.waitForSync()
@@ -96,9 +109,12 @@ struct Informers: Sendable {
 
   /// The addresses of the cluster itself, as far as reading them is permitted.
   var occupied: OccupiedAddresses {
-    OccupiedAddresses(
-      knownNodes, services: services.store.snapshot.values, serviceCIDRs: serviceCIDRs.store.values,
+    let nodes = knownNodes
+    var occupied = OccupiedAddresses(
+      nodes, services: services.store.snapshot.values, serviceCIDRs: serviceCIDRs.store.values,
       apiServerSlices: apiServerSlices.store.values)
+    occupied.configured = ConfiguredAddresses(speakerStates.store.values, nodes: nodes)
+    return occupied
   }
 
   /// All nodes, or none if reading them is not permitted.

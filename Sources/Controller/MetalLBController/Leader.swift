@@ -56,7 +56,8 @@ struct Leader: ServiceLifecycle.Service {
       namespace: options.namespace, states: informers.states.store, client: client, time: time,
       logger: logger)
     let serviceReconciler = ServiceReconciler(
-      services: informers.services.store, client: client, recorder: recorder,
+      services: informers.services.store, namespace: options.namespace, client: client,
+      recorder: recorder,
       loadBalancerClass: options.loadBalancerClass, metrics: metrics, reporter: reporter,
       time: time, logger: logger,
       onAllocationChange: { poolStatusAgenda.schedule() })
@@ -99,6 +100,13 @@ struct Leader: ServiceLifecycle.Service {
         let current = configuration.current?.configuration,
         [change.old, change.new].flatMap({ $0?.parsedClusterIPs ?? [] })
           .contains(where: { current.pool(containing: $0) != nil })
+      {
+        configuration.schedule()
+      }
+    }
+    informers.speakerStates.onChange { change in
+      if change.old?.status?.extensions?.nodeAddresses
+        != change.new?.status?.extensions?.nodeAddresses
       {
         configuration.schedule()
       }

@@ -52,6 +52,8 @@ final class ServiceReconciler: Sendable {
 
   let queue: Queue
   private let services: Store<Service>
+  /// MetalLB's namespace.
+  private let namespace: String
   private let client: APIClient
   private let recorder: EventRecorder
   private let metrics: ControllerMetrics
@@ -78,12 +80,13 @@ final class ServiceReconciler: Sendable {
   }
 
   init(
-    services: Store<Service>, client: APIClient, recorder: EventRecorder,
+    services: Store<Service>, namespace: String, client: APIClient, recorder: EventRecorder,
     loadBalancerClass: String, metrics: ControllerMetrics, reporter: AllocationReporter,
     time: TimeSource, logger: Logger,
     onAllocationChange: @escaping @Sendable () -> Void
   ) {
     self.services = services
+    self.namespace = namespace
     self.client = client
     self.recorder = recorder
     self.metrics = metrics
@@ -192,7 +195,14 @@ final class ServiceReconciler: Sendable {
 
   func reconcile(_ key: ServiceKeyOrWaiters) async throws -> ReconcileResult {
     if key != .contention { metrics.updates.increment() }
+    let quarantined = state.withLock { $0.convergence.allocator.quarantined }
     defer {
+      // A quarantine also ends when a Service requests the address.
+      for address in quarantined.subtracting(
+        state.withLock { $0.convergence.allocator.quarantined })
+      {
+        reporter.endQuarantine(of: address)
+      }
       if state.withLock({ $0.convergence.hasNewsForWaiters }) {
         queue.add(.waiters, after: Self.waiterDelay)
       }
@@ -206,7 +216,6 @@ final class ServiceReconciler: Sendable {
       return .done
     case .endOfQuarantine(let address):
       state.withLock { $0.convergence.endQuarantine(of: address) }
-      reporter.endQuarantine(of: address)
       return .done
     case .contention:
       let now = time.now
@@ -228,7 +237,43 @@ final class ServiceReconciler: Sendable {
     }
   }
 
+  /// Releases automatically assigned addresses that turn out to be configured on a node, unless the Service has been
+  /// announced. This happens when the controller assigns an address before the node's speaker has started.
+  private func releaseNodeAddresses(of name: NamespacedName) async {
+    let key = ServiceKey(name)
+    let addresses = state.withLock { state -> [IPAddress] in
+      guard let stored = services[name] else { return [] }
+      return state.convergence.unrequestedNodeAddresses(of: stored)
+        .filter { state.newAddresses.isNew($0, of: key, now: time.now) }
+    }
+    guard !addresses.isEmpty else { return }
+    // Layer 2 announcements are already recorded in `newAddresses`. If the request fails, the addresses are kept.
+    let selector =
+      "\(StatusLabel.serviceNamespace)=\(name.namespace),\(StatusLabel.serviceName)=\(name.name)"
+    let advertised = try? await client.list(
+      ServiceBGPStatus.self, namespace: namespace, options: ListOptions(labelSelector: selector))
+    guard let advertised else { return }
+    guard advertised.items.isEmpty else {
+      return state.withLock {
+        $0.newAddresses.noteAnnouncement(of: key, addresses, isCertain: true, now: time.now)
+      }
+    }
+    for address in addresses {
+      let isReleased = state.withLock { state in
+        state.convergence.allocator.services(on: address) == [key]
+          && state.newAddresses.exchange(address, of: key, now: time.now)
+          && !state.convergence.quarantine(address).isEmpty
+      }
+      guard isReleased else { continue }
+      logger.warning(
+        "an assigned address is configured on a node; releasing the address",
+        metadata: ["service": "\(name)", "ip": "\(address)"])
+      queue.add(.endOfQuarantine(address), after: Self.quarantine)
+    }
+  }
+
   private func reconcile(_ name: NamespacedName) async throws -> ReconcileResult {
+    await releaseNodeAddresses(of: name)
     let decided = state.withLock { state -> (Service, ServiceDecision)? in
       guard let stored = services[name] else {
         state.convergence.forget(ServiceKey(name))

@@ -59,14 +59,20 @@ package struct NewAddresses: Sendable {
     }
   }
 
+  /// Returns whether an address was assigned to a Service recently and no speaker has reported an announcement.
+  package func isNew(_ address: IPAddress, of service: ServiceKey, now: ContinuousClock.Instant)
+    -> Bool
+  {
+    guard let gift = gifts[address], gift.service == service else { return false }
+    return now - gift.time < Self.life && gift.announced.map { now - $0 < Self.probing } ?? true
+  }
+
   /// Returns whether a Service's address may be replaced because another host uses it. If so, the replacement is
   /// counted toward the limit.
   package mutating func exchange(
     _ address: IPAddress, of service: ServiceKey, now: ContinuousClock.Instant
   ) -> Bool {
-    guard let gift = gifts[address], gift.service == service, now - gift.time < Self.life,
-      gift.announced.map({ now - $0 < Self.probing }) ?? true
-    else { return false }
+    guard isNew(address, of: service, now: now) else { return false }
     let recent = (exchanges[service] ?? []).filter { now - $0 < Self.life }
     guard recent.count < Self.mostExchanges else { return false }
     exchanges[service] = recent + [now]

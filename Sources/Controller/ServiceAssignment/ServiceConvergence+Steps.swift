@@ -25,8 +25,10 @@ extension ServiceConvergence {
     let intent = intent(of: service)
     var pass = Pass(service: service, key: key, intent: intent, view: view(of: service, intent))
     let outcome = decide(&pass)
-    if case .assigned(let assignment) = outcome, records[key]?.telling == nil {
-      warnIfOccupied(assignment.addresses, &pass)
+    var holders = AddressHoldersAnnotation()
+    if case .assigned(let assignment) = outcome {
+      holders = holdersAnnotation(for: assignment.addresses, intent)
+      if records[key]?.telling == nil { warnIfOccupied(assignment.addresses, holders, &pass) }
     }
     if case .assigned(let assignment) = outcome, records[key]?.telling == nil,
       !pass.view.foreignEntries.isEmpty
@@ -47,6 +49,12 @@ extension ServiceConvergence {
         decision.events.append(
           ServiceEvent(
             .clearAssignment, "releasing current IP [\(outdated)] because it is not in any pool"))
+      }
+      let annotation = holders.holders.isEmpty ? nil : "\(holders)"
+      if annotation != intent.annotations.configuredOnNodes {
+        var update = decision.update ?? service
+        update.metadata.annotations[ServiceAnnotation.configuredOnNodes.key] = annotation
+        decision.update = update
       }
     case .released:
       decision.update = pass.view.cleared()
@@ -71,13 +79,20 @@ extension ServiceConvergence {
   }
 
   /// Records a warning for the first address that belongs to the cluster itself.
-  private mutating func warnIfOccupied(_ addresses: [IPAddress], _ pass: inout Pass) {
+  private mutating func warnIfOccupied(
+    _ addresses: [IPAddress], _ configured: AddressHoldersAnnotation, _ pass: inout Pass
+  ) {
     let advice = "request a different address unless this is intended"
     for address in addresses {
       if let node = occupied.nodes[address] {
         return tell(
           .addressOfNode,
           "\(address) belongs to node \"\(node)\": no other node will announce it, and traffic to the node on the Service's ports goes to the Service instead; \(advice)",
+          &pass)
+      } else if let nodes = configured.holders[address] {
+        return tell(
+          .addressOfNode,
+          "\(address) is configured on a network interface of \(nodes.sorted().joined(separator: ", ")): no other node will announce it, and traffic to it on the Service's ports goes to the Service; \(advice)",
           &pass)
       } else if occupied.apiServers.contains(address) {
         return tell(

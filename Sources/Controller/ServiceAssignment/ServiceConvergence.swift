@@ -34,6 +34,8 @@ package struct ServiceConvergence: Sendable {
 
   /// The addresses of the cluster itself. They are assigned only on explicit request, with a warning event.
   private(set) var occupied = OccupiedAddresses()
+  /// The nodes on which each address is configured, including nodes whose speaker is restarting.
+  var configuredHolders: [IPAddress: Set<String>] = [:]
 
   /// The per-Service state that is kept between decisions.
   struct Record {
@@ -109,11 +111,14 @@ package struct ServiceConvergence: Sendable {
   }
 
   /// Replaces the addresses of the cluster itself. Services that hold such an address keep it.
-  /// - Returns: The Services that must be converged because they hold a newly added address.
+  /// - Returns: The Services that must be converged because they hold a newly added address, or because other nodes
+  ///   have one of their addresses.
   package mutating func setOccupied(_ new: OccupiedAddresses) -> [ServiceKey] {
     guard new != occupied else { return [] }
+    let moved = updateConfiguredHolders(new.configured)
     let reserved = new.clusterIPs.union(new.apiServers).union(new.nodes.nodes.keys)
-    let added = reserved.subtracting(allocator.reserved)
+      .union(configuredHolders.keys)
+    let added = reserved.subtracting(allocator.reserved).union(moved)
     occupied = new
     allocator.reserve(reserved, networks: new.serviceNetworks)
     return added.flatMap { allocator.services(on: $0) }

@@ -117,6 +117,9 @@ package struct ServiceStatusView: Sendable {
     guard entries != own || service.metadata.annotations[key] != pool else { return nil }
     var changed = service
     changed.metadata.annotations[key] = pool
+    if entries.isEmpty {
+      changed.metadata.annotations[ServiceAnnotation.configuredOnNodes.key] = nil
+    }
     let ingress = entries + foreign + (entries.isEmpty ? outdated : [])
     var status = changed.status ?? Service.Status()
     status.loadBalancer = Service.LoadBalancerStatus(ingress: ingress.isEmpty ? nil : ingress)

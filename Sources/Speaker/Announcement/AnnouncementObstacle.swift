@@ -42,7 +42,7 @@ package struct AnnouncementObstacle: Sendable, Hashable, CustomStringConvertible
     if !layer2.isEmpty {
       let rules = Layer2Rules(node: "", ignoresExclusionLabel: ignoresExclusionLabel)
       // The cache does not apply to Services that use a node's own address.
-      let isPlain = cluster.owners(of: service.addresses).isEmpty
+      let isPlain = cluster.holders(of: service).isEmpty
       guard !isPlain || !memory.hasCandidate(for: service, situation.endpoints, cluster, rules),
         let standing = try? rules.standing(of: situation, cluster: cluster), standing.order.isEmpty
       else { return nil }

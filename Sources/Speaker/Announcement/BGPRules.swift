@@ -29,7 +29,7 @@ package struct BGPRules: Sendable, Hashable {
       guard let own = cluster.nodes[node] else { throw .notOwner }
       let refusals = cluster.refusals(of: own, ignoresExclusionLabel: ignoresExclusionLabel)
       if let refusal = refusals.first { throw .node(refusal) }
-      guard cluster.owners(of: service.addresses).isSubset(of: [node]) else {
+      guard cluster.holders(of: service).permit(node) else {
         throw .node(.addressOfOtherNode)
       }
       let endpoints = situation.endpoints
@@ -134,8 +134,9 @@ package struct BGPRules: Sendable, Hashable {
       advertisement.maxNextHops != nil || !advertisement.drainTriggers.isEmpty
         || cluster.notServing.contains(node)
     else { return nil }
+    let holders = cluster.holders(of: service)
     let able = cluster.members.union([node]).filter { name in
-      guard let facts = cluster.nodes[name],
+      guard let facts = cluster.nodes[name], holders.permit(name),
         cluster.refusals(of: facts, ignoresExclusionLabel: ignoresExclusionLabel).isEmpty,
         !service.facts.isLocal || endpoints.count(on: name) > 0
       else { return false }

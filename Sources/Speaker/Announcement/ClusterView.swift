@@ -89,10 +89,12 @@ package struct ClusterView: Sendable, Hashable {
     return staying.isEmpty ? candidates : staying
   }
 
-  /// Returns the nodes that have one of these addresses as their own. The result is usually empty.
-  func owners(of addresses: [IPAddress]) -> Set<String> {
-    guard !nodeAddresses.nodes.isEmpty else { return [] }
-    return Set(addresses.compactMap { nodeAddresses[$0] })
+  /// Returns a set of nodes for each address of a Service that belongs to nodes. Only a node that is in all sets may
+  /// announce the Service. The result is usually empty.
+  func holders(of service: EligibleService) -> [Set<String>] {
+    service.addresses.compactMap { address in
+      nodeAddresses[address].map { [$0] } ?? service.facts.configuredOnNodes[address]
+    }
   }
 
   /// The same cluster without the members whose speaker is away.
@@ -156,4 +158,9 @@ package struct ClusterView: Sendable, Hashable {
       away[name] = links
     }
   }
+}
+
+extension [Set<String>] {
+  /// Returns whether a node may announce a Service with these holders (``ClusterView/holders(of:)``).
+  func permit(_ node: String) -> Bool { allSatisfy { $0.contains(node) } }
 }

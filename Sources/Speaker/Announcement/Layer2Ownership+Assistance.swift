@@ -48,7 +48,7 @@ extension Layer2Ownership {
     _ interfaces: LocalInterfaces
   ) -> Absence {
     guard !cluster.away.isEmpty, cluster.cutOff.isEmpty, outcome.hasOtherOwner,
-      let service = try? situation.eligibility.get(), cluster.owners(of: service.addresses).isEmpty
+      let service = try? situation.eligibility.get(), cluster.holders(of: service).isEmpty
     else { return .assistance([:]) }
     standIns.follow(cluster)
     let known = standIns.elections.result(
@@ -147,7 +147,7 @@ extension LocalInterfaces {
   ) -> [String] {
     let families = Set(addresses.map(\.family))
     return abilities.compactMap { name, ability in
-      guard case .answers(let answered) = ability, selection.contains(name),
+      guard case .answers(let answered) = ability, isSelected(name, by: selection),
         !answered.isDisjoint(with: families)
       else { return nil }
       return name

@@ -135,7 +135,7 @@ package struct Layer2Ownership: Sendable {
   ) -> String? {
     let key = situation.key
     guard case .withheld(.otherNodeLeads(var owner)) = outcomes[key],
-      let service = try? situation.eligibility.get(), cluster.owners(of: service.addresses).isEmpty
+      let service = try? situation.eligibility.get(), cluster.holders(of: service).isEmpty
     else { return nil }
     if !owners.remembers(key), witnesses(of: service.facts.addresses, cluster, now: now).isEmpty,
       let leader = elections.leader(for: service, situation.endpoints, cluster, rules),

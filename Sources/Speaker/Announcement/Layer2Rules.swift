@@ -59,10 +59,10 @@ package struct Layer2Rules: Sendable, Hashable {
           AddressOwners.Demand(service, endpoints), cluster: cluster, witnessed: witnessed,
           refusals: &refusals)
       var (known, owners) = (known, owners.flatMap { $0.remembers(situation.key) ? $0 : nil })
-      let holders = cluster.owners(of: service.addresses)
+      let holders = cluster.holders(of: service)
       if !holders.isEmpty {
-        // Only the node to which the address belongs may announce it.
-        candidates.removeAll { holders != [$0.node] }
+        // Only a node to which the address belongs may announce it.
+        candidates.removeAll { !holders.permit($0.node) }
         (known, owners) = (nil, nil)
       }
       let placement = Placement(
@@ -77,7 +77,7 @@ package struct Layer2Rules: Sendable, Hashable {
         advertisements.contains(where: { $0.selectsNode(labels: own.labels) })
       else { throw .noMatchingAdvertisement(leader: leader) }
       guard let leader else {
-        if let holder = holders.min() { throw .addressOfNode(holder) }
+        if let holder = holders.joined().min() { throw .addressOfNode(holder) }
         throw candidates.isEmpty ? .noCandidate : .ownerUnsettled
       }
       guard leader == node else { throw .otherNodeLeads(leader) }

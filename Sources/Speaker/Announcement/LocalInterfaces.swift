@@ -12,15 +12,24 @@ package struct LocalInterfaces: Sendable, Hashable {
 
   /// The abilities, keyed by interface name.
   package var abilities: [String: Ability]
+  /// The interfaces that are used only if an advertisement names them (``ResponderInterface/requiresName``).
+  package var requiringName: Set<String> = []
 
   package init(_ abilities: [String: Ability]) {
     self.abilities = abilities
   }
 
+  /// Returns whether a selection includes an interface.
+  func isSelected(_ name: String, by selection: NameSelection) -> Bool {
+    requiringName.contains(name) ? selection.names.contains(name) : selection.contains(name)
+  }
+
   /// Whether this node can answer for addresses of a family on any of the interfaces.
   package func answer(_ family: AddressFamily, on selection: NameSelection) -> Bool {
     abilities.contains { name, ability in
-      guard selection.contains(name), case .answers(let families) = ability else { return false }
+      guard isSelected(name, by: selection), case .answers(let families) = ability else {
+        return false
+      }
       return families.contains(family)
     }
   }
@@ -33,11 +42,9 @@ package struct LocalInterfaces: Sendable, Hashable {
     let unanswered = addresses.filter { missing.contains($0.family) }
     guard !unanswered.isEmpty else { return nil }
     let families = Set(unanswered.map(\.family))
+    let isNamed = selection == .named(selection.names)
     let names =
-      switch selection {
-      case .all: Set(abilities.keys)
-      case .named(let names): names
-      }
+      isNamed ? selection.names : Set(abilities.keys.filter { isSelected($0, by: selection) })
     var obstacles: [InterfaceObstacle] = []
     for name in names.sorted() {
       switch abilities[name] {
@@ -51,7 +58,7 @@ package struct LocalInterfaces: Sendable, Hashable {
       }
     }
     return InterfaceShortage(
-      addresses: unanswered, isNamed: selection != .all, obstacles: obstacles)
+      addresses: unanswered, isNamed: isNamed, obstacles: obstacles)
   }
 
   /// Why an existing interface cannot be used; nil for one that is missing or usable.

@@ -104,12 +104,12 @@ extension Layer2Rules {
     var candidates = candidates(
       AddressOwners.Demand(service, situation.endpoints), cluster: cluster, witnessed: [],
       refusals: &refusals)
-    let holders = cluster.owners(of: service.addresses)
+    let holders = cluster.holders(of: service)
     if !holders.isEmpty {
-      for other in candidates where holders != [other.node] {
+      for other in candidates where !holders.permit(other.node) {
         refusals?[other.node] = .addressOfOtherNode
       }
-      candidates.removeAll { holders != [$0.node] }
+      candidates.removeAll { !holders.permit($0.node) }
     }
     return Layer2Standing(
       order: Layer2Election.order(of: service.first, among: candidates), refusals: refusals ?? [:])

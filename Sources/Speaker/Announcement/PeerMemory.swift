@@ -33,6 +33,9 @@ package struct PeerMemory: Sendable, Hashable {
     }
   }
 
+  /// Returns whether a node's speaker has published metadata.
+  package func contains(_ node: String) -> Bool { told[node] != nil }
+
   /// Returns the addresses that identify other nodes on the link.
   ///
   /// - Parameters:

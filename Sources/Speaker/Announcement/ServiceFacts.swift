@@ -1,3 +1,4 @@
+import ClusterConfiguration
 package import KubernetesAPI
 import MetalLBAPI
 package import NetworkAddresses
@@ -18,6 +19,8 @@ package struct ServiceFacts: Sendable, Hashable {
   package var hasSharingAnnotation: Bool
   /// Whether the Service requests several addresses per family, which are placed on different nodes.
   package var hasSeveralAddresses = false
+  /// The nodes on which addresses of the Service are configured, according to the controller. Usually empty.
+  package var configuredOnNodes: [IPAddress: Set<String>] = [:]
   package var ports = Ports()
 
   /// The ports through which speakers probe the Service.
@@ -59,6 +62,7 @@ package struct ServiceFacts: Sendable, Hashable {
     let annotations = ServiceAnnotations(service.metadata)
     hasSharingAnnotation = annotations.hasSharingKey
     hasSeveralAddresses = !hasSharingAnnotation && annotations.count ?? 1 > 1
+    configuredOnNodes = AddressHoldersAnnotation(annotations).holders
     let tcp = service.spec?.ports?.first { $0.protocol ?? "TCP" == "TCP" }
     ports = Ports(
       tcp: tcp.flatMap { UInt16(exactly: $0.port) },
@@ -71,6 +75,20 @@ package struct ServiceFacts: Sendable, Hashable {
         addresses.append(address)
       } else {
         entriesWithoutAddress.append(entry.ip ?? entry.hostname ?? "")
+      }
+    }
+  }
+
+  /// Corrects ``configuredOnNodes`` with the addresses that a node has right now.
+  ///
+  /// The controller's information is outdated after a virtual IP has moved. If the virtual IP is the API server's, an
+  /// announcement from the previous node could prevent the controller from ever updating it.
+  package mutating func correctConfiguredAddresses(of node: String, to present: Set<IPAddress>) {
+    for (address, holders) in configuredOnNodes {
+      if !present.contains(address) {
+        configuredOnNodes[address]?.remove(node)
+      } else if !holders.contains(node) {
+        configuredOnNodes[address] = [node]
       }
     }
   }

@@ -25,7 +25,7 @@ struct RouteClass: Hashable {
       ]
       let audience =
         switch peers {
-        case .all: "all"
+        case .all, .allIncluding: "all"
         case .named(let names): "\(names.sorted())"
         }
       return """

@@ -13,8 +13,8 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
     package var paceBurst = 64
     /// The interval between rounds once ``paceBurst`` is used up.
     ///
-    /// A round has two frames of 84 bytes each, including preamble and gap. The default keeps this below 1% of a 1
-    /// Gbit/s link, above which switches may detect a broadcast storm.
+    /// A round has three frames of 84 bytes each, including preamble and gap. The default keeps this below 1.5% of a
+    /// 1 Gbit/s link, so that switches do not detect a broadcast storm.
     package var paceInterval: Duration = .microseconds(150)
 
     package init() {}

@@ -148,7 +148,7 @@ extension Layer2Responder {
     case .probing, .doubted, .taken: throw .probedAddress
     case .watched: throw .notAnnounced
     }
-    guard entry.selection.contains(interface.name) else { throw .otherInterface }
+    guard interface.isSelected(by: entry.selection) else { throw .otherInterface }
     guard limiter?.allows(requester, now: now) ?? true else { throw .rateLimited }
     guard let owner else { throw .notAnnounced }
     return owner

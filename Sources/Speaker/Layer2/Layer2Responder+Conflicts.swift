@@ -8,14 +8,18 @@ package import NetworkAddresses
 /// | before an unknown host's claim is rechecked | 1 s | ``Strangers`` |
 /// | before that claim is accepted while a peer is partitioned | 30 s | ``Strangers`` |
 /// | between peer queries on an interface | 500 ms, growing while new hosts make claims | ``InquiryPace`` |
-/// | before an address in use by another host is probed again | 30 s | |
+/// | before an address in use by another host is probed again | 500 ms | |
+/// | of silence before that host is assumed to have released the address | 1 s | |
 /// | between requests for a watched address | 1 s | |
 /// | between two defenses of an address | 10 s | DEFEND_INTERVAL of RFC 5227 §1.1 |
-/// | between two reports of claims to one address | 1 s | |
+/// | between two reports of claims to one address | 1 s, or 30 s before it is announced | |
 extension Layer2Responder {
   package static let probeCount = 3
   package static let probeInterval = Duration.milliseconds(100)
-  package static let takenInterval = Duration.seconds(30)
+  package static let takenInterval = Duration.milliseconds(500)
+  /// The number of unanswered probes after which an address that was in use is considered released.
+  static let releaseProbeCount = 10
+  private static let takenReportInterval = Duration.seconds(30)
   package static let watchInterval = Duration.seconds(1)
   package static let defenceInterval = Duration.seconds(10)
   package static let reportInterval = Duration.seconds(1)
@@ -89,7 +93,8 @@ extension Layer2Responder {
     now: ContinuousClock.Instant
   ) {
     peers.learn(sender, has: address)
-    guard let entry = entries[address], entry.selection.contains(interface.name) else { return }
+    proxies.recordReply(from: sender, for: address)
+    guard let entry = entries[address], interface.isSelected(by: entry.selection) else { return }
     let peer = peers[sender]
     // Speakers that reply on behalf of this node use its previous MAC address until they learn the new one.
     guard peer != nil || !formerHardwareAddresses.contains(sender) else { return }
@@ -117,24 +122,29 @@ extension Layer2Responder {
       entries[address]?.lastClaim = (now, sender)
     case .probing, .doubted, .taken:
       // A peer that is still replying is about to stop.
-      guard peer == nil, counts(sender, address, on: interface, now: now),
-        proxyHosts.believes(sender, has: address, now: now)
+      guard peer == nil, !proxies.isProxy(sender, for: address, on: interface),
+        counts(sender, address, on: interface, now: now)
       else { return }
       entries[address]?.stage = .taken
+      entries[address]?.wasTaken = true
       setTimer(address, due: now + Self.takenInterval)
       report(sender, nil, .probing, address, on: interface, now: now)
     }
   }
 
-  /// Returns whether a claim by an unknown host is confirmed. If not, queries the peers on the link and schedules a
-  /// request for the address one second later.
+  /// Returns whether a claim by an unknown host is confirmed. If not, queries the peers on the link, tests whether the
+  /// host is a proxy, and schedules a request for the address one second later.
   private mutating func counts(
     _ sender: MACAddress, _ address: IPAddress, on interface: ResponderInterface,
     now: ContinuousClock.Instant
   ) -> Bool {
     guard var entry = entries[address] else { return false }
-    let due = entry.strangers.note(sender, mayBePeer: !peers.peers.isComplete, now: now) {
+    let isProbing = !entry.isAnswered
+    let due = entry.strangers.note(
+      sender, on: interface.index, mayBePeer: !peers.peers.isComplete, now: now
+    ) {
       let due = inquire(on: interface.index, now: now)
+      if isProbing { testForProxy(sender, claiming: address, on: interface, due: due, now: now) }
       timers.insert(.inquired(address, sender), due: due)
       return due
     }
@@ -175,12 +185,25 @@ extension Layer2Responder {
     return due
   }
 
+  /// Schedules the probes of a ``ProxyDetector`` test. They are sent twice, because frames can be lost.
+  private mutating func testForProxy(
+    _ host: MACAddress, claiming address: IPAddress, on interface: ResponderInterface,
+    due: ContinuousClock.Instant, now: ContinuousClock.Instant
+  ) {
+    for tested in proxies.beginTest(of: host, claiming: address, on: interface, now: now) {
+      let probe = Timer.inquiry(Target(address: tested, interface: interface.index, host: host))
+      timers.insert(probe, due: due)
+      timers.insert(probe, due: due + InquiryPace.interval)
+    }
+  }
+
   private mutating func report(
     _ sender: MACAddress, _ peer: String?, _ stage: AddressClaim.Stage, _ address: IPAddress,
     on interface: ResponderInterface, now: ContinuousClock.Instant
   ) {
     let last = peer == nil ? entries[address]?.lastReport.other : entries[address]?.lastReport.peer
-    if let last, now - last < Self.reportInterval { return }
+    let interval = stage == .probing ? Self.takenReportInterval : Self.reportInterval
+    if let last, now - last < interval { return }
     if peer == nil {
       entries[address]?.lastReport.other = now
     } else {
@@ -260,7 +283,7 @@ extension Layer2Responder {
     case .doubted, .taken:
       return probe(address, entry, sent: 0, now: now)
     case .probing(let sent):
-      guard sent >= Self.probeCount else { return probe(address, entry, sent: sent, now: now) }
+      guard sent >= entry.requiredProbes else { return probe(address, entry, sent: sent, now: now) }
       entry.stage = .announced
       replace(address, with: entry, now: now)
       reports.append(.announcedAfterProbing(address))
@@ -271,11 +294,25 @@ extension Layer2Responder {
   private mutating func probe(
     _ address: IPAddress, _ entry: Entry, sent: Int, now: ContinuousClock.Instant
   ) -> [Target] {
-    let targets = targets(of: address, entry)
+    let claimants = claimants(of: address, entry)
+    let targets = claimants.isEmpty ? targets(of: address, entry) : claimants
     // Without an interface to probe on, there is no reply to wait for.
-    entries[address]?.stage = .probing(sent: targets.isEmpty ? Self.probeCount : sent + 1)
+    entries[address]?.stage = .probing(sent: targets.isEmpty ? entry.requiredProbes : sent + 1)
     setTimer(address, due: targets.isEmpty ? now : now + Self.probeInterval)
     return targets
+  }
+
+  /// Returns a unicast target for each host that has claimed an address and is neither a peer nor a proxy.
+  ///
+  /// A broadcast probe cannot confirm a claim, because an EVPN leaf replies from its cache for minutes after the host has
+  /// released the address.
+  private func claimants(of address: IPAddress, _ entry: Entry) -> [Target] {
+    targets(of: address, entry).flatMap { target -> [Target] in
+      guard let interface = interfaces[target.interface] else { return [] }
+      return entry.strangers.hosts(on: interface.index)
+        .filter { peers[$0] == nil && !proxies.isProxy($0, for: address, on: interface) }
+        .map { Target(address: address, interface: interface.index, host: $0) }
+    }
   }
 
   private func targets(of address: IPAddress, _ entry: Entry) -> [Target] {
@@ -288,17 +325,27 @@ extension Layer2Responder {
   /// A request for a peer's node address is sent from the interface's IPv4 address, if it has one. A solicitation uses
   /// duplicate address detection (RFC 4862 §5.4.2) only while this node is probing the address, because upstream
   /// speakers do not reply to it, and because it makes a host that is about to configure the address give it up.
+  ///
+  /// The second probe of an address is an ordinary request, because EVPN leaves may suppress the other kind or its reply.
   package func probeFrame(for target: Target) -> [UInt8]? {
     guard let interface = interfaces[target.interface] else { return nil }
-    let stage = entries[target.address]?.stage
-    let isDetection =
-      switch stage {
-      case .probing: true
-      case .announced, .doubted, .taken, .handingOver, .watched, .assisting, nil: false
+    var (source, sender) = (interface.linkLocalAddress, IPv4Address?.none)
+    if target.host == nil {
+      switch entries[target.address]?.stage {
+      case nil, .probing(sent: 2): sender = interface.ipv4Address
+      case .probing: source = nil
+      case .announced, .doubted, .taken, .handingOver, .watched, .assisting: break
       }
+    }
     return AddressQuestion(
-      target.address, from: interface, reveals: isDetection ? nil : interface.linkLocalAddress,
-      sender: stage == nil ? interface.ipv4Address : nil
+      target.address, from: interface, reveals: source, sender: sender, to: target.host
     ).frame
+  }
+}
+
+extension Layer2Responder.Entry {
+  /// The number of consecutive probes that must go unanswered before the address is announced.
+  fileprivate var requiredProbes: Int {
+    wasTaken ? Layer2Responder.releaseProbeCount : Layer2Responder.probeCount
   }
 }

@@ -11,7 +11,7 @@ package import NetworkAddresses
 ///             announce(probesFirst)             no host answers
 ///  (nothing) ───────────────────────▶ probing ─────────────────▶ announced ──handOver──▶ handing over
 ///      │                               ▲    │ a host does           ▲  │                     │
-///      │               after 30 seconds└──◀ taken                   │  │watch                │ another host announces
+///      │            after half a second└──◀ taken                   │  │watch                │ another host announces
 ///      ├────────────────────── announce ────────────────────────────┘  ▼                     ▼ it, or timeout
 ///      └──────────────────────── watch ───────────────────────────▶ watched               (nothing)
 /// ```
@@ -31,10 +31,13 @@ package struct Layer2Responder: Sendable {
   package struct Target: Hashable, Sendable {
     package var address: IPAddress
     package var interface: Int32
+    /// The host to which a probe is sent, or nil to send it to all hosts.
+    package var host: MACAddress?
 
-    package init(address: IPAddress, interface: Int32) {
+    package init(address: IPAddress, interface: Int32, host: MACAddress? = nil) {
       self.address = address
       self.interface = interface
+      self.host = host
     }
   }
 
@@ -57,6 +60,8 @@ package struct Layer2Responder: Sendable {
     /// The last claim by a peer while the address was announced, or by any host while this node was assisting.
     var lastClaim: (time: ContinuousClock.Instant, by: MACAddress)?
     var strangers = Strangers()
+    /// Whether probing has found that another host uses the address.
+    var wasTaken = false
     /// Whether a request is scheduled to recheck the claims to an announced address.
     var isQuestioned = false
     /// The deadline of a handover, and the first unknown host that claimed the address during it.
@@ -93,7 +98,7 @@ package struct Layer2Responder: Sendable {
   var timers = DueQueue<Timer>()
   /// The rate limit for peer queries on each interface.
   var inquiries: [Int32: InquiryPace] = [:]
-  var proxyHosts = ProxyHosts()
+  var proxies = ProxyDetector()
   var lastTicket: UInt64 = 0
   var probePace = Pace(burst: 64, interval: .microseconds(200))
   /// By interface, as each link has its own rate limit.
@@ -104,7 +109,7 @@ package struct Layer2Responder: Sendable {
   enum Timer {
     /// The next step of an address.
     case step(IPAddress, ticket: UInt64)
-    /// Send a request for a peer's address.
+    /// Send a request for a peer's address, or a probe that tests whether a host is a proxy.
     case inquiry(Target)
     /// The peer query triggered by this host's claim to this address is being sent.
     case inquired(IPAddress, MACAddress)
@@ -186,8 +191,8 @@ package struct Layer2Responder: Sendable {
     let old = entries[address]
     entries[address] = entry
     for interface in interfaces.values where interface.answers(address.family) {
-      let before = old.map { $0.isAnswered && $0.selection.contains(interface.name) } ?? false
-      let after = entry.map { $0.isAnswered && $0.selection.contains(interface.name) } ?? false
+      let before = old.map { $0.isAnswered && interface.isSelected(by: $0.selection) } ?? false
+      let after = entry.map { $0.isAnswered && interface.isSelected(by: $0.selection) } ?? false
       switch (before, after) {
       case (true, false): end(address, on: interface)
       case (false, true): begin(address, on: interface)
@@ -240,14 +245,15 @@ package struct Layer2Responder: Sendable {
   }
 
   private mutating func noteFormer(_ interface: ResponderInterface) {
+    guard !interface.hardwareAddress.isVirtualRouter else { return }
     formerHardwareAddresses.removeAll { $0 == interface.hardwareAddress }
     formerHardwareAddresses = formerHardwareAddresses.suffix(7) + [interface.hardwareAddress]
   }
 
   /// Sets the MAC addresses of all local interfaces, usable or not. Two interfaces may share a link and receive each
-  /// other's frames.
+  /// other's frames. VRRP MAC addresses are ignored, because other hosts use them too.
   package mutating func setOwnHardwareAddresses(_ addresses: Set<MACAddress>) {
-    ownHardwareAddresses = addresses
+    ownHardwareAddresses = addresses.filter { !$0.isVirtualRouter }
   }
 
   private mutating func begin(_ address: IPAddress, on interface: ResponderInterface) {
@@ -310,20 +316,29 @@ package struct Layer2Responder: Sendable {
   ///
   /// An IPv4 round is a gratuitous request and a gratuitous reply. An IPv6 round is one unsolicited advertisement to
   /// all nodes (RFC 4861 §7.2.6).
+  ///
+  /// An EVPN leaf with ARP and ND suppression does not forward these frames to other leaves, so each round ends with a
+  /// frame that it does forward:
+  ///
+  /// - For IPv4, an ordinary request from the address for a target that no leaf has learned. Receivers update an existing
+  ///   cache entry for the sender of any request (RFC 826, "Packet Reception").
+  /// - For IPv6, a router solicitation from the address, which updates the caches of routers (RFC 4861 §6.2.6).
   package func gratuitousFrames(for target: Target) -> [[UInt8]] {
     guard let interface = interfaces[target.interface],
       let entry = entries[target.address], entry.stage == .announced,
-      entry.selection.contains(interface.name)
+      interface.isSelected(by: entry.selection)
     else { return [] }
     let owner = interface.hardwareAddress
     switch target.address {
     case .v4(let address):
-      return [ARPPacket.Operation.request, .reply].map { operation in
+      let gratuitous = [ARPPacket.Operation.request, .reply].map { operation in
         var frame: [UInt8] = []
         ARPPacket.gratuitous(operation, for: address, from: owner)
           .encodeFrame(to: .broadcast, into: &frame)
         return frame
       }
+      let request = AddressQuestion(.v4(.dummy), from: interface, reveals: nil, sender: address)
+      return gratuitous + [request.frame]
     case .v6(let address):
       guard let source = interface.linkLocalAddress else { return [] }
       var frame: [UInt8] = []
@@ -332,14 +347,25 @@ package struct Layer2Responder: Sendable {
         target: address, targetLinkLayerAddress: owner
       ).encodeFrame(
         from: owner, to: IPv6Address.allNodes.multicastHardwareAddress, into: &frame)
-      return [frame]
+      guard solicitsRouters else { return [frame] }
+      return [frame, RouterSolicitation(source: address, sourceLinkLayerAddress: owner).frame]
     }
+  }
+
+  /// The number of IPv6 addresses above which rounds omit the router solicitation.
+  ///
+  /// The solicitation creates a cache entry on every host that forwards packets, including all nodes. Linux has room for
+  /// 1,024 entries by default.
+  static let routerSolicitationLimit = 100
+
+  private var solicitsRouters: Bool {
+    entries.keys.lazy.filter { $0.family == .ipv6 }.dropFirst(Self.routerSolicitationLimit).isEmpty
   }
 }
 
 extension ResponderInterface {
   func announces(_ address: IPAddress, _ selection: NameSelection) -> Bool {
-    answers(address.family) && selection.contains(name)
+    answers(address.family) && isSelected(by: selection)
   }
 
   /// Returns whether earlier gratuitous frames remain valid after the change to `newer`. They do not if the MAC address

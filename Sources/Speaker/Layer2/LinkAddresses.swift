@@ -8,11 +8,11 @@ package struct LinkAddresses: Hashable, Sendable {
 
   /// Returns the node's MAC address on the link to which another node's interface with this name is attached.
   ///
-  /// This assumes that nodes use the same interface name on a link, or that the node has only one MAC address. Returns
-  /// nil if neither applies.
+  /// This assumes that nodes use the same interface name on a link, or that the node has only one MAC address apart
+  /// from VRRP addresses. Returns nil if neither applies.
   package func address(onLinkOf interface: String) -> MACAddress? {
     if let address = interfaces[interface] { return address }
-    let all = Set(interfaces.values)
+    let all = Set(interfaces.values.filter { !$0.isVirtualRouter })
     return all.count == 1 ? all.first : nil
   }
 }

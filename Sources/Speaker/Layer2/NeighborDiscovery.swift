@@ -174,3 +174,30 @@ package struct NeighborAdvertisement: Hashable, Sendable {
     encode(into: &bytes)
   }
 }
+
+/// A router solicitation (RFC 4861 §4.1) with a source link-layer address option.
+struct RouterSolicitation {
+  var source: IPv6Address
+  var sourceLinkLayerAddress: MACAddress
+
+  private static let type: UInt8 = 133
+  /// ff02::2, all routers on the link (RFC 4291 §2.7.1).
+  private static let allRouters = IPv6Address(rawValue: 0xff02 << 112 | 2)
+
+  /// The whole frame.
+  var frame: [UInt8] {
+    var frame: [UInt8] = []
+    EthernetHeader(
+      destination: Self.allRouters.multicastHardwareAddress, source: sourceLinkLayerAddress,
+      etherType: EthernetHeader.ipv6
+    ).encode(into: &frame)
+    ICMPv6Header(hopLimit: 255, source: source, destination: Self.allRouters).encode(into: &frame) {
+      bytes in
+      // The type is followed by the code, the checksum and four reserved bytes.
+      bytes.append(network: UInt64(Self.type) << 56)
+      bytes += [NeighborDiscovery.sourceLinkLayerAddress, 1]
+      bytes.append(sourceLinkLayerAddress)
+    }
+    return frame
+  }
+}

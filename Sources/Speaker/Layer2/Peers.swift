@@ -35,8 +35,9 @@ struct PeerTable: Sendable {
   private var learned: [MACAddress: Set<IPAddress>] = [:]
 
   /// The name of the peer that has a MAC address. A host that replies for several peers is a proxy ARP router, not a
-  /// peer.
+  /// peer. A VRRP MAC address identifies no peer, because hosts outside the cluster may use it too.
   subscript(hardwareAddress: MACAddress) -> String? {
+    guard !hardwareAddress.isVirtualRouter else { return nil }
     if let told = peers.hardwareAddresses[hardwareAddress] { return told }
     let names = Set((learned[hardwareAddress] ?? []).compactMap { peers.addresses[$0] })
     return names.count == 1 ? names.first : nil

@@ -13,6 +13,8 @@ package struct ResponderInterface: Hashable, Sendable {
   package var linkLocalAddress: IPv6Address?
   /// A local address on the link, used as the sender of peer queries. Announcing does not require one.
   package var ipv4Address: IPv4Address?
+  /// The IPv4 subnets of the interface that have a network and a broadcast address, sorted.
+  package var ipv4Subnets: [CIDRBlock] = []
 
   package init(
     index: Int32, name: String, hardwareAddress: MACAddress, hasCarrier: Bool = true,
@@ -35,6 +37,17 @@ package struct ResponderInterface: Hashable, Sendable {
     case .ipv4: answersARP
     case .ipv6: linkLocalAddress != nil
     }
+  }
+
+  /// Whether the interface is used only if an advertisement names it.
+  ///
+  /// This applies to interfaces with a VRRP MAC address, such as those of keepalived's `use_vmac`. A frame that a backup
+  /// router sends from that address makes switches deliver the virtual router's traffic to the wrong port.
+  package var requiresName: Bool { hardwareAddress.isVirtualRouter }
+
+  /// Returns whether a selection includes this interface.
+  package func isSelected(by selection: NameSelection) -> Bool {
+    requiresName ? selection.names.contains(name) : selection.contains(name)
   }
 }
 

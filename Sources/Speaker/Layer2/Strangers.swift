@@ -10,7 +10,7 @@ import NetworkAddresses
 struct Strangers: Sendable {
   static let confirmationTime = Duration.seconds(1)
   static let longConfirmationTime = Duration.seconds(30)
-  /// How long a claim is remembered. This exceeds the interval between probes of an address that is in use.
+  /// How long a claim is remembered.
   private static let memory = Duration.seconds(60)
   /// The delay above which a query is treated as late.
   private static let punctuality = Duration.milliseconds(100)
@@ -22,11 +22,18 @@ struct Strangers: Sendable {
     /// When the peer query was sent: at ``due``, or later if this process stalled.
     var asked: ContinuousClock.Instant?
     var last: ContinuousClock.Instant
+    /// The index of the interface on which the host was last seen.
+    var interface: Int32
   }
 
   private var claims: [MACAddress: Claim] = [:]
 
   var hosts: some Collection<MACAddress> { claims.keys }
+
+  /// Returns the hosts that were last seen on an interface, sorted.
+  func hosts(on interface: Int32) -> [MACAddress] {
+    claims.filter { $0.value.interface == interface }.keys.sorted()
+  }
 
   /// Handles a claim. Returns nil if it is accepted, or else the time at which to request the address again.
   ///
@@ -34,7 +41,7 @@ struct Strangers: Sendable {
   ///   - mayBePeer: Whether the host may be a peer that is unreachable by gossip.
   ///   - ask: Called for a new host. It schedules a peer query and returns its time.
   mutating func note(
-    _ host: MACAddress, mayBePeer: Bool, now: ContinuousClock.Instant,
+    _ host: MACAddress, on interface: Int32, mayBePeer: Bool, now: ContinuousClock.Instant,
     asking ask: () -> ContinuousClock.Instant
   ) -> ContinuousClock.Instant? {
     claims = claims.filter { now - $0.value.last < Self.memory }
@@ -43,8 +50,9 @@ struct Strangers: Sendable {
     {
       claims[oldest] = nil
     }
-    var claim = claims[host] ?? Claim(due: ask(), last: now)
+    var claim = claims[host] ?? Claim(due: ask(), last: now, interface: interface)
     claim.last = now
+    claim.interface = interface
     claims[host] = claim
     let time = mayBePeer ? Self.longConfirmationTime : Self.confirmationTime
     if let asked = claim.asked, now - asked >= time { return nil }

@@ -25,7 +25,7 @@ extension AnnouncerLoop {
   private func beginInquiry(now: ContinuousClock.Instant) {
     guard let (question, answer) = announcer.inquiries.next() else { return }
     let links = announcer.interfaces.compactMap(\.responderInterface)
-      .filter { $0.hasCarrier && question.interfaces.contains($0.name) }.map { link(of: $0) }
+      .filter { $0.hasCarrier && $0.isSelected(by: question.interfaces) }.map { link(of: $0) }
     guard !links.isEmpty, !question.addresses.isEmpty else {
       answer.resume(returning: LinkTestimony())
       return

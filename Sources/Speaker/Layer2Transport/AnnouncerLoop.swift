@@ -131,7 +131,11 @@ final class AnnouncerLoop {
     for status in announcer.interfaces { try openSockets(for: status) }
     let links = announcer.interfaces.filter { $0.responderInterface != nil }.map(\.name)
     let kernelAddresses = KernelAddresses(monitor.interfaces, links: links)
-    announcer.state.withLock { $0.kernelAddresses = kernelAddresses }
+    let isChanged = announcer.state.withLock { state in
+      defer { state.kernelAddresses = kernelAddresses }
+      return state.kernelAddresses.repliesForServices != kernelAddresses.repliesForServices
+    }
+    if isChanged { announcer.interfaceContinuation.yield(announcer.interfaces) }
     for group in unjoinedGroups { join(group) }
     recovery.end()
   }
@@ -154,8 +158,14 @@ final class AnnouncerLoop {
       }
     }
     if !changes.isEmpty {
-      let own = Set(monitor.interfaces.compactMap(\.hardwareAddress)).subtracting([.zero])
-      announcer.state.withLock { $0.responder.setOwnHardwareAddresses(own) }
+      let interfaces = monitor.interfaces
+      let own = Set(interfaces.compactMap(\.hardwareAddress)).subtracting([.zero])
+      let configured = KernelAddresses.configured(on: interfaces)
+      announcer.state.withLock { state in
+        state.responder.setOwnHardwareAddresses(own)
+        if state.kernelAddresses.configured != configured { isChanged = true }
+        state.kernelAddresses.configured = configured
+      }
     }
     if isChanged { announcer.interfaceContinuation.yield(announcer.interfaces) }
   }

@@ -1,5 +1,6 @@
 package import Layer2
 import LinuxNetwork
+import NetworkAddresses
 
 /// An interface that is not excluded by its name, and whether addresses are announced on it.
 package struct InterfaceStatus: Hashable, Sendable {
@@ -39,11 +40,15 @@ extension InterfaceStatus {
       hasAddressResolution: !interface.flags.contains(.noARP),
       canBroadcast: interface.flags.contains(.broadcast),
       linkLocalAddress: interface.linkLocalAddress, ipv4Address: interface.ipv4Address)
+    let subnets = interface.addresses.filter { $0.address.family == .ipv4 && $0.prefixLength <= 30 }
+      .compactMap { CIDRBlock($0.address, prefixLength: $0.prefixLength) }
     self.init(
       index: interface.index, name: interface.name, master: master,
       usability: {
         do throws(UnusableInterface) {
-          return .usable(try facts.responderInterface())
+          var usable = try facts.responderInterface()
+          usable.ipv4Subnets = Set(subnets).sorted()
+          return .usable(usable)
         } catch {
           return .unusable(error)
         }

@@ -1,7 +1,7 @@
 package import LinuxNetwork
 package import NetworkAddresses
 
-/// The IPv4 addresses configured on this node, and those for which the kernel itself replies to ARP requests.
+/// The addresses configured on this node, and those for which the kernel itself replies to ARP requests.
 ///
 /// Linux replies for all its addresses on all interfaces, unless `arp_ignore` restricts that. If a service proxy
 /// assigns Service addresses to an interface of its own (kube-proxy in IPVS mode to `kube-ipvs0`, kube-router to
@@ -14,6 +14,17 @@ package struct KernelAddresses: Sendable, Hashable {
   private var arpIgnore: [String: Int] = [:]
   /// The networks of each interface, by its name.
   package private(set) var networks: [String: [CIDRBlock]] = [:]
+  /// The node's own addresses, without loopback and link-local addresses and without those of service proxies.
+  package var configured: Set<IPAddress> = []
+
+  /// The interfaces to which service proxies assign the addresses of Services.
+  private static let serviceProxyInterfaces: Set = ["kube-ipvs0", "kube-dummy-if"]
+
+  /// Whether the kernel replies to ARP requests for the addresses of all Services.
+  package var repliesForServices: Bool {
+    Self.serviceProxyInterfaces.contains { networks[$0] != nil }
+      && arpIgnore.values.contains { $0 == 0 || $0 == 3 }
+  }
 
   /// A link on which the kernel replies, and the interface that has the address.
   package struct Exposure: Sendable, Hashable {
@@ -50,10 +61,17 @@ package struct KernelAddresses: Sendable, Hashable {
         holders[address] = interface.name
       }
     }
+    configured = Self.configured(on: interfaces)
     guard let all = Self.arpIgnore("all") else { return }
     for link in links {
       if let own = Self.arpIgnore(link) { arpIgnore[link] = max(all, own) }
     }
+  }
+
+  static func configured(on interfaces: [NetworkInterface]) -> Set<IPAddress> {
+    let addresses = interfaces.filter { !serviceProxyInterfaces.contains($0.name) }
+      .flatMap(\.addresses).filter { !$0.flags.contains(.detectionFailed) }.map(\.address)
+    return Set(addresses.filter { !$0.isLoopback && !$0.isLinkLocal })
   }
 
   private static func arpIgnore(_ link: String) -> Int? {

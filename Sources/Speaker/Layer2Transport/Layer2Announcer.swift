@@ -44,7 +44,8 @@ package final class Layer2Announcer: Sendable {
   let metricsFactory: any MetricsFactory
   let interfaceContinuation: AsyncStream<[InterfaceStatus]>.Continuation
 
-  /// The interfaces, sorted by name: first when they have been read and replying starts, then after each change.
+  /// The interfaces, sorted by name: first when they have been read and replying starts, then after each change of the
+  /// interfaces or of the addresses on the node.
   ///
   /// The stream supports one consumer, keeps only the newest state, and finishes when ``run()`` returns.
   package let interfaceChanges: AsyncStream<[InterfaceStatus]>
@@ -176,7 +177,8 @@ package final class Layer2Announcer: Sendable {
   /// The interfaces that are not excluded, sorted by name, with their usability. Empty until ``run()`` has read them.
   package var interfaces: [InterfaceStatus] { knownInterfaces.withLock { $0 } }
 
-  /// The addresses of the kernel at the last resynchronization of interfaces.
+  /// The addresses of the kernel. ``KernelAddresses/configured`` is always current, and the rest is updated at each
+  /// resynchronization of interfaces.
   package var kernelAddresses: KernelAddresses { state.withLock { $0.kernelAddresses } }
 
   /// Announces addresses until the task is canceled or ``stop()`` is called. Call it only once.

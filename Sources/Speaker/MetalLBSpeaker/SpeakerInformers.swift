@@ -90,8 +90,12 @@ extension SpeakerInformers {
   func situation(
     of key: NamespacedName, in view: SpeakerView, _ loadBalancerClass: String?
   ) -> ServiceSituation {
-    ServiceSituation(
-      key, services.store[key].map { ServiceFacts($0) },
+    var facts = services.store[key].map { ServiceFacts($0) }
+    if let present = view.configuredAddresses {
+      facts?.correctConfiguredAddresses(of: view.node, to: present)
+    }
+    return ServiceSituation(
+      key, facts,
       endpoints: UsableEndpoints(
         endpointSlices.store.values(index: Self.serviceIndex, key: "\(key)")),
       configuration: view.configuration, loadBalancerClass: loadBalancerClass)

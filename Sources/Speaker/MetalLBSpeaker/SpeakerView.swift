@@ -12,6 +12,10 @@ struct SpeakerView: Sendable, Hashable {
   var memory: PeerMemory
   /// The addresses of every Node, by name.
   var addresses: [String: [IPAddress]]
+  /// The nodes whose ARP and NDP replies can come only from their kernel, so that a reply indicates an address conflict.
+  var nodesWithoutSpeaker: Set<String> = []
+  /// The addresses that are configured on this node, or nil until they have been read.
+  var configuredAddresses: Set<IPAddress>?
 
   /// Whether another speaker is alive, to which addresses can be handed over.
   var hasOtherMembers: Bool { cluster.members.contains { $0 != node } }

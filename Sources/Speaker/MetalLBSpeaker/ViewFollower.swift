@@ -5,6 +5,7 @@ import ControllerRuntime
 import CoreMetrics
 import KubernetesAPI
 import KubernetesClient
+import Layer2Transport
 import Logging
 import MetalLBAPI
 import NetworkAddresses
@@ -26,6 +27,26 @@ final class ViewFollower: Sendable {
     var memory = PeerMemory()
     var lost = LostSpeakers()
     var addresses: [String: [IPAddress]] = [:]
+    var nodesWithoutSpeaker: Set<String> = []
+    var configuredAddresses: Set<IPAddress>?
+    /// The latest addresses from the kernel, which the next rebuild of the view applies.
+    var kernel: KernelAddresses?
+
+    /// Updates the parts of the view that depend on this node's kernel. Returns whether they have changed.
+    ///
+    /// - Parameter speakers: All speaker Pods, or nil to assume that every Node has one.
+    mutating func applyKernel(speakers: [Pod]?) -> Bool {
+      let old = (nodesWithoutSpeaker, configuredAddresses)
+      configuredAddresses = kernel?.configured
+      nodesWithoutSpeaker = []
+      // If this kernel replies for every Service, the kernels of other nodes probably do, too.
+      if let speakers, kernel?.repliesForServices != true {
+        nodesWithoutSpeaker = Set(addresses.keys.filter { !memory.contains($0) })
+          .subtracting(cluster?.members ?? [])
+          .subtracting(speakers.filter(\.isReady).compactMap { $0.spec?.nodeName })
+      }
+      return old != (nodesWithoutSpeaker, configuredAddresses)
+    }
   }
 
   let queue: WorkQueue<Part>
@@ -76,8 +97,15 @@ final class ViewFollower: Sendable {
       guard let cluster = state.cluster else { return nil }
       return SpeakerView(
         node: node, configuration: configuration, cluster: cluster, memory: state.memory,
-        addresses: state.addresses)
+        addresses: state.addresses, nodesWithoutSpeaker: state.nodesWithoutSpeaker,
+        configuredAddresses: state.configuredAddresses)
     }
+  }
+
+  /// Records the addresses of this node's kernel.
+  func update(_ kernel: KernelAddresses) {
+    state.withLock { $0.kernel = kernel }
+    queue.add(.cluster)
   }
 
   /// Records that a speaker has written a status object.
@@ -181,7 +209,9 @@ final class ViewFollower: Sendable {
       // Without `ownership: Balanced`, tenures have no effect and must not trigger a new view.
       if !balancesOwners { view.tenures = [:] }
       (state.cluster, state.addresses) = (view, addresses)
-      let isNew = oldView != view || oldMemory != state.memory || oldAddresses != addresses
+      let isNew =
+        state.applyKernel(speakers: speakers) || oldView != view || oldMemory != state.memory
+        || oldAddresses != addresses
       return (oldView, view, isNew, state.lost.next(after: now))
     }
     gossip.watchNodes(view.extensions.contains(.nodeQuestions))

@@ -27,6 +27,13 @@ import Testing
     #expect(try allocator.give(request("v")) == ["10.0.0.0"])
   }
 
+  @Test func `A request for a quarantined address is honored`() throws {
+    var allocator = Allocator(pool("a", "10.0.0.0/30"))
+    _ = allocator.quarantine(addresses("10.0.0.0")[0])
+    #expect(try allocator.give(request("s", addresses: ["10.0.0.0"])) == ["10.0.0.0"])
+    #expect(allocator.quarantined.isEmpty)
+  }
+
   @Test func `Ending a quarantine does not free an excluded or unpooled address`() throws {
     var allocator = Allocator(pool("a", "10.0.0.254-10.0.0.255", avoidBuggyIPs: true))
     let avoided = addresses("10.0.0.255")[0]

@@ -104,6 +104,53 @@ struct AddressQuarantineTests {
     }
   }
 
+  @Test
+  func `An address that turns out to be configured on a node is replaced unless it is in use`()
+    async throws
+  {
+    try await withHarness { harness in
+      let (client, namespace) = (harness.client, harness.cluster.namespace)
+      let node = harness.cluster.uniqueName("node")
+      _ = try await client.create(Node(metadata: ObjectMeta(name: node)))
+      try await harness.createPool("gold", ["203.0.113.1-203.0.113.9"])
+      _ = try await client.create(
+        BGPAdvertisement(metadata: ObjectMeta(name: "gold", namespace: namespace), spec: .init()))
+      try await harness.running {
+        for (number, name) in zip(1..., ["layer2", "bgp", "unused"]) {
+          try await harness.createService(name)
+          try await harness.service(name, has: ["203.0.113.\(number)"])
+        }
+        try await report("203.0.113.1", of: "layer2", announced: true, harness)
+        _ = try await client.create(
+          ServiceBGPStatus(
+            metadata: ObjectMeta(
+              name: "bgp", namespace: namespace,
+              labels: [StatusLabel.serviceName: "bgp", StatusLabel.serviceNamespace: namespace])))
+        try await harness.createService("requested") { $0.spec?.loadBalancerIP = "203.0.113.4" }
+        try await harness.service("requested", has: ["203.0.113.4"])
+        _ = try await client.create(
+          ConfigurationState(
+            metadata: ObjectMeta(
+              name: "speaker-\(node)", namespace: namespace,
+              labels: [StatusLabel.componentType: "speaker"])))
+        let addresses = (1...5).map { "203.0.113.\($0)" }
+        _ = try await client.patch(
+          ConfigurationState.resource, "speaker-\(node)", namespace: namespace,
+          .merge(["status": ["extensions": ["nodeAddresses": .strings(addresses)]]]),
+          subresource: "status")
+        try await harness.service("unused", has: ["203.0.113.6"])
+        for (number, name) in [(1, "layer2"), (2, "bgp"), (4, "requested")] {
+          try await harness.cluster.eventually(Service.self, name, "the annotation") { service in
+            service.map { ServiceAnnotations($0.metadata).configuredOnNodes }
+              == "203.0.113.\(number)=\(node)"
+          }
+          _ = try await harness.event("addressOfNode", on: name)
+        }
+      }
+      try await client.delete(Node.self, node)
+    }
+  }
+
   @Test func `A Service keeps a conflicting address if no other address is available`()
     async throws
   {

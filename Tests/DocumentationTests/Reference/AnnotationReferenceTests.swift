@@ -14,6 +14,8 @@ import Testing
       "Allows Services with the same value to share an address. The value is a sharing key of your choice. The Services must use different ports, and must either all have `externalTrafficPolicy: Cluster` or select the same Pods."
     case .allocatedFromPool:
       "Names the pool that the addresses of the Service come from. The controller sets this annotation. Do not edit it."
+    case .configuredOnNodes:
+      "Present only if an address of the Service is also configured on a node's network interface, for example by keepalived. Lists the addresses and their nodes, such as `192.0.2.10=worker-1`. No other node announces the Service. The controller sets this annotation. Upstream MetalLB does not support it."
     case .addressCount:
       "Requests several addresses of each IP family, from `\"1\"` to `\"16\"`. In layer 2 mode, MetalLB spreads the addresses across nodes, so that you can balance traffic with DNS. Cannot be combined with a request for specific addresses or with address sharing. Upstream MetalLB does not support this annotation."
     }

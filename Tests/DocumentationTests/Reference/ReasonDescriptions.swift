@@ -38,7 +38,7 @@ enum ReasonDescriptions {
     case .foreignIngress:
       "The status of the Service contains entries that belong to no pool. They usually come from another load balancer controller. The message includes a command that removes them."
     case .addressOfNode:
-      "The Service has the address of a node, so it captures traffic to that node on the ports of the Service. Request a different address unless you intend this."
+      "The Service has the address of a node, or a virtual IP that is configured on a node. No other node announces the Service, and it captures traffic to that address on its ports. Request a different address unless you intend this."
     case .addressOfAPIServer:
       "The Service has an address of the API server, which can cut off the nodes from the control plane. Request a different address unless you intend this."
     case .addressInServiceNetwork:

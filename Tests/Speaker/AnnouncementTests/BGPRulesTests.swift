@@ -199,6 +199,13 @@ extension ConfiguredBGPAdvertisement {
     BGPSituation("the address is that of this node", .announce(web)) {
       $0.cluster.nodeAddresses = .of("node1", "192.168.1.240")
     },
+    BGPSituation("the address is configured on another node", .withhold(.node(.addressOfOtherNode)))
+    {
+      $0.service?.configure(on: ["node2"])
+    },
+    BGPSituation("the address is configured on this node and another", .announce(web)) {
+      $0.service?.configure(on: ["node1", "node2"])
+    },
     BGPSituation("the exclusion is ignored", .announce(web)) {
       $0.cluster.nodes["node1"]?.labels[NodeFacts.exclusionLabel] = ""
       $0.rules.ignoresExclusionLabel = true

@@ -21,4 +21,11 @@ struct InterfaceShortageTests {
       + named.map { InterfaceShortage(addresses: [], isNamed: true, obstacles: $0) }
     try expectGolden(shortages.map { "\($0)\n" }.joined(), "interface-shortages.txt")
   }
+
+  @Test func `A VRRP interface counts only if it is named`() {
+    var interfaces = LocalInterfaces(["vrrp.51": .answers([.ipv4])])
+    interfaces.requiringName = ["vrrp.51"]
+    #expect(!interfaces.answer(.ipv4, on: .all))
+    #expect(interfaces.answer(.ipv4, on: .named(["vrrp.51"])))
+  }
 }

@@ -81,6 +81,13 @@ extension Node {
   }
 }
 
+extension ServiceFacts {
+  /// Marks the Service's addresses as configured on nodes.
+  mutating func configure(on nodes: Set<String>) {
+    for address in addresses { configuredOnNodes[address] = nodes }
+  }
+}
+
 extension NodeAddresses {
   static func of(_ node: String, _ address: String) -> NodeAddresses {
     NodeAddresses([Node.node(node, address)])
@@ -273,7 +280,10 @@ extension ServiceFacts {
     Situation("interfaces of other nodes do not count", Situation.announced(on: .named(["eth0"]))) {
       $0.advertisements = [.on(interfaces: ["eth0"]), .on(zone: "a")]
     },
-    Situation("an advertisement without interfaces means all", Situation.announced()) {
+    Situation(
+      "an advertisement without interfaces means all",
+      Situation.announced(on: .allIncluding(["eth0"]))
+    ) {
       $0.advertisements = [.on(interfaces: ["eth0"]), .everywhere]
     },
     Situation("a node that answers on the link is alive", .withhold(.otherNodeLeads("node3"))) {
@@ -319,6 +329,20 @@ extension ServiceFacts {
       $0.cluster.extensions = .interfaceAvailability
       $0.cluster.interfaces = ["node3": .eth0]
       $0.cluster.notServing = ["node3"]
+    },
+    Situation("the address is configured on another node", .withhold(.otherNodeLeads("node1"))) {
+      $0.service?.configure(on: ["node1"])
+    },
+    Situation("the address is configured on this node and another", Situation.announced()) {
+      $0.service?.configure(on: ["node1", "node3"])
+    },
+    Situation("the address has just left this node") {
+      $0.service?.configure(on: ["node3"])
+      $0.service?.correctConfiguredAddresses(of: "node3", to: [])
+    },
+    Situation("the address has just moved to this node", Situation.announced()) {
+      $0.service?.configure(on: ["node1"])
+      $0.service?.correctConfiguredAddresses(of: "node3", to: Set(ServiceFacts.web.addresses))
     },
     Situation("this node is drained", .withhold(.otherNodeLeads("node1"))) {
       $0.cluster.extensions = .draining

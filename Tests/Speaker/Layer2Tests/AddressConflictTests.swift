@@ -57,7 +57,7 @@ import Testing
     var sent: [Double] = []
     var now = start + from
     while true {
-      for target in responder.takeProbes(now: now) where "\(target.address)" != "10.98.0.12" {
+      for target in responder.takeProbes(now: now) where responder.entries[target.address] != nil {
         sent.append((now - start) / .milliseconds(1))
       }
       _ = responder.takeRounds(now: now)
@@ -114,11 +114,12 @@ import Testing
           AddressClaim(
             address: wanted, hardwareAddress: Self.stranger, interface: "eth0", stage: .probing))
       ])
-    #expect(run(&responder, from: .milliseconds(1152), until: .seconds(31)) == [])
+    // The host misses a few probes, which does not count as a release.
+    #expect(run(&responder, from: .milliseconds(1152), until: .milliseconds(2600)).count == 10)
+    #expect(hear(frame, &responder, at: .milliseconds(2600)) == [])
     #expect(try !isAnswered(text, responder))
-    // The address is probed again after 30 s.
-    #expect(
-      run(&responder, from: .seconds(31), until: .seconds(32)) == [31_151, 31_251, 31_351])
+    // The host releases the address right after its last reply.
+    _ = run(&responder, from: .milliseconds(2600), until: .milliseconds(4600))
     #expect(responder.takeReports() == [.announcedAfterProbing(wanted)])
     #expect(try isAnswered(text, responder))
   }
@@ -294,6 +295,60 @@ import Testing
     #expect(responder.takeReports() == [])
   }
 
+  /// Probes addresses for three seconds while a host replies for some addresses. Returns the announced addresses.
+  private func probe(
+    _ texts: [String], host: MACAddress = Self.stranger, _ responder: inout Layer2Responder,
+    repliesFor: (String) -> Bool
+  ) throws -> Set<String> {
+    for text in texts {
+      responder.announce(
+        try address(text), on: .all, options: .init(probesFirst: true), now: start)
+    }
+    for tick in 0..<30 {
+      let time = Duration.milliseconds(tick * 100)
+      for target in responder.takeProbes(now: start + time) where repliesFor("\(target.address)") {
+        _ = hear(try claim("\(target.address)", by: host), &responder, at: time)
+      }
+    }
+    return Set(responder.addresses.map(\.description))
+  }
+
+  @Test(arguments: ["10.98.0.15", "fd98::100"])
+  func `A host keeps its addresses regardless of how many it has`(prefix: String) throws {
+    var responder = try responder()
+    let held = (0...9).map { "\(prefix)\($0)" }
+    #expect(try probe(held, &responder, repliesFor: held.contains) == [])
+  }
+
+  @Test(arguments: ["10.98.0.150", "fd98::1000"])
+  func `A host that replies for every address is ignored from the first address on`(
+    text: String
+  ) throws {
+    var responder = try responder()
+    #expect(try probe([text], &responder) { _ in true } == [text])
+  }
+
+  /// This is the default behavior of many routers.
+  @Test(arguments: [nil, "10.98.0.0/24"])
+  func `A router that proxies for other networks keeps its own address`(subnet: String?) throws {
+    var responder = try responder()
+    var interface = ResponderInterface(index: 1, name: "eth0", hardwareAddress: mac(0x0d))
+    interface.ipv4Subnets = [subnet.flatMap { CIDRBlock($0) }].compactMap(\.self)
+    responder.update(interface, now: start)
+    let announced = try probe(["10.98.0.1", "203.0.113.1"], &responder) {
+      $0 == "10.98.0.1" || !$0.hasPrefix("10.98.0.")
+    }
+    #expect(announced == ["203.0.113.1"])
+  }
+
+  @Test func `A VRRP MAC address that the nodes share with another host is a conflict`() throws {
+    var responder = try responder()
+    let router = try #require(MACAddress("00:00:5e:00:01:33"))
+    responder.setOwnHardwareAddresses([mac(0x0d), router])
+    responder.setPeers(Peers(hardwareAddresses: [router: "node2"]))
+    #expect(try probe(["10.98.0.150"], host: router, &responder) { $0 == "10.98.0.150" } == [])
+  }
+
   // MARK: Claims
 
   @Test(arguments: ["10.98.0.150", "fd98::1000"])
@@ -426,22 +481,6 @@ import Testing
     _ = run(&responder, from: .seconds(5), until: .seconds(6))
     #expect(responder.takeReports() == [.handedOver(try address(text), to: Self.stranger)])
     #expect(try !isAnswered(text, responder))
-  }
-
-  @Test func `A host that claims every new address is ignored`() throws {
-    var responder = try responder()
-    for number in 1...6 {
-      let text = "10.98.0.\(number + 150)"
-      let begin = Duration.seconds(number * 3)
-      responder.announce(
-        try address(text), on: .all, options: .init(probesFirst: true), now: start + begin)
-      for tick in 0..<25 {
-        let time = begin + .milliseconds(tick * 100)
-        _ = run(&responder, from: time, until: time)
-        _ = hear(try claim(text, by: Self.stranger), &responder, at: time)
-      }
-      #expect(try isAnswered(text, responder) == (number >= ProxyHosts.threshold))
-    }
   }
 
   @Test func `Peer queries back off when many forged hosts make claims`() throws {

@@ -39,8 +39,9 @@ import Testing
     #expect(!some.contains("eth1"))
     #expect(NameSelection.all.contains("eth1"))
     #expect(some.union(.named(["eth1"])) == .named(["eth0", "eth1"]))
-    #expect(some.union(.all) == .all)
-    #expect(NameSelection.all.union(some) == .all)
+    #expect(some.union(.all) == .allIncluding(["eth0"]))
+    #expect(NameSelection.all.union(some).contains("eth1"))
+    #expect(NameSelection.named([]).union(.all) == .all)
     #expect(NameSelection.named([]).union(some) == some)
   }
 

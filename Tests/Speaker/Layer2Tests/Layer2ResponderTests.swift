@@ -140,9 +140,31 @@ import Testing
           && isMulticast($0)
       }
       let round = responder.gratuitousFrames(for: .init(address: address, interface: 4))
-      #expect(round.count == (type == EthernetHeader.arp ? 2 : 1))
-      #expect(recorded.map(\.withoutFlowLabel) == (0..<5).flatMap { _ in round })
+      #expect(round.count == (type == EthernetHeader.arp ? 3 : 2))
+      // Upstream does not send the last frame of a round.
+      #expect(recorded.map(\.withoutFlowLabel) == (0..<5).flatMap { _ in round.dropLast() })
     }
+  }
+
+  @Test(arguments: [(100, 2), (101, 1)])
+  func `Router solicitations are omitted if they could overflow neighbor tables`(
+    addresses: Int, frames: Int
+  ) throws {
+    let responder = try responder(["10.0.0.1"] + (1...addresses).map { "fd98::\($0)" })
+    #expect(responder.gratuitousFrames(for: try target("fd98::1", 1)).count == frames)
+  }
+
+  @Test(
+    arguments: ["00:00:5e:00:01:33", "00:00:5e:00:02:33"],
+    [NameSelection.all, .named(["eth2"]), .allIncluding(["eth1"]), .allIncluding(["eth2"])])
+  func `An interface with a VRRP MAC address is used only if it is named`(
+    text: String, selection: NameSelection
+  ) throws {
+    var responder = try responder(["10.98.0.150", "fd98::1000"], on: selection)
+    responder.update(try interface(2, mac: try #require(MACAddress(text))), now: start)
+    let isNamed = selection.names.contains("eth2")
+    #expect(rounds(&responder).contains { $0.interface == 2 } == isNamed)
+    #expect(answer(responder, Self.request(), on: 2).bytes.isEmpty != isNamed)
   }
 
   // MARK: Replies
@@ -431,7 +453,7 @@ import Testing
     responder.update(changed, now: start)
     #expect(rounds(&responder).count == 2)
     let frames = responder.gratuitousFrames(for: try target("10.0.0.1", 1))
-    #expect(frames.map { Array($0[6..<12]) } == [mac(0x77).bytes, mac(0x77).bytes])
+    #expect(frames.map { Array($0[6..<12]) } == Array(repeating: mac(0x77).bytes, count: 3))
     #expect(answer(responder, Self.request(to: mac(0x0d))).outcome == .ignored(.otherDestination))
   }
 

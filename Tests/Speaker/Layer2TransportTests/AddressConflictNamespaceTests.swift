@@ -32,6 +32,40 @@ struct AddressConflictNamespaceTests {
     }
   }
 
+  @Test(arguments: [("10.98.0.150", 24), ("fd98::1000", 64)])
+  func `An address is announced once the other host releases it`(ip: String, length: Int)
+    async throws
+  {
+    try await AnnouncerLink.with { link in
+      try await link.client.ip("addr", "add", "\(ip)/\(length)", "dev", "c0", "nodad")
+      link.announcer.announce(
+        try address(ip), interfaces: .all, options: .init(probesFirst: true))
+      try await expectClaim(ip, .probing, on: link)
+      try await link.client.ip("addr", "del", "\(ip)/\(length)", "dev", "c0")
+      #expect(await link.nextReport() == .announcedAfterProbing(try address(ip)))
+    }
+  }
+
+  @Test(arguments: [
+    // Linux's proxy ARP replies to ordinary requests, but not to probes.
+    "for setting in forwarding proxy_arp_pvlan; do echo 1 > /proc/sys/net/ipv4/conf/c0/$setting; done",
+    // With a local route, the kernel also replies to probes, as some firewalls do.
+    "ip route add local 10.98.0.0/24 dev lo table local",
+  ])
+  func `A router that replies for the whole subnet does not block an address`(
+    setup: String
+  ) async throws {
+    try await AnnouncerLink.with { link in
+      try await link.node.ip("addr", "add", "10.98.0.13/24", "dev", "eth0")
+      try await link.waitForInterface("eth0") { $0?.ipv4Subnets.isEmpty == false }
+      try await link.client.run(
+        "sh", "-c", "echo 0 > /proc/sys/net/ipv4/neigh/c0/proxy_delay; \(setup)")
+      link.announcer.announce(
+        try address("10.98.0.150"), interfaces: .all, options: .init(probesFirst: true))
+      #expect(await link.nextReport() == .announcedAfterProbing(try address("10.98.0.150")))
+    }
+  }
+
   @Test func `An unused address is announced after three probes`() async throws {
     try await AnnouncerLink.with(rounds: 1) { link in
       try await link.capture(EthernetHeader.arp) { frames in

@@ -129,13 +129,17 @@ struct Layer2AnnouncerNamespaceTests {
               + [UInt8](repeating: 0, count: 18)
             #expect(await frames.next() == expected)
           }
+          // Upstream does not send the request for the dummy address.
+          let request = try #require(await frames.next())
+          #expect(Array(request[20..<32]) == [0, 1] + mac + ip)
+          #expect(request[38..<42] == [192, 0, 0, 8])
         }
         // Announcing once more sends nothing; the next frame belongs to another address.
         link.announcer.announce(try address("10.98.0.150"), interfaces: .all)
         link.announcer.announce(try address("10.98.0.151"), interfaces: .all)
         #expect(await frames.next()?[28..<32] == [10, 98, 0, 151])
       }
-      #expect(try link.counter("gratuitous_sent", "10.98.0.150") == 10)
+      #expect(try link.counter("gratuitous_sent", "10.98.0.150") == 15)
     }
   }
 
@@ -152,7 +156,7 @@ struct Layer2AnnouncerNamespaceTests {
       }
       // A frame is counted after it is sent.
       try await TestProcess.until("the last frame to be counted") {
-        try link.counter("gratuitous_sent", "fd98::1000") == 3
+        try link.counter("gratuitous_sent", "fd98::1000") == 6
       }
     }
   }
@@ -207,7 +211,7 @@ struct Layer2AnnouncerNamespaceTests {
     try await AnnouncerLink.with(rounds: 1) { link in
       try await link.capture(Self.arp) { frames in
         link.announcer.announce(try address("10.98.0.150"), interfaces: .all)
-        for _ in 0..<2 { _ = await frames.next() }
+        for _ in 0..<3 { _ = await frames.next() }
         try await link.node.ip("link", "set", "eth0", "address", "02:00:00:00:00:77")
         for _ in 0..<2 {
           #expect(await frames.next()?[6..<12] == [2, 0, 0, 0, 0, 0x77])
@@ -222,7 +226,7 @@ struct Layer2AnnouncerNamespaceTests {
     try await AnnouncerLink.with(rounds: 1) { link in
       try await link.capture(Self.arp) { frames in
         link.announcer.announce(try address("10.98.0.150"), interfaces: .all)
-        for _ in 0..<2 { _ = await frames.next() }
+        for _ in 0..<3 { _ = await frames.next() }
         try await link.node.ip("link", "set", "eth0", "down")
         try await link.waitForInterface("eth0") { $0 == nil }
         #expect(
@@ -239,7 +243,7 @@ struct Layer2AnnouncerNamespaceTests {
     try await AnnouncerLink.with(rounds: 1) { link in
       try await link.capture(Self.arp) { frames in
         link.announcer.announce(try address("10.98.0.150"), interfaces: .all)
-        for _ in 0..<2 { _ = await frames.next() }
+        for _ in 0..<3 { _ = await frames.next() }
         try await link.client.ip("link", "set", "c0", "down")
         try await link.waitForInterface("eth0") { $0?.hasCarrier == false }
         try await link.client.ip("link", "set", "c0", "up")

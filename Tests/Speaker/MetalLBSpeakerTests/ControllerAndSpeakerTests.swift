@@ -2,6 +2,7 @@ import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
 import Layer2
+import Layer2Transport
 import LegacyConfiguration
 import Logging
 import MetalLBAPI
@@ -35,6 +36,28 @@ import Testing
       try await body()
       await group.triggerGracefulShutdown()
       try await tasks.waitForAll()
+    }
+  }
+
+  @Test func `Only the node that has an address announces it, and the announcement follows it`()
+    async throws
+  {
+    try await Scene.with { scene in
+      var kernel = KernelAddresses()
+      kernel.configured = [scene.address]
+      try await withController(scene) {
+        try await scene.withSpeaker(on: scene.nodes[0]) { leader in
+          try await scene.withSpeaker(on: scene.nodes[1]) { other in
+            try await leader.isAnnouncing([scene.address])
+            other.announcer.kernelAddresses = kernel
+            try await leader.isAnnouncing([])
+            try await other.isAnnouncing([scene.address])
+            other.announcer.kernelAddresses = KernelAddresses()
+            try await other.isAnnouncing([])
+            try await leader.isAnnouncing([scene.address])
+          }
+        }
+      }
     }
   }
 

@@ -80,7 +80,10 @@ final class RecordedAnnouncer: AddressAnnouncing {
 
   var kernelAddresses: KernelAddresses {
     get { kernel.withLock { $0 } }
-    set { kernel.withLock { $0 = newValue } }
+    set {
+      kernel.withLock { $0 = newValue }
+      interfaceContinuation.yield(interfaces)
+    }
   }
 
   var current: State { state.withLock { $0 } }

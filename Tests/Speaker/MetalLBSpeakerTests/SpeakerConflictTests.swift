@@ -155,6 +155,20 @@ import Testing
     }
   }
 
+  /// Otherwise, the probe would ignore a virtual IP on a control plane node that runs no speaker.
+  @Test func `A node without a speaker is treated like any other host`() async throws {
+    try await Scene.with(nodes: 3) { scene in
+      let addresses = try ["198.51.100.1", "198.51.100.2"].map { try #require(IPAddress($0)) }
+      try await scene.setInternalAddress(addresses[0], of: scene.nodes[1])
+      try await scene.setInternalAddress(addresses[1], of: scene.nodes[2])
+      try await scene.setSpeaker(on: scene.nodes[2], ready: false)
+      try await scene.withSpeaker(on: scene.nodes[0]) { speaker in
+        try await speaker.announcer.eventually { $0.peers.addresses[addresses[0]] != nil }
+        #expect(speaker.announcer.current.peers.addresses[addresses[1]] == nil)
+      }
+    }
+  }
+
   @Test func `Keeps its address when a lower-ranked node also claims it`() async throws {
     try await Scene.with { scene in
       let peer = try #require(IPAddress("198.51.100.2"))

@@ -52,6 +52,7 @@ package struct ClusterKnowledge: Sendable {
     var sources = sources
     sources.nodes = nodes?.map(\.metadata.labels)
     sources.occupied.nodes = NodeAddresses(nodes ?? [])
+    sources.occupied.configured = ConfiguredAddresses(states.items, nodes: nodes ?? [])
     self.sources = sources
     var assembler = ConfigurationAssembler()
     assessment = assembler.assemble(sources)

@@ -9,7 +9,7 @@ protocol AddressAnnouncing: Sendable {
   var interfaceChanges: AsyncStream<[InterfaceStatus]> { get }
   /// The current interfaces, or an empty array if they have not been read yet.
   var interfaces: [InterfaceStatus] { get }
-  /// The addresses assigned to this node, as read from the kernel within the last minute.
+  /// The addresses assigned to this node, as read from the kernel. A change also triggers ``interfaceChanges``.
   var kernelAddresses: KernelAddresses { get }
   /// Address events caused by received frames or timers. Supports a single consumer.
   var reports: AsyncStream<AddressReport> { get }
@@ -60,6 +60,7 @@ extension LocalInterfaces {
       }
     }
     self.init(Dictionary(abilities) { first, _ in first })
+    requiringName = Set(statuses.filter { $0.responderInterface?.requiresName == true }.map(\.name))
   }
 }
 
@@ -70,7 +71,7 @@ extension SpeakerMetadata {
     interfaces = Dictionary(usable.filter(\.hasCarrier).map { ($0.name, $0.families) }) {
       first, _ in first
     }
-    hardwareAddresses = Set(usable.map(\.hardwareAddress))
+    hardwareAddresses = Set(usable.map(\.hardwareAddress).filter { !$0.isVirtualRouter })
     links = LinkAddresses(
       Dictionary(
         usable.filter { $0.hasCarrier && $0.hardwareAddress != .zero }

@@ -1,3 +1,4 @@
+import Layer2Transport
 import ServiceLifecycle
 import Timekeeping
 
@@ -7,6 +8,8 @@ struct AnnouncingLinks: ServiceLifecycle.Service {
   let serviceAnnouncer: ServiceAnnouncer
   let gossip: SpeakerGossip
   let check: ConfigurationCheck
+  let view: ViewFollower
+  let reporter: NodeAddressReporter
   private let known = Gate()
 
   /// Returns once the interfaces have been read.
@@ -17,6 +20,9 @@ struct AnnouncingLinks: ServiceLifecycle.Service {
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask {
           for await _ in announcer.interfaceChanges {
+            let kernel = announcer.kernelAddresses
+            view.update(kernel)
+            reporter.report(kernel.configured)
             known.open()
             gossip.tell { $0.tell(announcer.interfaces) }
             check.schedule()

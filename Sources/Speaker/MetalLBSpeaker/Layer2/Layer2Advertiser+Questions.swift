@@ -38,7 +38,7 @@ extension Layer2Advertiser {
     let selection = subject?.service.layer2Interfaces ?? .all
     let families = subject.map { Set($0.service.addresses.map(\.family)) }
     let links = announcer.interfaces.compactMap(\.responderInterface).filter { link in
-      link.hasCarrier && selection.contains(link.name)
+      link.hasCarrier && link.isSelected(by: selection)
         && families.map { !$0.isDisjoint(with: link.families) } ?? true
     }.map { link in
       SpeakerAnswer.Link(

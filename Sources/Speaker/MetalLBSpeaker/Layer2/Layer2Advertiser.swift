@@ -65,9 +65,10 @@ struct Layer2Advertiser: Advertiser {
       news: news, time: time)
     let writer = NodeStatusWriter(
       statuses, source: serviceAnnouncer, after: firstPass, context)
+    let reporter = NodeAddressReporter(context)
     let links = AnnouncingLinks(
       announcer: announcer, serviceAnnouncer: serviceAnnouncer, gossip: gossip,
-      check: context.check)
+      check: context.check, view: view, reporter: reporter)
     let owners = OwnerWatcher(announcer: announcer, metrics: metrics, time: time)
     let prober = ServingProber(context, announcer: announcer)
     let tenure = TenureTeller(gossip: gossip, time: time)
@@ -91,6 +92,7 @@ struct Layer2Advertiser: Advertiser {
 
     services =
       writer.services + [
+        reporter,
         links,
         Controller(
           name: "tenure", queue: tenure.queue, logger: logger,
@@ -144,7 +146,8 @@ struct Layer2Advertiser: Advertiser {
     tenure.note(hasCompany: view.hasOtherMembers)
     // Settle the owners before Services are reconciled, so that each Service is reconciled only once.
     serviceAnnouncer.settleOwners(view.cluster)
-    announcer.setPeers(view.memory.peers(of: view.node, nodes: view.addresses))
+    let nodes = view.addresses.filter { !view.nodesWithoutSpeaker.contains($0.key) }
+    announcer.setPeers(view.memory.peers(of: view.node, nodes: nodes))
   }
 
   func reconcile(_ service: ServiceSituation, in view: SpeakerView) -> AdvertiserAnswer {

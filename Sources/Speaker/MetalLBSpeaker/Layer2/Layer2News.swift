@@ -161,7 +161,7 @@ final class Layer2News: Sendable {
       case .addressInUse(let claim):
         (
           claim, EventReason.addressInUse,
-          "node \"\(node)\" is not announcing \(claim.address): the address is already in use by \(claim.host)"
+          "node \"\(node)\" is not announcing \(claim.address): the address is already in use by \(claim.host); if that host is a proxy ARP router, set spec.extensions.duplicateAddressDetection to Disabled in the L2Advertisement"
         )
       case .addressConflict(let claim):
         (

@@ -1,0 +1,120 @@
+import Foundation
+import Layer2
+import Layer2Transport
+import NamespaceTesting
+import NetworkAddresses
+import Testing
+
+/// Tests with keepalived on another host and on the node itself.
+@Suite(
+  .tags(.namespaces), .needsNamespaces,
+  .enabled(if: TestProcess.isInstalled("keepalived"), "needs keepalived"), .timeLimit(.minutes(3)))
+struct KeepalivedNamespaceTests {
+  private static let virtualMAC = "00:00:5e:00:01:33"
+
+  /// Runs keepalived with `use_vmac`, which creates the interface `vrrp.51`.
+  private static func withKeepalived(
+    in namespace: TestNamespace, on interface: String, priority: Int, addresses: [String],
+    _ body: @escaping @Sendable () async throws -> Void
+  ) async throws {
+    let directory = FileManager.default.temporaryDirectory.appending(path: namespace.name)
+    try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
+    defer { try? FileManager.default.removeItem(at: directory) }
+    let path = directory.path
+    try """
+    vrrp_instance test {
+      interface \(interface)
+      version 3
+      advert_int 0.2
+      virtual_router_id 51
+      priority \(priority)
+      use_vmac
+      virtual_ipaddress {
+    \(addresses.map { "    \($0)/32" }.joined(separator: "\n"))
+      }
+    }
+
+    """.write(toFile: "\(path)/keepalived.conf", atomically: true, encoding: .utf8)
+    // The VRRP process exits when its parent is killed.
+    try await TestProcess.run(
+      [
+        "ip", "netns", "exec", namespace.name, "keepalived", "--dont-fork", "--log-console",
+        "--no-syslog", "--vrrp", "--use-file", "\(path)/keepalived.conf", "--pid",
+        "\(path)/main.pid", "--vrrp_pid", "\(path)/vrrp.pid",
+      ], while: body)
+  }
+
+  private static func waitUntilMaster(_ namespace: TestNamespace, of address: String) async throws {
+    try await TestProcess.until("keepalived to add \(address)") {
+      try await namespace.ip("addr", "show", "dev", "vrrp.51").contains(address)
+    }
+  }
+
+  @Test func `No address is taken from a router that has many`() async throws {
+    let addresses = (150...157).map { "10.98.0.\($0)" }
+    try await AnnouncerLink.with { link in
+      try await link.node.ip("addr", "add", "10.98.0.13/24", "dev", "eth0")
+      try await Self.withKeepalived(in: link.client, on: "c0", priority: 200, addresses: addresses)
+      {
+        try await Self.waitUntilMaster(link.client, of: "10.98.0.157")
+        for text in addresses {
+          link.announcer.announce(
+            try address(text), interfaces: .all, options: .init(probesFirst: true))
+        }
+        var taken: Set<String> = []
+        while taken.count < addresses.count {
+          let report = await link.nextReport()
+          guard case .claimed(let claim) = report else {
+            Issue.record("unexpected report: \(String(describing: report))")
+            return
+          }
+          #expect(claim.stage == .probing)
+          #expect("\(claim.hardwareAddress)" == Self.virtualMAC)
+          taken.insert("\(claim.address)")
+        }
+      }
+    }
+  }
+
+  @Test func `An address that keepalived adds to the node is reported`() async throws {
+    try await AnnouncerLink.with { link in
+      try await link.node.ip("addr", "add", "10.98.0.13/24", "dev", "eth0")
+      try await link.node.ip("link", "add", "kube-ipvs0", "type", "bridge")
+      try await link.node.ip("addr", "add", "10.98.0.150/32", "dev", "kube-ipvs0")
+      let virtual = try address("10.98.0.200")
+      try await Self.withKeepalived(
+        in: link.node, on: "eth0", priority: 200, addresses: ["\(virtual)"]
+      ) {
+        try await link.waitForInterface("eth0") { _ in
+          link.announcer.kernelAddresses.configured.contains(virtual)
+        }
+        #expect(link.announcer.kernelAddresses.configured == [try address("10.98.0.13"), virtual])
+      }
+    }
+  }
+
+  @Test func `A backup router sends nothing from its VRRP interface unless that is named`()
+    async throws
+  {
+    let virtual = ["10.98.0.200"]
+    try await AnnouncerLink.with(rounds: 1) { link in
+      try await link.node.ip("addr", "add", "10.98.0.13/24", "dev", "eth0")
+      try await Self.withKeepalived(in: link.client, on: "c0", priority: 200, addresses: virtual) {
+        try await Self.waitUntilMaster(link.client, of: "10.98.0.200")
+        try await Self.withKeepalived(in: link.node, on: "eth0", priority: 1, addresses: virtual) {
+          try await link.waitForInterface("vrrp.51") { $0?.hasCarrier == true }
+          // Broadcasts from the VRRP MAC address are delivered to the master's VRRP interface.
+          try await link.capture(EthernetHeader.arp, on: "vrrp.51") { frames in
+            link.announcer.announce(try address("10.98.0.150"), interfaces: .all)
+            link.announcer.announce(try address("10.98.0.151"), interfaces: .named(["vrrp.51"]))
+            // Rounds are sent in order, so a frame for the first address would arrive first.
+            let first = await frames.stream.first {
+              MACAddress(bytes: $0[6..<12]) == MACAddress(Self.virtualMAC) && $0[31] != 200
+            }
+            #expect(first?[28..<32] == [10, 98, 0, 151])
+          }
+        }
+      }
+    }
+  }
+}
