@@ -70,6 +70,7 @@ nav:
   - configuration/pools.md
   - configuration/addresspool.md
   - configuration/services.md
+  - configuration/gateway-api.md
   - configuration/layer2.md
   - configuration/bgp-peers.md
   - configuration/bgp-advertisements.md

@@ -55,7 +55,8 @@ struct ExampleValidator: Sendable {
 
   /// API groups of other projects. Their CRDs are not installed, so only the syntax is checked.
   private static let thirdPartyGroups = [
-    "argoproj.io", "config.k8s.io", "coreos.com", "fluxcd.io", "openshift.io",
+    "argoproj.io", "config.k8s.io", "coreos.com", "fluxcd.io", "gateway.networking.k8s.io",
+    "openshift.io",
   ]
 
   private let client: APIClient

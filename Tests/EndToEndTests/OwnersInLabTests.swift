@@ -145,7 +145,7 @@ extension Shell {
   }
 
   /// Sends requests from the client until one succeeds.
-  fileprivate func fetch(_ address: String) async throws {
+  func fetch(_ address: String) async throws {
     try await self(
       """
       until nsenter --net=$CLIENT curl --silent --fail --noproxy '*' --max-time 1 http://\(address)/

@@ -119,7 +119,8 @@ private struct AcceptedPools {
         guard let other = space.overlap(with: range) else { continue }
         let field = "spec.addresses[\(index)]"
         return overlap(
-          of: pool, index, in: object.isConfigMap ? field.legacyKeys : field, with: other)
+          of: pool, index, in: object.isConfigMap ? field.legacyKeys : field, with: other,
+          canReplace: version.legacy == nil)
       }
       for (range, notation) in zip(pool.ranges, pool.notations) {
         space.insert(AddressSpace.Claim(range: range, notation: notation, pool: key))
@@ -167,13 +168,18 @@ private struct AcceptedPools {
   }
 
   private func overlap(
-    of pool: ParsedPool, _ index: Int, in field: String, with claim: AddressSpace.Claim
+    of pool: ParsedPool, _ index: Int, in field: String, with claim: AddressSpace.Claim,
+    canReplace: Bool
   ) -> ConfigurationFault {
     let other = pools[claim.pool]
     let owner = other.map { " (\($0.configured.source))" } ?? ""
+    let isCopy =
+      canReplace && other?.isSelectable == true && other?.configured.ranges == pool.ranges
+    let rename =
+      isCopy ? ", or set spec.extensions.replaces to \"\(claim.pool)\" to rename that pool" : ""
     return ConfigurationFault(
       .overlappingAddresses, field: field,
-      "CIDR \"\(pool.notations[index])\" in pool \"\(pool.name)\" overlaps with already defined CIDR \"\(claim.notation)\" of pool \"\(other?.configured.name ?? claim.pool)\"\(owner): remove the overlapping addresses from one of the pools"
+      "CIDR \"\(pool.notations[index])\" in pool \"\(pool.name)\" overlaps with already defined CIDR \"\(claim.notation)\" of pool \"\(other?.configured.name ?? claim.pool)\"\(owner): remove the overlapping addresses from one of the pools\(rename)"
     )
   }
 }

@@ -36,6 +36,9 @@ package struct ConfigurationAssembler: Sendable {
     let legacy = LegacySource(sources.legacy, rendered: &rendered)
     follow(legacy)
     var assessment = ConfigurationAssessment()
+    var sources = sources
+    let replacements = PoolReplacements(sources.ipAddressPools)
+    assessment.warnings += replacements.apply(to: &sources)
     var nodes = NodeSelection(nodes: sources.nodes)
     if let legacy {
       let hidesEntries = pools.lastValid.keys.contains { key in
@@ -51,6 +54,9 @@ package struct ConfigurationAssembler: Sendable {
       nodes.warnings(peer.source, peer.nodeSelectors, consequence: "no node connects to this peer")
     }
     var pools = acceptPools(of: sources, legacy, communities: names, &assessment)
+    for name in pools.keys {
+      pools[name]?.configured.formerNames = replacements.formerNames(of: name)
+    }
     announceLegacyPools(&pools, communities: names, &assessment)
     attachL2Advertisements(of: sources, to: &pools, &nodes, &assessment)
     attachBGPAdvertisements(
@@ -70,6 +76,7 @@ package struct ConfigurationAssembler: Sendable {
     }
     assessment.warnings += warnings(about: pools, peers: peers, sources)
     assessment.warnings += sources.occupied.warnings(about: assessment.configuration)
+    assessment.retained = sources.retained
     assessment.occupied = sources.occupied.relevant(to: assessment.configuration)
     return assessment
   }

@@ -181,6 +181,8 @@ package struct ConfigurationWarning: Sendable, Hashable {
     case doubtfulAddresses = "DoubtfulAddresses"
     /// The pool has addresses of nodes, Pods, or Services inside the cluster.
     case occupiedAddresses = "OccupiedAddresses"
+    /// Another pool names this pool in `spec.extensions.replaces`.
+    case poolReplaced = "PoolReplaced"
     /// Two advertisements of a pool have different ownership settings or different hooks.
     case differentOwnership = "DifferentOwnership"
     /// The Secret of a peer has an empty password, so the session is not authenticated.
@@ -200,7 +202,7 @@ package struct ConfigurationWarning: Sendable, Hashable {
         true
       case .selfAnnouncedPool, .unknownInterface, .noInterface, .saidTwice, .doubtfulAddresses,
         .occupiedAddresses, .differentOwnership, .nothingMovesAddresses, .portTaken, .noHostRules,
-        .emptyPassword:
+        .emptyPassword, .poolReplaced:
         false
       }
     }

@@ -24,6 +24,8 @@ package struct ConfigurationSources: Sendable {
   package var nodes: [[String: String]]?
   /// The addresses that pools should not contain. Empty if they are unknown or another component reports them.
   package var occupied = OccupiedAddresses()
+  /// The stored addresses of pools that set `retainFor`. Only components that allocate or predict addresses read them.
+  package var retained: [RetainedAddresses] = []
   /// The BGP implementation, which determines what is supported.
   package var backend: Backend
 
@@ -69,6 +71,8 @@ package struct ConfigurationAssessment: Sendable, Hashable {
   var affectedComponents: [ConfigurationProblem: AffectedComponents] = [:]
   /// The addresses of the cluster itself, which are assigned only on explicit request.
   package var occupied = OccupiedAddresses()
+  /// The stored addresses of pools that set `retainFor`.
+  package var retained: [RetainedAddresses] = []
 
   package init(
     configuration: ValidatedConfiguration = ValidatedConfiguration(),

@@ -1,4 +1,5 @@
 package import KubernetesAPI
+package import MetalLBAPI
 package import NetworkAddresses
 
 /// A pool of addresses with its advertisements.
@@ -18,6 +19,18 @@ package struct ConfiguredPool: Sendable, Hashable {
   package var l2Advertisements: [ConfiguredL2Advertisement]
   /// The BGP advertisements. If empty, the pool is not announced over BGP.
   package var bgpAdvertisements: [ConfiguredBGPAdvertisement]
+  package var extensions = Extensions()
+  /// The names of the pools that this pool replaces. Services can still request the pool by these names.
+  package var formerNames: [String] = []
+
+  /// The settings that upstream does not have.
+  package struct Extensions: Sendable, Hashable {
+    /// How long the addresses of a deleted Service are kept for it. Nil if they are released immediately.
+    package var retainFor: Duration?
+    package var externalIPs = IPAddressPool.ExternalIPsPolicy.ignore
+    /// The load balancer classes of other controllers whose Services the speakers also announce.
+    package var announceForClasses: Set<String> = []
+  }
 
   /// Which Services a pool is pinned to.
   package struct ServiceAllocation: Sendable, Hashable {
@@ -52,6 +65,26 @@ package struct ConfiguredPool: Sendable, Hashable {
     self.serviceAllocation = serviceAllocation
     self.l2Advertisements = l2Advertisements
     self.bgpAdvertisements = bgpAdvertisements
+  }
+
+  /// Returns whether ``serviceAllocation`` admits a Service with this metadata.
+  package func isAvailable(to service: ObjectMeta) -> Bool {
+    isAvailable(toNamespace: service.namespace ?? "", labels: service.labels)
+  }
+
+  private func isAvailable(toNamespace namespace: String, labels: [String: String]) -> Bool {
+    guard let allocation = serviceAllocation else { return true }
+    return allocation.namespaces?.contains(namespace) ?? true
+      && (allocation.serviceSelectors.isEmpty
+        || allocation.serviceSelectors.contains { $0.matches(labels) })
+  }
+
+  /// Returns whether speakers announce this pool's addresses for a Service that another controller handles.
+  package func announces(otherClass name: String?, namespace: String, labels: [String: String])
+    -> Bool
+  {
+    name.map(extensions.announceForClasses.contains) == true
+      && isAvailable(toNamespace: namespace, labels: labels)
   }
 
   package var families: Set<AddressFamily> { Set(ranges.map(\.family)) }

@@ -32,16 +32,19 @@ package final class ConfigurationFollower: Sendable {
   /// - Parameters:
   ///   - nodes: the labels of all nodes; nil while unknown.
   ///   - occupied: addresses that pools should not contain, for the component that warns about them.
+  ///   - retained: the stored addresses of pools that set `retainFor`, for the component that allocates addresses.
   ///   - bgpType: the value of `METALLB_BGP_TYPE`; empty for native.
   package convenience init(
     _ informers: ConfigurationInformers, nodes: @escaping @Sendable () -> [[String: String]]?,
     occupied: @escaping @Sendable () -> OccupiedAddresses = { OccupiedAddresses() },
+    retained: @escaping @Sendable () -> [RetainedAddresses] = { [] },
     bgpType: String, time: TimeSource
   ) {
     let backend = ConfigurationSources.Backend(nil, bgpType: bgpType)
     self.init(time: time) {
       var sources = informers.sources(nodes: nodes(), backend: backend)
       sources.occupied = occupied()
+      sources.retained = retained()
       return sources
     }
   }

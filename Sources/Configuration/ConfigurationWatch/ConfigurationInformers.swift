@@ -12,7 +12,8 @@ package import Timekeeping
 package struct ConfigurationInformers: Sendable {
   /// The additional kinds that only some components read.
   package struct Extent: Sendable, Hashable {
-    /// Namespaces, for pools that select them.
+    /// Whether Namespaces are always read. Otherwise they are read only once a pool needs them to decide which Services
+    /// of other classes are announced.
     package var namespaces = false
     /// Secrets of MetalLB's namespace, for passwords.
     package var secrets = false
@@ -32,7 +33,7 @@ package struct ConfigurationInformers: Sendable {
   /// All ConfigMaps of the namespace, with data only if they may be configuration.
   private let configMaps: Informer<ConfigMap>
   private let configMapName: String
-  private let namespaces: Informer<Namespace>?
+  private let namespaces: Informer<Namespace>
   private let secrets: Informer<Secret>?
   private let client: APIClient
   private let namespace: String
@@ -53,19 +54,28 @@ package struct ConfigurationInformers: Sendable {
     current = CurrentObjects(
       client: client, namespace: namespace, required: required, time: time, logger: logger)
     configMaps = Informer(
-      client: client, namespace: namespace, isOptional: true, time: time, logger: logger
+      client: client, namespace: namespace,
+      fieldSelector: "metadata.name!=\(RetainedAddresses.configMapName)", isOptional: true,
+      time: time,
+      logger: logger
     ) { configMap in
       let isRead =
         configMap.metadata.name == configMapName || configMap.isOfLegacyChart
         || extent.frrExtras && configMap.metadata.name == Self.frrExtrasName
       if !isRead { configMap.data = nil }
     }
-    namespaces =
-      extent.namespaces
-      ? Informer(client: client, time: time, logger: logger) {
-        $0.metadata.annotations = [:]
-        $0.status = nil
-      } : nil
+    let isNeeded = Gate()
+    if extent.namespaces { isNeeded.open() }
+    current.ipAddressPools.onChange { change in
+      guard let spec = change.new?.spec, spec.extensions?.announceForClasses?.isEmpty == false,
+        spec.serviceAllocation?.namespaceSelectors?.isEmpty == false
+      else { return }
+      isNeeded.open()
+    }
+    namespaces = Informer(client: client, startsAfter: isNeeded, time: time, logger: logger) {
+      $0.metadata.annotations = [:]
+      $0.status = nil
+    }
     secrets =
       extent.secrets
       ? Informer(
@@ -110,7 +120,7 @@ package struct ConfigurationInformers: Sendable {
       }
     }
     secrets?.onChange { _ in handler() }
-    namespaces?.onChange { change in
+    namespaces.onChange { change in
       // Only names and labels matter.
       if let old = change.old, let new = change.new, old.metadata.labels == new.metadata.labels {
         return
@@ -133,7 +143,7 @@ package struct ConfigurationInformers: Sendable {
   ) -> ConfigurationSources {
     var sources = ConfigurationSources(
       legacy: configMaps.store.values.legacyConfiguration(named: configMapName),
-      namespaces: namespaces?.store.values ?? [],
+      namespaces: namespaces.store.values,
       secrets: secrets.map { informer in
         Dictionary(informer.store.values.map { ($0.metadata.name, $0) }) { first, _ in first }
       }, nodes: nodes, backend: backend)

@@ -44,12 +44,15 @@ extension ConfigurationSources {
       named: configMapName, namespace, onOmission: onOmission)
     async let nodes =
       readsNodes ? client.listIfReadable(Node.self, nil, onOmission: onOmission) : nil
-    // These two kinds only add warnings, so a missing permission is not reported.
+    // These objects only refine warnings and predictions, so a missing permission is not reported.
     let ignored: Omission = { _, _ in }
     async let serviceCIDRs = client.listIfReadable(ServiceCIDR.self, nil, onOmission: ignored)
     async let apiServerSlices = client.listIfReadable(
       EndpointSlice.self, OccupiedAddresses.apiServerSlice.namespace,
       fieldSelector: OccupiedAddresses.apiServerSlice.selector, onOmission: ignored)
+    async let retainedEntries = client.listIfReadable(
+      ConfigMap.self, namespace, fieldSelector: "metadata.name=\(RetainedAddresses.configMapName)",
+      onOmission: ignored)
     async let metalLBs = client.listIfReadable(MetalLB.self, namespace, onOmission: onOmission)
     // A ConfigMap that the operator rendered repeats the AddressPools.
     let configMap = try await configMaps?.legacyConfiguration(named: configMapName)
@@ -61,6 +64,7 @@ extension ConfigurationSources {
       legacy: legacy, nodes: nodes?.map(\.metadata.labels), backend: backend)
     occupied = try await OccupiedAddresses(
       nodes ?? [], serviceCIDRs: serviceCIDRs ?? [], apiServerSlices: apiServerSlices ?? [])
+    retained = RetainedAddresses.entries(of: try await retainedEntries?.first)
     for part in try await parts { part(&self) }
   }
 }

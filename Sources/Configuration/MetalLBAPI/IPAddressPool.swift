@@ -4,6 +4,8 @@ package import KubernetesAPI
 package struct IPAddressPool: KubernetesResource {
   package static let resource = ResourceKind(
     group: metalLBGroup, version: "v1beta1", kind: "IPAddressPool", plural: "ipaddresspools")
+  /// The ConfigMap in which the controller stores the addresses of pools that set `retainFor`.
+  package static let retentionConfigMapName = "metallb-retained-addresses"
 
   package var metadata: ObjectMeta
   package var spec: Spec
@@ -17,6 +19,7 @@ package struct IPAddressPool: KubernetesResource {
     /// Absent means false.
     package var avoidBuggyIPs: Bool?
     package var serviceAllocation: ServiceAllocation?
+    package var extensions: Extensions?
 
     package init(
       addresses: [String], autoAssign: Bool? = nil, avoidBuggyIPs: Bool? = nil,
@@ -27,6 +30,35 @@ package struct IPAddressPool: KubernetesResource {
       self.avoidBuggyIPs = avoidBuggyIPs
       self.serviceAllocation = serviceAllocation
     }
+  }
+
+  /// Fields that upstream does not have.
+  package struct Extensions: Codable, Sendable, Hashable {
+    /// How long the addresses of a deleted Service are kept for it, as a Go duration such as `24h`.
+    package var retainFor: String?
+    /// A raw value of ``ExternalIPsPolicy``. Absent means `Ignore`.
+    package var externalIPs: String?
+    /// The load balancer classes of other controllers whose Services the speakers also announce.
+    package var announceForClasses: [String]?
+    /// The name of the IPAddressPool that this pool takes the place of.
+    package var replaces: String?
+
+    package init(
+      retainFor: String? = nil, externalIPs: String? = nil, announceForClasses: [String]? = nil,
+      replaces: String? = nil
+    ) {
+      self.retainFor = retainFor
+      self.externalIPs = externalIPs
+      self.announceForClasses = announceForClasses
+      self.replaces = replaces
+    }
+  }
+
+  /// The values of `spec.extensions.externalIPs`.
+  package enum ExternalIPsPolicy: String, Sendable, Hashable {
+    case ignore = "Ignore"
+    /// A Service's `externalIPs` count as a request for those addresses.
+    case request = "Request"
   }
 
   /// Pins a pool to Services.

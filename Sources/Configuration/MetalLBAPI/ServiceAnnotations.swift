@@ -18,6 +18,8 @@ package enum ServiceAnnotation: String, Sendable, Hashable, CaseIterable {
   case addressCount = "addresses"
   /// Written by the controller: the nodes on which the Service's addresses are configured. Upstream does not have it.
   case configuredOnNodes = "ip-configured-on-nodes"
+  /// Written by the controller: the most recent addresses, which it prefers when it has to allocate again.
+  case lastAddresses = "last-addresses"
 
   /// Whether the annotation has a deprecated key, and whether speakers need it. Speakers do not cache other
   /// annotations.
@@ -26,6 +28,7 @@ package enum ServiceAnnotation: String, Sendable, Hashable, CaseIterable {
     case .addressPool, .loadBalancerIPs, .allocatedFromPool: (hasTwin: true, isForSpeakers: false)
     case .allowSharedIP: (hasTwin: true, isForSpeakers: true)
     case .addressCount, .configuredOnNodes: (hasTwin: false, isForSpeakers: true)
+    case .lastAddresses: (hasTwin: false, isForSpeakers: false)
     }
   }
 
@@ -60,6 +63,7 @@ package struct ServiceAnnotations: Sendable, Hashable {
   package var allocatedFromPool: String?
   /// Pairs of an address and a node, as they are written.
   package var configuredOnNodes: String?
+  package var lastAddresses: String?
 
   package init(_ metadata: ObjectMeta) {
     guard metadata.annotations.keys.contains(where: ServiceAnnotation.mayBeOurs) else { return }
@@ -77,6 +81,7 @@ package struct ServiceAnnotations: Sendable, Hashable {
       case .allocatedFromPool: allocatedFromPool = value
       case .addressCount: writtenCount = value
       case .configuredOnNodes: configuredOnNodes = value
+      case .lastAddresses: lastAddresses = value
       }
     }
   }

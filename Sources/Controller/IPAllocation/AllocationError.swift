@@ -8,6 +8,10 @@ package enum AllocationError: Error, Hashable {
   case quarantined(IPAddress)
   /// The free addresses, of which this is one, belong to the cluster itself and are allocated only on request.
   case onlyReservedLeft(IPAddress)
+  /// The address is kept for a deleted Service.
+  case retained(IPAddress, for: ServiceKey)
+  /// Another Service has the address in its `externalIPs`, or got it from another controller.
+  case usedExternally(IPAddress, by: ServiceKey)
   case differentPools(IPAddress, pool: String, IPAddress, otherPool: String)
   case notInRequestedPool(IPAddress, owner: String, requested: String)
   case familyMismatch(addresses: [IPAddress], wanted: [AddressFamily])
@@ -57,6 +61,16 @@ extension AllocationError: CustomStringConvertible {
       (
         .poolsFull,
         "no available IPs: the remaining addresses, such as \(address), belong to a node, the API server or the Service network; add other addresses to the pool, or request one of these with the metallb.io/loadBalancerIPs annotation"
+      )
+    case .retained(let address, let service):
+      (
+        .addressHeld,
+        "\(address) is retained for the deleted Service \(service); request a different address, or ask an administrator to release it"
+      )
+    case .usedExternally(let address, let service):
+      (
+        .addressHeld,
+        "\(address) is in use by \(service), which has it in spec.externalIPs or got it from another controller"
       )
     case .differentPools(let first, let firstPool, let second, let secondPool):
       (

@@ -4,9 +4,54 @@ extension Allocator {
   /// Chooses the addresses for a Service. The result can be claimed without further checks.
   func choose(for request: ServiceRequest) throws(AllocationError) -> Placement {
     if !request.requestedAddresses.isEmpty { return try requestedPlacement(request) }
-    guard let name = request.requestedPool else { return try automaticPlacement(request) }
-    guard let pool = table.index(ofPool: name) else { throw .unknownPool(name) }
-    return try firstPlacement(for: request, in: pool)
+    if let preferred = preferredPlacement(request) { return preferred }
+    do throws(AllocationError) {
+      guard let name = request.requestedPool else { return try automaticPlacement(request) }
+      guard let pool = table.index(ofPool: name) else { throw .unknownPool(name) }
+      return try firstPlacement(for: request, in: pool)
+    } catch {
+      guard let placement = placementFromRetained(request) else { throw error }
+      return placement
+    }
+  }
+
+  /// Places the Service at its retained addresses, or otherwise at its preferred addresses, as far as they are
+  /// available. A missing IP family is added from the same pool.
+  func preferredPlacement(_ request: ServiceRequest) -> Placement? {
+    let candidates = (retentions[request.service]?.addresses ?? []) + request.preferredAddresses
+    var places: [Place] = []
+    var counts = PerFamily(ipv4: 0, ipv6: 0)
+    for address in candidates where counts[address.family] < request.count {
+      guard let place = selectablePlace(of: address, for: request), !places.contains(place),
+        table.pool(of: place) == table.pool(of: places.first ?? place),
+        (try? checkUnclaimed(address, for: request.service, isRequested: false)) != nil
+      else { continue }
+      places.append(place)
+      counts[address.family] += 1
+    }
+    guard let first = places.first else { return nil }
+    places += request.families.families.filter { counts[$0] == 0 }.compactMap {
+      place(for: request, in: table.pool(of: first), $0)
+    }
+    return Placement(places).flatMap { satisfies($0, request) ? $0 : nil }
+  }
+
+  /// Returns the place of an address if the Service could get it without requesting it, disregarding retentions and
+  /// external uses.
+  func selectablePlace(of address: IPAddress, for request: ServiceRequest) -> Place? {
+    guard request.families.families.contains(address.family), !reserved.contains(address),
+      let placement = try? placement(of: [address], requestedPool: request.requestedPool),
+      (try? verify(request, placement)) != nil
+    else { return nil }
+    let isAutomatic =
+      table.pool(table.pool(of: placement.first)).autoAssign && !table.isReserved(placement.first)
+    return isAutomatic || request.requestedPool != nil ? placement.first : nil
+  }
+
+  /// Returns whether the placement has all IP families that the Service requires.
+  func satisfies(_ placement: Placement, _ request: ServiceRequest) -> Bool {
+    guard case .requireDual = request.families else { return true }
+    return Set(table.addresses(at: placement).map(\.family)).count == 2
   }
 
   /// Returns a pool's preferred addresses for a Service that requests no specific addresses, or throws the reason why
@@ -37,6 +82,7 @@ extension Allocator {
     let ordered = wanted.compactMap { family in addresses.first { $0.family == family } }
     let placement = try placement(of: ordered, requestedPool: request.requestedPool)
     try verify(request, placement)
+    for address in ordered { try checkUnclaimed(address, for: request.service, isRequested: true) }
     return placement
   }
 
@@ -60,10 +106,9 @@ extension Allocator {
       throw conflict(of: request, in: pool, families) ?? shortage
     }
     if case .exhausted(let families) = shortage,
-      let address = (pinned + table.general).lazy.compactMap({ firstReserved(in: $0, families) })
-        .first
+      let reason = (pinned + table.general).lazy.compactMap({ withholding(in: $0, families) }).first
     {
-      throw .onlyReservedLeft(address)
+      throw reason
     }
     throw shortage
   }
@@ -100,7 +145,7 @@ extension Allocator {
     }
   }
 
-  private func place(
+  func place(
     for request: ServiceRequest, in pool: Int, _ family: AddressFamily
   ) -> Place? {
     let free =
@@ -125,7 +170,7 @@ extension Allocator {
   }
 
   /// Returns the conflict that blocks the Service, if it comes down to one address: the pool's only address, or its
-  /// first address with the Service's sharing key. Otherwise returns a reserved address that is left, if any.
+  /// first address with the Service's sharing key. Otherwise returns why an unassigned address is skipped, if any is.
   private func conflict(
     of request: ServiceRequest, in pool: Int, _ families: [AddressFamily]
   ) -> AllocationError? {
@@ -141,7 +186,7 @@ extension Allocator {
         return error
       }
     }
-    return firstReserved(in: pool, families).map { .onlyReservedLeft($0) }
+    return withholding(in: pool, families)
   }
 
   /// Why no eligible pool has addresses of these families.

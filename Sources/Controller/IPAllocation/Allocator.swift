@@ -46,6 +46,14 @@ package struct Allocator: Sendable {
   package private(set) var quarantined: Set<IPAddress> = []
   /// Addresses of the cluster itself, which are allocated only if a Service requests them explicitly.
   package private(set) var reserved: Set<IPAddress> = []
+  /// The addresses that are kept for deleted Services.
+  package internal(set) var retentions: [ServiceKey: Retention] = [:]
+  var retainers = AddressIndex()
+  /// For each Service, the retentions that its last allocation ended, until ``clearDisplaced(by:)``.
+  package private(set) var displaced: [ServiceKey: [Retention]] = [:]
+  var externalUses: [ServiceKey: ExternalUse] = [:]
+  /// The external uses by Services that may use the pool of the address.
+  var externalUsers = AddressIndex()
 
   /// A counter that increments whenever capacity may have become available: an address or a port on a shared address
   /// was released, or the pools changed. A failed allocation need not be retried until it changes.
@@ -85,7 +93,9 @@ package struct Allocator: Sendable {
     table = new
     holders = AddressHolders()
     availability += 1
-    for address in quarantined.union(reserved) { block(address) }
+    for address in quarantined.union(reserved).union(retainers.addresses) { block(address) }
+    externalUsers = AddressIndex()
+    for (service, use) in externalUses { index(use, by: service) }
     var losses: [Loss] = []
     for (service, claim) in claims {
       do {
@@ -141,7 +151,11 @@ package struct Allocator: Sendable {
       let claim = Claim(
         addresses: table.addresses(at: placement), ports: request.ports, sharing: request.sharing)
       if previous != nil { availability += 1 }
-      return commit(request.service, claim, at: placement)
+      let ended = retentions(displacedBy: request.service, taking: claim.addresses)
+      let assignment = commit(request.service, claim, at: placement)
+      for retention in ended { endRetention(of: retention.service) }
+      if !ended.isEmpty { displaced[request.service] = ended }
+      return assignment
     } catch {
       if let previous, let placement = try? placement(of: previous.addresses) {
         commit(request.service, previous, at: placement)
@@ -149,6 +163,13 @@ package struct Allocator: Sendable {
       throw error
     }
   }
+
+  /// Returns whether ``allocate(_:)`` would choose retained or preferred addresses for a Service without a claim.
+  package func canGrantPreference(of request: ServiceRequest) -> Bool {
+    preferredPlacement(request) != nil
+  }
+
+  package mutating func clearDisplaced(by service: ServiceKey) { displaced[service] = nil }
 
   /// Appends an address of the missing family from the Service's current pool.
   @discardableResult
@@ -219,9 +240,15 @@ package struct Allocator: Sendable {
     for address in old.subtracting(addresses) { unblock(address) }
   }
 
+  /// Returns whether automatic allocation must skip the address even if no Service has a claim on it.
+  private func isWithheld(_ address: IPAddress) -> Bool {
+    quarantined.contains(address) || reserved.contains(address) || !retainers[address].isEmpty
+      || !externalUsers[address].isEmpty
+  }
+
   /// Makes an address available again, unless there is another reason to withhold it.
-  private mutating func unblock(_ address: IPAddress) {
-    guard !quarantined.contains(address), !reserved.contains(address),
+  mutating func unblock(_ address: IPAddress) {
+    guard !isWithheld(address),
       let place = table.place(of: address),
       !table.avoids(address, pool: table.pool(of: place)), !table.isFree(place),
       services(on: address).isEmpty
@@ -230,21 +257,28 @@ package struct Allocator: Sendable {
     availability += 1
   }
 
-  private mutating func block(_ address: IPAddress) {
+  mutating func block(_ address: IPAddress) {
     guard let place = table.place(of: address), table.isFree(place) else { return }
     table.take(place)
   }
 
-  /// Returns an unassigned address that automatic allocation skips because it is reserved.
-  func firstReserved(in pool: Int, _ families: [AddressFamily]) -> IPAddress? {
+  /// Returns the reason why automatic allocation skips one of the pool's unassigned addresses, or `nil` if it skips
+  /// none because of a reservation or an external use.
+  func withholding(in pool: Int, _ families: [AddressFamily]) -> AllocationError? {
+    if let address = firstUnassigned(of: externalUsers.addresses, in: pool, families),
+      let user = externalUsers[address].min()
+    {
+      return .usedExternally(address, by: user)
+    }
     let inNetwork = families.lazy.compactMap { table.firstFreeReserved(in: pool, $0) }.first
-    return inNetwork.map { table.address(at: $0) }
-      ?? firstUnassigned(of: reserved, in: pool, families)
+    let address =
+      inNetwork.map { table.address(at: $0) } ?? firstUnassigned(of: reserved, in: pool, families)
+    return address.map { .onlyReservedLeft($0) }
   }
 
   /// Returns the lowest of these addresses that is in the pool and has no holder.
   func firstUnassigned(
-    of addresses: Set<IPAddress>, in pool: Int, _ families: [AddressFamily]
+    of addresses: some Collection<IPAddress>, in pool: Int, _ families: [AddressFamily]
   ) -> IPAddress? {
     addresses.lazy.filter { address in
       families.contains(address.family) && services(on: address).isEmpty
@@ -261,6 +295,7 @@ package struct Allocator: Sendable {
   @discardableResult
   package mutating func release(_ service: ServiceKey) -> Assignment? {
     guard let claim = forget(service) else { return nil }
+    clearDisplaced(by: service)
     availability += 1
     return assignment(claim)
   }
@@ -336,6 +371,7 @@ extension Allocator {
     _ service: ServiceKey, _ claim: Claim, at placement: Placement
   ) -> Assignment {
     if claims.updateValue(claim, forKey: service) == nil { record(service, claim, at: placement) }
+    if !retentions.isEmpty { endRetention(of: service) }
     return Assignment(
       pool: table.pool(table.pool(of: placement.first)).name, addresses: claim.addresses)
   }
@@ -359,7 +395,7 @@ extension Allocator {
       guard let place = table.place(of: address) else { continue }
       let pool = table.pool(of: place)
       if holders.remove(service, claim, from: address, at: place, pool: pool),
-        !reserved.contains(address)
+        !isWithheld(address)
       {
         table.giveBack(place)
       }

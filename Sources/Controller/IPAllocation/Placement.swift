@@ -21,6 +21,14 @@ struct Placement {
   var all: [Place] { [first] + (second.map { [$0] } ?? []) + further }
 }
 
+extension Placement {
+  /// Returns `nil` if there are no places.
+  init?(_ places: [Place]) {
+    guard let first = places.first else { return nil }
+    self.init(first: first, second: places.dropFirst().first, further: Array(places.dropFirst(2)))
+  }
+}
+
 /// A single address family, or both families in a given order.
 enum FamilyChoice {
   case one(AddressFamily)

@@ -12,11 +12,14 @@ package struct Pool: Sendable, Hashable {
   package var avoidBuggyIPs: Bool
   /// The Services that the pool is restricted to, or `nil` for a general pool.
   package var serviceAllocation: ServiceAllocation?
+  /// How long the addresses of a deleted Service are kept for it, or `nil` to release them immediately.
+  package var retainFor: Duration?
 
   package init(
     name: String, blocks: [CIDRBlock], autoAssign: Bool = true, avoidBuggyIPs: Bool = false,
-    serviceAllocation: ServiceAllocation? = nil
+    serviceAllocation: ServiceAllocation? = nil, retainFor: Duration? = nil
   ) {
+    self.retainFor = retainFor
     self.name = name
     self.blocks = blocks
     self.autoAssign = autoAssign

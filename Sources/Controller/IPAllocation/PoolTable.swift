@@ -269,6 +269,8 @@ extension PoolTable {
     return distance.map { general.lowerBound + Int($0) }
   }
 
+  func isReserved(_ place: Place) -> Bool { blocks[place.block].isReserved }
+
   func isFree(_ place: Place) -> Bool {
     blocks[place.block].free.isFree(place.offset)
   }

@@ -34,6 +34,8 @@ package enum PoolRefusal: Sendable, Hashable {
   case onlyAvoidedLeft
   case onlyQuarantinedLeft
   case onlyReservedLeft
+  /// The free addresses, of which this is one, are in use by Services that did not get them from this controller.
+  case usedExternally(IPAddress, by: ServiceKey)
   /// Another Service holds the only candidate address and cannot share it.
   case held(IPAddress, by: ServiceKey, SharingConflict)
 
@@ -74,6 +76,8 @@ package enum PoolRefusal: Sendable, Hashable {
         "onlyReservedLeft",
         "all free addresses belong to a node, the API server or the Service network", .addAddresses
       )
+    case .usedExternally(let address, let service):
+      ("usedExternally", "\(AllocationError.usedExternally(address, by: service))", .addAddresses)
     case .held(let address, let holder, let conflict):
       ("held", "\(address) is already assigned to \(holder), \(conflict)", .addAddresses)
     }
@@ -126,6 +130,7 @@ extension Allocator {
       return .held(address, by: holder, conflict)
     case .quarantined: return .onlyQuarantinedLeft
     case .onlyReservedLeft: return .onlyReservedLeft
+    case .usedExternally(let address, let service): return .usedExternally(address, by: service)
     case .poolLacksFamilies(_, let families):
       return table.avoidsAny(of: pool, families) ? .onlyAvoidedLeft : .lacksFamilies(families)
     case .poolExhausted(_, let families):

@@ -90,6 +90,8 @@ package struct ServiceRequest: Sendable, Hashable {
   package var requestedPool: String?
   /// The number of addresses requested per family.
   package var count = 1
+  /// Addresses to try first, in status order. They are used only if automatic allocation could have chosen them.
+  package var preferredAddresses: [IPAddress] = []
 
   package init(
     service: ServiceKey, labels: [String: String] = [:], ports: [ServicePort],

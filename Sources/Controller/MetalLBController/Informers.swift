@@ -22,6 +22,8 @@ struct Informers: Sendable {
   let serviceCIDRs: Informer<ServiceCIDR>
   /// The API server's addresses, which are withheld from automatic allocation.
   let apiServerSlices: Informer<EndpointSlice>
+  /// The ConfigMap of ``RetainedAddresses``.
+  let retained: Informer<ConfigMap>
   /// The speakers' reports of address owners and conflicts.
   let layer2Statuses: Informer<ServiceL2Status>
   /// The memberlist Secret without its data, or `nil` if no name is configured.
@@ -72,6 +74,11 @@ struct Informers: Sendable {
       client: client, namespace: OccupiedAddresses.apiServerSlice.namespace,
       fieldSelector: OccupiedAddresses.apiServerSlice.selector, isOptional: true, time: time,
       logger: logger)
+    retained = Informer(
+      client: client, namespace: options.namespace,
+      fieldSelector: "metadata.name=\(RetainedAddresses.configMapName)", isOptional: true,
+      time: time,
+      logger: logger)
     layer2Statuses = Informer(
       client: client, namespace: options.namespace, isOptional: true, time: time, logger: logger
     ) { $0.dropUnread() }
@@ -87,7 +94,7 @@ struct Informers: Sendable {
 
   var all: [any ServiceLifecycle.Service] {
     let secrets: [any ServiceLifecycle.Service] = memberlistSecret.map { [$0] } ?? []
-    return [services, states, speakerStates, nodes, serviceCIDRs, apiServerSlices, layer2Statuses]
+    return [services, states, speakerStates, nodes, serviceCIDRs, apiServerSlices, retained, layer2Statuses]
       + configuration.all + secrets
   }
 
@@ -95,6 +102,7 @@ struct Informers: Sendable {
   func waitForSync() async throws {
     try await services.waitForSync()
     try await configuration.waitForSync()
+    try await retained.waitForSync()
   }
 
   /// Waits until ``occupied`` is known, with a short timeout so that address assignment is not held up.
@@ -164,6 +172,7 @@ extension KubernetesAPI.Service {
       spec.externalTrafficPolicy = full.externalTrafficPolicy
     }
     spec.clusterIPs = full.clusterIPs
+    spec.externalIPs = full.externalIPs
     spec.loadBalancerClass = full.loadBalancerClass
     self.spec = spec
   }

@@ -52,6 +52,7 @@ struct Leader: ServiceLifecycle.Service {
   private func services() -> [any ServiceLifecycle.Service] {
     let informers = Informers(client: client, options: options, time: time, logger: logger)
     let poolStatusAgenda = PoolStatusReconciler.Agenda(time: time)
+    let retentionQueue = WorkQueue<SingleKey>(time: time)
     let reporter = AllocationReporter(
       namespace: options.namespace, states: informers.states.store, client: client, time: time,
       logger: logger)
@@ -60,7 +61,14 @@ struct Leader: ServiceLifecycle.Service {
       recorder: recorder,
       loadBalancerClass: options.loadBalancerClass, metrics: metrics, reporter: reporter,
       time: time, logger: logger,
-      onAllocationChange: { poolStatusAgenda.schedule() })
+      onAllocationChange: {
+        poolStatusAgenda.schedule()
+        RetentionReconciler.schedule(in: retentionQueue)
+      })
+    let retentions = RetentionReconciler(
+      namespace: options.namespace, configMaps: informers.retained.store,
+      services: serviceReconciler,
+      client: client)
     let pod = OwnPod(options.podName, namespace: options.namespace, client: client)
     let stateWriter = ConfigurationStateWriter(
       .controller, namespace: options.namespace, states: informers.states.store, client: client,
@@ -71,7 +79,9 @@ struct Leader: ServiceLifecycle.Service {
     let configuration = ConfigurationReconciler(
       follower: ConfigurationFollower(
         informers.configuration, nodes: { informers.nodeLabels },
-        occupied: { informers.occupied }, bgpType: options.bgpType, time: time), recorder: recorder,
+        occupied: { informers.occupied },
+        retained: { RetainedAddresses.entries(of: informers.retained.store.values.first) },
+        bgpType: options.bgpType, time: time), recorder: recorder,
       metrics: metrics, time: time,
       logger: logger,
       apply: {
@@ -111,6 +121,7 @@ struct Leader: ServiceLifecycle.Service {
         configuration.schedule()
       }
     }
+    informers.retained.onChange { _ in RetentionReconciler.schedule(in: retentionQueue) }
     informers.serviceCIDRs.onChange { _ in configuration.schedule() }
     informers.apiServerSlices.onChange { _ in configuration.schedule() }
     informers.configuration.onChange { configuration.schedule() }
@@ -161,6 +172,9 @@ struct Leader: ServiceLifecycle.Service {
         name: "allocationStatus", queue: reporter.queue, logger: logger,
         ready: { try await informers.states.waitForSync() },
         reconcile: { _ in try await reporter.reconcile() }),
+      Controller(
+        name: "retention", queue: retentionQueue, logger: logger,
+        reconcile: { _ in try await retentions.reconcile() }),
       Controller(
         name: "poolStatus", queue: poolStatusAgenda.queue, logger: logger,
         reconcile: { _ in try await poolStatusReconciler.reconcile() }),

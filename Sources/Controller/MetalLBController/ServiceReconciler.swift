@@ -104,6 +104,7 @@ final class ServiceReconciler: Sendable {
     let losses = state.withLock { state in
       let pools = assessment.configuration.pools
       state.routedPools = Set(pools.filter { !$0.bgpAdvertisements.isEmpty }.map(\.name))
+      state.convergence.now = time.wall
       let losses = state.convergence.configure(assessment)
       state.convergence.adopt(services.snapshot.values.map { state.present($0) })
       return losses
@@ -182,6 +183,24 @@ final class ServiceReconciler: Sendable {
       }
       queue.add(.endOfQuarantine(address), after: Self.quarantine)
       reporter.beginQuarantine(of: address, usedBy: conflict.hardwareAddress, for: Self.quarantine)
+    }
+  }
+
+  /// Ends the retentions of these Services and those that have expired.
+  /// - Returns: The entries to store and the time until the next expiry, or `nil` before the first configuration.
+  func updateRetentions(
+    releasing released: [NamespacedName]
+  ) -> (entries: [RetainedAddresses], nextExpiry: Duration?)? {
+    var hasChanged = false
+    defer { if hasChanged { queue.add(.waiters) } }
+    return state.withLock { state in
+      guard state.convergence.isConfigured else { return nil }
+      let before = state.convergence.allocator.availability
+      state.convergence.now = time.wall
+      for service in released { state.convergence.endRetention(of: service) }
+      let nextExpiry = state.convergence.expireRetentions()
+      hasChanged = state.convergence.allocator.availability != before
+      return (state.convergence.retainedAddresses, nextExpiry)
     }
   }
 
@@ -275,6 +294,7 @@ final class ServiceReconciler: Sendable {
   private func reconcile(_ name: NamespacedName) async throws -> ReconcileResult {
     await releaseNodeAddresses(of: name)
     let decided = state.withLock { state -> (Service, ServiceDecision)? in
+      state.convergence.now = time.wall
       guard let stored = services[name] else {
         state.convergence.forget(ServiceKey(name))
         state.writes.fail(name)
@@ -307,7 +327,7 @@ final class ServiceReconciler: Sendable {
     }
     state.withLock { $0.convergence.confirm(ServiceKey(name)) }
     report(decision, on: service)
-    return .done
+    return decision.retryAfter.map { .requeue(after: $0) } ?? .done
   }
 
   /// Writes status and annotations in one request. Returns false after a conflict.
@@ -348,10 +368,11 @@ final class ServiceReconciler: Sendable {
     let name = service.namespacedName
     let reason = ServiceEvent.Reason.statusOverwritten.rawValue
     guard service.ingressIPs != update.ingressIPs else {
-      let key = ServiceAnnotation.allocatedFromPool.key
+      let keys = [ServiceAnnotation.allocatedFromPool, .lastAddresses].map(\.key).joined(
+        separator: " and ")
       return recorder.record(
         .warning, reason: reason,
-        "another client keeps overwriting the annotation \(key); the address is not affected; configure the tool that manages this Service to ignore the annotation",
+        "another client keeps overwriting the annotations \(keys); the address is not affected; configure the tool that manages this Service to ignore them",
         on: service)
     }
     let stored = try? await client.get(Service.resource, name.name, namespace: name.namespace)

@@ -136,7 +136,7 @@ extension AssignmentPlan.Change {
       guard let after else { return }
       guard
         let cause = after.announces(self.after)
-          ? obstacle(new, after) : "no advertisement would select its pool"
+          ? obstacle(new, after) : poolsAfter.isEmpty ? "no pool would contain it" : "no advertisement would select its pool"
       else { return nil }
       self.reason = cause
     }
@@ -164,11 +164,14 @@ private struct AssignmentSimulation {
   /// For each Service, the most recent reason for releasing an address or failing to allocate one.
   private(set) var reasons: [NamespacedName: String] = [:]
   private var convergence: ServiceConvergence
+  /// The Services of other classes, whose addresses are not allocated.
+  private let others: [Service]
 
   init(_ services: [Service], loadBalancerClass: String) {
     let convergence = ServiceConvergence(loadBalancerClass: loadBalancerClass)
     let own = services.filter { convergence.isOurs($0) }
     self.services = Dictionary(own.map { ($0.namespacedName, $0) }) { first, _ in first }
+    others = services.filter { !convergence.isOurs($0) }
     self.convergence = convergence
   }
 
@@ -176,7 +179,7 @@ private struct AssignmentSimulation {
   mutating func settle(_ assessment: ConfigurationAssessment) {
     reasons = [:]
     _ = convergence.configure(assessment)
-    convergence.adopt(services.values)
+    convergence.adopt(services.values + others)
     let order = services.values.map { convergence.age(of: $0) }.sorted()
     var queue = order.map(\.key.namespacedName)
     // Every round but the last serves at least one Service. The bound guards against rules that never converge.

@@ -11,14 +11,8 @@ extension ServiceConvergence {
   package mutating func converge(_ service: Service) -> ServiceDecision {
     guard isConfigured else { return ServiceDecision(outcome: .ignored) }
     let key = ServiceKey(service.namespacedName)
-    guard isOurs(service) else {
-      // A change of type also removes the class, but our addresses must still be released.
-      let wasOurs = allocator.assignment(of: key) != nil
-      let view = view(of: service)
-      forget(key)
-      return ServiceDecision(
-        outcome: wasOurs ? .released : .ignored, update: wasOurs ? view.cleared() : nil)
-    }
+    recordExternalUse(of: service)
+    guard isOurs(service) else { return convergeOtherClass(service, key) }
     let age = age(of: service)
     records[key, default: Record(age: age)].age = age
     records[key]?.telling = nil
@@ -39,7 +33,8 @@ extension ServiceConvergence {
         "status.loadBalancer.ingress also contains \(entries). MetalLB does not manage or announce addresses outside its pools. If no other load balancer controller is in use, clean up the status with: \(cleaning(key, assignment.addresses))",
         &pass)
     }
-    var decision = ServiceDecision(outcome: outcome, events: pass.events, evicted: pass.evicted)
+    var decision = ServiceDecision(
+      outcome: outcome, events: pass.events, evicted: pass.evicted, retryAfter: pass.retryAfter)
     switch outcome {
     case .ignored, .kept: break
     case .assigned(let assignment):
@@ -65,7 +60,7 @@ extension ServiceConvergence {
         decision.update = pass.view.cleared()
       }
     }
-    decision.events += doubts(about: service, key)
+    decision.events += doubts(about: pass, outcome)
     if decision.update != nil {
       records[key]?.isOutdated = true
       decision.events += service.metadata.deprecatedAnnotationKeys.map {
@@ -76,6 +71,20 @@ extension ServiceConvergence {
       }
     }
     return decision
+  }
+
+  private mutating func convergeOtherClass(_ service: Service, _ key: ServiceKey) -> ServiceDecision
+  {
+    // A change of type also removes the class, but our addresses must still be released.
+    if allocator.assignment(of: key) != nil {
+      let view = view(of: service)
+      releaseAndRetain(key)
+      return ServiceDecision(outcome: .released, update: view.cleared())
+    }
+    releaseAndRetain(key)
+    let (old, new) = (otherClassEvents[key] ?? [], otherClassWarnings(for: service))
+    otherClassEvents[key] = new.isEmpty ? nil : new
+    return ServiceDecision(outcome: .ignored, events: new.filter { !old.contains($0) })
   }
 
   /// Records a warning for the first address that belongs to the cluster itself.
@@ -110,12 +119,24 @@ extension ServiceConvergence {
     }
   }
 
-  /// Reports each annotation without an effect once.
-  private mutating func doubts(about service: Service, _ key: ServiceKey) -> [ServiceEvent] {
-    guard let told = records[key]?.toldDoubts else { return [] }
-    let doubts = service.metadata.annotationDoubts
-    records[key]?.doubts = doubts
-    return doubts.filter { !told.contains($0) }.map { ServiceEvent(.unknownAnnotation, $0) }
+  /// Reports each annotation and external IP without an effect once.
+  private mutating func doubts(about pass: Pass, _ outcome: ServiceDecision.Outcome)
+    -> [ServiceEvent]
+  {
+    guard let told = records[pass.key]?.toldDoubts else { return [] }
+    var doubts = pass.service.metadata.annotationDoubts.map { ServiceEvent(.unknownAnnotation, $0) }
+    if let text = pass.intent.annotations.lastAddresses, LastAddresses(text) == nil {
+      doubts.append(
+        ServiceEvent(
+          .invalidAnnotation,
+          "annotation \(ServiceAnnotation.lastAddresses.key) is ignored because it does not have the form NAMESPACE/NAME=ADDRESS; the controller maintains this annotation, so remove it from your manifest"
+        ))
+    }
+    if case .assigned(let assignment) = outcome {
+      doubts += externalIPWarnings(for: pass.service, assigned: assignment.addresses)
+    }
+    records[pass.key]?.doubts = doubts
+    return doubts.filter { !told.contains($0) }
   }
 
   /// The intermediate results of one decision.
@@ -130,15 +151,19 @@ extension ServiceConvergence {
     var keepsStatus = false
     /// The addresses that the Service keeps despite a failure.
     var kept: Allocator.Assignment?
+    var retryAfter: Duration?
   }
 
   private mutating func decide(_ pass: inout Pass) -> ServiceDecision.Outcome {
     guard pass.service.spec?.type == "LoadBalancer" else {
-      forget(pass.key)
+      releaseAndRetain(pass.key)
       return .released
     }
     guard allocator.poolCount > 0 || mayMissPools else {
+      // The pools may be about to be restored, so the Service keeps its addresses.
       giveUp(pass.key)
+      pass.keepsStatus = true
+      records[pass.key]?.outlivedPools = true
       return fail(.noPools, &pass)
     }
     switch pass.intent.families {
@@ -157,6 +182,11 @@ extension ServiceConvergence {
     if case .unclear = pass.view.addresses {
       giveUp(pass.key)
       return .kept([])
+    }
+    if let (pool, delay) = awaitedPool(families, pass) {
+      giveUp(pass.key)
+      (pass.keepsStatus, pass.retryAfter) = (true, delay)
+      return fail(.waitingForPool(pool), &pass)
     }
     var current = present(families, &pass)
     if !current.isEmpty {
@@ -189,8 +219,32 @@ extension ServiceConvergence {
     }
     if !requested.isEmpty, Set(requested) != Set(current) { current = [] }
     let request = intent.request(families, addresses: requested)
-    guard !current.isEmpty else { return allocate(request, &pass) }
+    guard !current.isEmpty else {
+      return allocate(request, as: requestingExternalIPs(of: pass.service, request), &pass)
+    }
     return complete(request, isNew: false, &pass)
+  }
+
+  /// How long a Service waits for the pool of its previous addresses. Tools restore pools one at a time.
+  private static let poolGracePeriod = Duration.seconds(10)
+
+  /// Returns the missing pool that the Service should wait for, and the remaining time. Only a Service that is not being
+  /// announced waits: one that was restored without a status, or that outlived all pools.
+  private mutating func awaitedPool(_ families: FamilyDemand, _ pass: Pass) -> (String, Duration)? {
+    guard let now, let pool = pass.intent.annotations.allocatedFromPool,
+      configuration.pool(named: pool) == nil, allocator.assignment(of: pass.key) == nil,
+      let record = records[pass.key], record.outlivedPools || pass.view.addresses == .none,
+      pass.intent.requestedPool == nil, pass.intent.requestedAddresses == .success([])
+    else { return nil }
+    let previous = pass.intent.request(families).preferredAddresses
+    guard !previous.isEmpty, previous.allSatisfy({ allocator.pool(of: $0) == nil }) else {
+      return nil
+    }
+    let since = record.waitingSince ?? now
+    records[pass.key]?.waitingSince = since
+    let remaining =
+      Self.poolGracePeriod - now.duration(since: max(since, lastPoolAddition ?? since))
+    return remaining > .zero ? (pool, remaining) : nil
   }
 
   /// Returns the Service's current addresses that are in the requested families. A valid address is kept even if
@@ -241,16 +295,20 @@ extension ServiceConvergence {
     }
   }
 
+  /// - Parameter first: The request for the first addresses, if it is narrower than `request`.
   private mutating func allocate(
-    _ request: ServiceRequest, _ pass: inout Pass
+    _ request: ServiceRequest, as first: ServiceRequest? = nil, _ pass: inout Pass
   ) -> ServiceDecision.Outcome {
+    var first = first ?? request
+    // The claim is newer than the annotation, and also covers a Service that was deleted and immediately recreated.
+    if let claim = allocator.assignment(of: pass.key) { first.preferredAddresses = claim.addresses }
     do {
-      try allocator.allocate(request)
+      try allocator.allocate(first)
       return complete(request, isNew: true, &pass)
     } catch {
       allocator.release(pass.key)
       let outcome = fail(.allocation(error), &pass)
-      waiting[pass.key] = request
+      waiting[pass.key] = first
       return outcome
     }
   }
@@ -315,10 +373,15 @@ extension ServiceConvergence {
     _ assignment: Allocator.Assignment, isNew: Bool, _ pass: inout Pass
   ) -> ServiceDecision.Outcome {
     waiting[pass.key] = nil
+    records[pass.key]?.outlivedPools = false
+    records[pass.key]?.waitingSince = nil
     if isNew { records[pass.key]?.isUnwritten = true }
     if records[pass.key]?.isUnwritten == true {
       pass.events.append(
         ServiceEvent(.ipAllocated, "Assigned IP \(quoted(assignment.addresses))"))
+      if allocator.displaced[pass.key] != nil, let request = request(of: pass.service) {
+        pass.events += displacementEvents(for: request)
+      }
     }
     return .assigned(assignment)
   }

@@ -15,7 +15,7 @@ package import NetworkAddresses
 ///                                                    waits for the next release
 /// ```
 ///
-/// This value type does not use a clock, logger or network. The caller writes each decision and then calls
+/// This value type does not read a clock, and uses no logger or network. The caller writes each decision and then calls
 /// ``confirm(_:)``. An unconfirmed claim remains valid for the next decision, so a failed write or a stale Service does
 /// not lose an address.
 package struct ServiceConvergence: Sendable {
@@ -30,7 +30,14 @@ package struct ServiceConvergence: Sendable {
   /// The requests of Services that are waiting for an address or for additional addresses.
   var waiting: [ServiceKey: ServiceRequest] = [:]
   private var servedAvailability: UInt64 = 0
-  private var poolNames: Set<String> = []
+  private(set) var configuration = ValidatedConfiguration()
+  /// The current time, which the caller sets before each call. Without it, nothing expires and no Service waits for a
+  /// missing pool, which is what a prediction needs.
+  package var now: Timestamp?
+  /// When a pool was last added.
+  private(set) var lastPoolAddition: Timestamp?
+  /// The warnings that were last reported about Services of other classes.
+  var otherClassEvents: [ServiceKey: [ServiceEvent]] = [:]
 
   /// The addresses of the cluster itself. They are assigned only on explicit request, with a warning event.
   private(set) var occupied = OccupiedAddresses()
@@ -48,9 +55,13 @@ package struct ServiceConvergence: Sendable {
     var told: String?
     /// Becomes `told` when the decision is confirmed.
     var telling: String?
-    /// The warnings about ineffective annotations that have been reported, and those of the current decision.
-    var toldDoubts: [String] = []
-    var doubts: [String] = []
+    /// The warnings about ineffective settings that have been reported, and those of the current decision.
+    var toldDoubts: [ServiceEvent] = []
+    var doubts: [ServiceEvent] = []
+    /// Whether the Service kept its addresses because no pool existed.
+    var outlivedPools = false
+    /// When the Service began to wait for the pool of its previous addresses.
+    var waitingSince: Timestamp?
   }
 
   /// The age of a Service, which breaks ties when two Services have the same address.
@@ -78,15 +89,25 @@ package struct ServiceConvergence: Sendable {
   /// Replaces the pools. Every Service has to be adopted and converged afterwards.
   /// - Returns: the claims that no pool covers any more.
   package mutating func configure(_ assessment: ConfigurationAssessment) -> [Allocator.Loss] {
+    if !isConfigured { restore(assessment.retained) }
     isConfigured = true
     mayMissPools = assessment.mayMissAddresses
-    poolNames = Set(assessment.configuration.pools.map(\.name))
+    if assessment.configuration.pools.contains(where: { configuration.pool(named: $0.name) == nil })
+    {
+      lastPoolAddition = now
+    }
+    configuration = assessment.configuration
     _ = setOccupied(assessment.occupied)
     return allocator.setPools(assessment.configuration.pools.map(\.allocationPool))
   }
 
   /// Claims the current addresses of Services, oldest first. ``converge(_:)`` handles addresses that cannot be claimed.
-  package mutating func adopt(_ services: some Sequence<Service>) {
+  ///
+  /// Services without an address then get the addresses that they request or had before, so that automatic allocation
+  /// cannot take those. Pass all Services, including those of other types and classes.
+  package mutating func adopt(_ services: some Collection<Service>) {
+    for service in services { recordExternalUse(of: service) }
+    var pending: [ServiceRequest] = []
     let holders = services.filter { isOurs($0) && $0.spec?.type == "LoadBalancer" }
     // Sort indices instead of Services, which are large values: sorting thousands of them would take most of the time.
     let order = holders.indices.map { (age: age(of: holders[$0]), index: $0) }
@@ -94,20 +115,45 @@ package struct ServiceConvergence: Sendable {
     for (age, index) in order {
       let service = holders[index]
       records[age.key, default: Record(age: age)].age = age
-      guard service.status?.loadBalancer?.ingress != nil else { continue }
+      guard service.status?.loadBalancer?.ingress != nil else {
+        if allocator.assignment(of: age.key) == nil, let request = request(of: service) {
+          pending.append(request)
+        }
+        continue
+      }
       let intent = intent(of: service)
       guard case .held(let addresses) = view(of: service, intent).addresses,
         case .success(let families) = intent.families
       else { continue }
       _ = try? allocator.assign(intent.request(families), to: addresses)
     }
+    _ = expireRetentions()
+    _ = allocateSpecificAddresses(pending)
   }
 
-  /// Releases the state of a Service that was deleted or is no longer handled.
+  /// Serves explicit requests first, and then the Services whose previous addresses are available.
+  /// - Parameter requests: The requests of Services without a claim, oldest first.
+  /// - Returns: The Services that received addresses.
+  private mutating func allocateSpecificAddresses(_ requests: [ServiceRequest]) -> [ServiceKey] {
+    var served: [ServiceKey] = []
+    for isExplicit in [true, false] {
+      for request in requests where request.requestedAddresses.isEmpty != isExplicit {
+        guard isExplicit || allocator.canGrantPreference(of: request),
+          (try? allocator.allocate(request)) != nil
+        else { continue }
+        waiting[request.service] = nil
+        records[request.service]?.isUnwritten = true
+        served.append(request.service)
+      }
+    }
+    return served
+  }
+
+  /// Releases the state of a Service that was deleted.
   package mutating func forget(_ key: ServiceKey) {
-    allocator.release(key)
-    waiting[key] = nil
-    records[key] = nil
+    releaseAndRetain(key)
+    allocator.setExternalUse([], by: key)
+    otherClassEvents[key] = nil
   }
 
   /// Replaces the addresses of the cluster itself. Services that hold such an address keep it.
@@ -127,9 +173,10 @@ package struct ServiceConvergence: Sendable {
   /// Returns whether the Service would get another address if it released this one. This is `false` if it requests this
   /// address explicitly.
   package func hasAlternative(to address: IPAddress, for service: Service) -> Bool {
-    guard let request = request(of: service), !request.requestedAddresses.contains(address) else {
+    guard var request = request(of: service), !request.requestedAddresses.contains(address) else {
       return false
     }
+    request.preferredAddresses = []
     return (try? allocator.check(request)) != nil
   }
 
@@ -152,6 +199,7 @@ package struct ServiceConvergence: Sendable {
     record.told = record.telling
     record.toldDoubts = record.doubts
     records[key] = record
+    allocator.clearDisplaced(by: key)
   }
 
   /// Whether capacity has become available since the waiting Services were last retried.
@@ -161,11 +209,13 @@ package struct ServiceConvergence: Sendable {
 
   var waitingCount: Int { waiting.count }
 
-  /// Assigns free addresses to waiting Services, the oldest first.
+  /// Assigns free addresses to waiting Services: explicit requests, then previous addresses, then the rest, each
+  /// oldest first.
   /// - Returns: the Services that got an address; they have to be converged.
   package mutating func serveWaiters() -> [ServiceKey] {
     let order = waiting.keys.compactMap { records[$0]?.age }.sorted()
-    var served: [ServiceKey] = []
+    var served = allocateSpecificAddresses(
+      order.compactMap { allocator.assignment(of: $0.key) == nil ? waiting[$0.key] : nil })
     for key in order.map(\.key) {
       guard let request = waiting[key] else { continue }
       do {
@@ -200,17 +250,18 @@ package struct ServiceConvergence: Sendable {
     guard let families = try? intent.families.get(),
       let addresses = try? intent.requestedAddresses.get()
     else { return nil }
-    return intent.request(families, addresses: addresses)
+    return requestingExternalIPs(of: service, intent.request(families, addresses: addresses))
   }
 
   /// Returns the intent of a Service. A ConfigMap pool may have a name that is not a valid object name; a request for
-  /// that name is mapped to the pool's converted name.
+  /// that name is mapped to the pool's converted name. A request for a replaced pool is mapped to its replacement.
   func intent(of service: Service) -> ServiceIntent {
     var intent = ServiceIntent(service)
-    if let name = intent.requestedPool, !poolNames.contains(name),
-      let renamed = LegacyDocument.objectName(name), poolNames.contains(renamed)
-    {
-      intent.requestedPool = renamed
+    if let name = intent.requestedPool, configuration.pool(named: name) == nil {
+      let pool =
+        configuration.pools.first { $0.formerNames.contains(name) }
+        ?? LegacyDocument.objectName(name).flatMap { configuration.pool(named: $0) }
+      intent.requestedPool = pool?.name ?? name
     }
     return intent
   }

@@ -19,6 +19,8 @@ package struct ServiceDecision: Sendable, Equatable {
   /// The reason why a Service could not be assigned an address.
   package enum Failure: Sendable, Hashable {
     case noPools
+    /// The pool of the previous addresses is missing, and may be about to be restored.
+    case waitingForPool(String)
     case families(ServiceIntent.FamilyFault)
     case request(ServiceIntent.RequestFault)
     case allocation(AllocationError)
@@ -32,6 +34,8 @@ package struct ServiceDecision: Sendable, Equatable {
   package var events: [ServiceEvent] = []
   /// Services that lost their claim to this one, and have to be converged again.
   package var evicted: [ServiceKey] = []
+  /// The time after which the Service has to be converged again even if nothing changes.
+  package var retryAfter: Duration?
 }
 
 /// An event on a Service.
@@ -59,6 +63,12 @@ package struct ServiceEvent: Sendable, Hashable {
     case addressInServiceNetwork = "AddressInServiceNetwork"
     /// Another client keeps overwriting the status.
     case statusOverwritten = "StatusOverwritten"
+    /// An address that a user or another controller wrote into the Service is not announced.
+    case addressNotAnnounced = "AddressNotAnnounced"
+    /// The Service received an address that was retained for a deleted Service.
+    case retentionOverridden = "RetentionOverridden"
+    /// An annotation is malformed and is ignored.
+    case invalidAnnotation = "InvalidAnnotation"
     case internalError = "InternalError"
 
     package var isWarning: Bool {
@@ -80,6 +90,11 @@ extension ServiceDecision.Failure: CustomStringConvertible {
   package var row: (event: ServiceEvent.Reason, word: RefusalWord, sentence: String) {
     switch self {
     case .noPools: (.allocationFailed, .noPool, "no address pools are configured")
+    case .waitingForPool(let name):
+      (
+        .allocationFailed, .unknownPool,
+        "the Service's previous addresses came from pool \"\(name)\", which does not exist; waiting briefly for that pool before assigning other addresses"
+      )
     case .families(let fault):
       (
         fault == .notDualStack ? .notEnoughClusterIPs : .noClusterIPsIPFamily, .familyMismatch,

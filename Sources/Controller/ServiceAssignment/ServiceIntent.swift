@@ -57,6 +57,11 @@ package struct ServiceIntent: Sendable, Hashable {
       families: .single(.ipv4),
       requestedPool: annotations.pool)
     request.count = (try? Self.count(annotations)) ?? Self.mostAddresses
+    if let last = annotations.lastAddresses.flatMap(LastAddresses.init),
+      last.service == service.namespacedName
+    {
+      request.preferredAddresses = last.addresses
+    }
   }
 
   /// The number of addresses per family that the Service may keep. If the count annotation is invalid, this is the

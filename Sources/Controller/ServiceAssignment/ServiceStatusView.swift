@@ -100,7 +100,7 @@ package struct ServiceStatusView: Sendable {
   /// Addresses that are removed as soon as the Service has others.
   var outdatedAddresses: [String] { outdated.compactMap(\.ip) }
 
-  /// Returns the Service with these addresses and the pool annotation, or `nil` if it is already up to date.
+  /// Returns the Service with these addresses and the annotations that record them, or `nil` if it is already up to date.
   func assigning(_ addresses: [IPAddress], pool: String) -> Service? {
     let entries = addresses.map { address in
       own.first { $0.ip.flatMap { IPAddress($0) } == address }
@@ -113,10 +113,17 @@ package struct ServiceStatusView: Sendable {
   func cleared() -> Service? { changed(to: [], pool: nil) }
 
   private func changed(to entries: [Service.LoadBalancerIngress], pool: String?) -> Service? {
-    let key = ServiceAnnotation.allocatedFromPool.key
-    guard entries != own || service.metadata.annotations[key] != pool else { return nil }
+    var annotations = service.metadata.annotations
+    annotations[ServiceAnnotation.allocatedFromPool.key] = pool
+    // The most recent addresses stay in the annotation after they are released.
+    let last = (entries.isEmpty ? own : entries).compactMap { $0.ip.flatMap { IPAddress($0) } }
+    if !last.isEmpty {
+      annotations[ServiceAnnotation.lastAddresses.key] =
+        LastAddresses(service: service.namespacedName, addresses: last).description
+    }
+    guard entries != own || annotations != service.metadata.annotations else { return nil }
     var changed = service
-    changed.metadata.annotations[key] = pool
+    changed.metadata.annotations = annotations
     if entries.isEmpty {
       changed.metadata.annotations[ServiceAnnotation.configuredOnNodes.key] = nil
     }

@@ -94,6 +94,7 @@ package struct StatusContention: Sendable {
     var hasher = Hasher()
     hasher.combine(service.ingressIPs)
     hasher.combine(service.metadata.annotations[ServiceAnnotation.allocatedFromPool.key])
+    hasher.combine(service.metadata.annotations[ServiceAnnotation.lastAddresses.key])
     return hasher.finalize()
   }
 }

@@ -25,6 +25,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   private let selection: Reflector<R>.Selection
   private let resync: Duration?
   private let isOptional: Bool
+  private let start: Gate?
   private let transform: (@Sendable (inout R) -> Void)?
   private let time: TimeSource
   private let logger: Logger
@@ -48,17 +49,20 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   ///   - isOptional: Whether the kind may be unknown (404) or forbidden (403). If so, the store is treated as synced
   ///     and empty while the informer retries with backoff. A required kind stays unsynced instead. Either case is
   ///     logged once, as a warning unless an optional kind is unknown.
+  ///   - startsAfter: A gate that must open before anything is read. Until then, ``waitForSync()`` returns immediately.
   ///   - transform: Removes unused fields before an object is stored.
   package init(
     client: APIClient, _ type: R.Type = R.self, kind: ResourceKind = R.resource,
     namespace: String? = nil, labelSelector: String? = nil, fieldSelector: String? = nil,
     indexes: [StoreIndex<R>] = [], resync: Duration? = nil, isOptional: Bool = false,
+    startsAfter: Gate? = nil,
     time: TimeSource = .system, logger: Logger, transform: (@Sendable (inout R) -> Void)? = nil
   ) {
     self.client = client
     self.kind = kind
     self.resync = resync
     self.isOptional = isOptional
+    start = startsAfter
     self.transform = transform
     self.time = time
     selection = .init(
@@ -104,7 +108,9 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   package var unavailable: KubernetesError? { state.withLock { $0.unavailable } }
 
   /// Returns once the store has been filled; throws `CancellationError`.
-  package func waitForSync() async throws { try await synced.wait() }
+  package func waitForSync() async throws {
+    if start?.isOpen ?? true { try await synced.wait() }
+  }
 
   /// Lists and watches until graceful shutdown or cancellation. API errors are retried and never thrown.
   package func run() async throws {
@@ -114,6 +120,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     ) { self.note($0) }
     do {
       try await cancelWhenGracefulShutdown {
+        try await self.start?.wait()
         try await withThrowingTaskGroup(of: Void.self) { group in
           group.addTask(executorPreference: RequestThread.shared) { try await reflector.run() }
           if let resync = self.resync {

@@ -21,6 +21,7 @@ extension Roles {
           // The controller creates the Secret with the speakers' gossip key.
           .allow(Verbs.readAndWrite, "secrets"),
           .allow(Verbs.read, "configmaps"),
+          .allow(["create", "patch"], "configmaps", named: [IPAddressPool.retentionConfigMapName]),
           .allow(["get"], "deployments", group: "apps", named: [name]),
           .allow(Verbs.lease, "leases", group: "coordination.k8s.io"),
         ] + configurationRules + [

@@ -7,9 +7,9 @@ extension Roles {
   func toolRoles() throws -> [RenderedObject] {
     let view: [PolicyRule] = [
       .allow(Verbs.read, "events", "namespaces", "nodes", "pods", "services"),
-      // The legacy configuration, the ARP settings of kube-proxy, and the excluded interfaces.
+      // The legacy configuration, the ARP settings of kube-proxy, the excluded interfaces, and the retained addresses.
       .allow(
-        Verbs.read, "configmaps", named: ["config", "kube-proxy", ObjectName.excludedInterfaces]),
+        Verbs.read, "configmaps", named: ["config", "kube-proxy", ObjectName.excludedInterfaces, IPAddressPool.retentionConfigMapName]),
       .allow(Verbs.read, "daemonsets", "deployments", group: "apps"),
       .allow(Verbs.read, "endpointslices", group: "discovery.k8s.io"),
       .allow(Verbs.read, "networkpolicies", "servicecidrs", group: "networking.k8s.io"),

@@ -1,8 +1,9 @@
 package import ClusterConfiguration
+import KubernetesAPI
 package import NetworkAddresses
 
-/// A Service that this installation may announce over any protocol: MetalLB serves its class, and one pool contains its
-/// addresses.
+/// A Service that this installation may announce over any protocol: one pool contains its addresses, and MetalLB serves its
+/// class or the pool lists that class in `announceForClasses`.
 package struct EligibleService: Sendable, Hashable {
   package var facts: ServiceFacts
   package var pool: ConfiguredPool
@@ -19,19 +20,30 @@ package struct EligibleService: Sendable, Hashable {
   /// - Parameters:
   ///   - service: The Service, or nil if it was deleted.
   ///   - loadBalancerClass: The class of Services to handle, or nil for Services without a class.
+  ///   - holders: Returns the LoadBalancer Services that have an address in their status. It is called only for a Service
+  ///     of another class.
   package init(
-    _ service: ServiceFacts?, loadBalancerClass: String?, configuration: ValidatedConfiguration
+    _ service: ServiceFacts?, loadBalancerClass: String?, configuration: ValidatedConfiguration,
+    holders: (IPAddress) -> [ServiceFacts] = { _ in [] }
   ) throws(Ineligibility) {
     guard let service else { throw .serviceDeleted }
     guard service.isLoadBalancer else { throw .notLoadBalancer }
-    guard service.loadBalancerClass == loadBalancerClass else { throw .otherLoadBalancerClass }
+    let isOwn = service.loadBalancerClass == loadBalancerClass
+    guard
+      isOwn
+        || service.addresses.contains(where: {
+          service.isAdmitted(by: configuration.pool(containing: $0))
+        })
+    else { throw .otherLoadBalancerClass }
     guard !service.addresses.isEmpty else {
       throw service.entriesWithoutAddress.isEmpty ? .noIPAllocated : .invalidIP
     }
     var found: ConfiguredPool?
     var addresses: [IPAddress] = []
     for address in service.addresses {
-      guard let pool = configuration.pool(containing: address) else {
+      guard let pool = configuration.pool(containing: address),
+        isOwn || service.isAdmitted(by: pool)
+      else {
         ignoredEntries.append("\(address)")
         continue
       }
@@ -40,12 +52,32 @@ package struct EligibleService: Sendable, Hashable {
       addresses.append(address)
     }
     guard let found, let first = addresses.first else { throw .ipNotAllowed }
+    if !isOwn {
+      // MetalLB's own assignments take precedence. Among other Services, the oldest keeps the address.
+      let isTaken = addresses.flatMap(holders).contains { other in
+        other.loadBalancerClass == loadBalancerClass
+          || other.isAdmitted(by: found) && other.isOlder(than: service)
+      }
+      guard !isTaken else { throw .addressOfOtherService }
+    }
     facts = service
     pool = found
     self.addresses = addresses
     self.first = first
     ignoredEntries += service.entriesWithoutAddress
   }
+}
+
+extension ServiceFacts {
+  /// Returns whether the pool announces its addresses for this Service of another class.
+  fileprivate func isAdmitted(by pool: ConfiguredPool?) -> Bool {
+    pool?.announces(otherClass: loadBalancerClass, namespace: key.namespace, labels: labels)
+      ?? false
+  }
+
+  private var age: (Int64, NamespacedName) { (created?.microseconds ?? .max, key) }
+
+  fileprivate func isOlder(than other: ServiceFacts) -> Bool { age < other.age }
 }
 
 /// Why no protocol announces a Service, in the order in which the reasons are checked.
@@ -59,6 +91,8 @@ package enum Ineligibility: Error, Hashable {
   case invalidIP
   /// None of the addresses belongs to a pool, or the addresses belong to different pools.
   case ipNotAllowed
+  /// Another controller gave the Service an address that a different Service has.
+  case addressOfOtherService
 }
 
 extension Ineligibility: CustomStringConvertible {
@@ -75,6 +109,8 @@ extension Ineligibility: CustomStringConvertible {
     case .invalidIP: ReasonRow("invalidIP", "the Service status has no valid IP address")
     case .ipNotAllowed:
       ReasonRow("ipNotAllowed", "the Service's addresses do not belong to exactly one pool")
+    case .addressOfOtherService:
+      ReasonRow("addressOfOtherService", "another Service already has the address")
     }
   }
 

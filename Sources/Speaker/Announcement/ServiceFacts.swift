@@ -7,6 +7,7 @@ package import NetworkAddresses
 package struct ServiceFacts: Sendable, Hashable {
   package var key: NamespacedName
   package var labels: [String: String]
+  package var created: Timestamp?
   package var isLoadBalancer: Bool
   package var loadBalancerClass: String?
   /// The addresses in `status.loadBalancer.ingress`, in its order.
@@ -56,6 +57,7 @@ package struct ServiceFacts: Sendable, Hashable {
   package init(_ service: Service) {
     key = service.namespacedName
     labels = service.metadata.labels
+    created = service.metadata.creationTimestamp
     isLoadBalancer = service.spec?.type == "LoadBalancer"
     loadBalancerClass = service.spec?.loadBalancerClass
     isLocal = service.spec?.externalTrafficPolicy == "Local"

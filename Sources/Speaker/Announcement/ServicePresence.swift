@@ -19,7 +19,7 @@ extension ServiceSituation {
     case .failure(.serviceDeleted), .failure(.notLoadBalancer), .failure(.otherLoadBalancerClass):
       return nil
     case .failure(.noIPAllocated), .failure(.invalidIP): return .waiting
-    case .failure(.ipNotAllowed), .success:
+    case .failure(.ipNotAllowed), .failure(.addressOfOtherService), .success:
       guard endpoints.exist else { return .idle }
       return obstacle == nil ? .announced : .unannounced
     }

@@ -17,16 +17,18 @@ package struct ServiceSituation: Sendable {
   /// - Parameters:
   ///   - facts: The Service's properties, or nil if it was deleted.
   ///   - loadBalancerClass: The class of Services to handle, or nil for Services without a class.
+  ///   - holders: Returns the LoadBalancer Services that have an address in their status.
   package init(
     _ key: NamespacedName, _ facts: ServiceFacts?, endpoints: UsableEndpoints,
-    configuration: ValidatedConfiguration, loadBalancerClass: String? = nil
+    configuration: ValidatedConfiguration, loadBalancerClass: String? = nil,
+    holders: (IPAddress) -> [ServiceFacts] = { _ in [] }
   ) {
     self.key = key
     self.facts = facts
     self.endpoints = endpoints
     eligibility = Result { () throws(Ineligibility) in
       try EligibleService(
-        facts, loadBalancerClass: loadBalancerClass, configuration: configuration)
+        facts, loadBalancerClass: loadBalancerClass, configuration: configuration, holders: holders)
     }
   }
 }

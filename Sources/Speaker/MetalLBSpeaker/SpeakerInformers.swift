@@ -6,6 +6,7 @@ import KubernetesAPI
 import KubernetesClient
 import Logging
 import MetalLBAPI
+import NetworkAddresses
 import ServiceLifecycle
 import Timekeeping
 
@@ -13,6 +14,8 @@ import Timekeeping
 struct SpeakerInformers: Sendable {
   /// The index of objects by their Service, as `namespace/name`.
   static let serviceIndex = "service"
+  /// The index of Services by the addresses in their status.
+  private static let addressIndex = "address"
 
   let services: Informer<KubernetesAPI.Service>
   let endpointSlices: Informer<EndpointSlice>
@@ -22,12 +25,17 @@ struct SpeakerInformers: Sendable {
   let configuration: ConfigurationInformers
   /// This speaker's own `ConfigurationState`.
   let states: Informer<ConfigurationState>
+  private let handledClass: String?
 
   init(
     client: APIClient, options: SpeakerOptions, time: TimeSource, logger: Logger
   ) {
     let namespace = options.namespace
-    services = Informer(client: client, time: time, logger: logger) { [options] in
+    handledClass = options.handledClass
+    services = Informer(
+      client: client, indexes: [StoreIndex(name: Self.addressIndex) { $0.addressKeys }], time: time,
+      logger: logger
+    ) { [options] in
       $0.dropUnread(keepsPorts: options.hasHostRules)
     }
     endpointSlices = Informer(
@@ -76,7 +84,16 @@ struct SpeakerInformers: Sendable {
 extension SpeakerInformers {
   /// Calls the handler with each Service that changes, or whose endpoints do.
   func onServiceChange(_ handler: @escaping @Sendable (NamespacedName) -> Void) {
-    services.onChange { handler($0.key) }
+    services.onChange { [store = services.store, handledClass] change in
+      handler(change.key)
+      // Whether a Service of another class is announced depends on the other Services that have its address.
+      let (old, new) = (change.old?.addressKeys ?? [], change.new?.addressKeys ?? [])
+      guard old != new || change.old?.metadata.labels != change.new?.metadata.labels else { return }
+      for other in Set(old + new).flatMap({ store.values(index: Self.addressIndex, key: $0) })
+      where other.namespacedName != change.key && other.spec?.loadBalancerClass != handledClass {
+        handler(other.namespacedName)
+      }
+    }
     endpointSlices.onChange { change in
       let (old, new) = (change.old?.service, change.new?.service)
       if let old, old != new { handler(old) }
@@ -98,11 +115,19 @@ extension SpeakerInformers {
       key, facts,
       endpoints: UsableEndpoints(
         endpointSlices.store.values(index: Self.serviceIndex, key: "\(key)")),
-      configuration: view.configuration, loadBalancerClass: loadBalancerClass)
+      configuration: view.configuration, loadBalancerClass: loadBalancerClass,
+      holders: {
+        services.store.values(index: Self.addressIndex, key: "\($0)").map { ServiceFacts($0) }
+      })
   }
 }
 
 extension KubernetesAPI.Service {
+  /// The status addresses in canonical notation.
+  fileprivate var addressKeys: [String] {
+    ingressIPs.compactMap { IPAddress($0)?.unmapped.description }
+  }
+
   fileprivate mutating func dropUnread(keepsPorts: Bool) {
     var kept = Spec(type: spec?.type)
     if keepsPorts {

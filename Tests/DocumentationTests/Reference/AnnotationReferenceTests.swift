@@ -16,6 +16,8 @@ import Testing
       "Names the pool that the addresses of the Service come from. The controller sets this annotation. Do not edit it."
     case .configuredOnNodes:
       "Present only if an address of the Service is also configured on a node's network interface, for example by keepalived. Lists the addresses and their nodes, such as `192.0.2.10=worker-1`. No other node announces the Service. The controller sets this annotation. Upstream MetalLB does not support it."
+    case .lastAddresses:
+      "Records the most recent addresses of the Service, such as `default/web=192.0.2.10`. The controller sets this annotation, and [prefers these addresses](../concepts/address-allocation.md#when-an-address-changes) when the Service needs addresses again. Upstream MetalLB ignores it."
     case .addressCount:
       "Requests several addresses of each IP family, from `\"1\"` to `\"16\"`. In layer 2 mode, MetalLB spreads the addresses across nodes, so that you can balance traffic with DNS. Cannot be combined with a request for specific addresses or with address sharing. Upstream MetalLB does not support this annotation."
     }

@@ -45,6 +45,12 @@ enum ReasonDescriptions {
       "The Service has an address in the Service network, where it can collide with a cluster IP. Request a different address unless you intend this."
     case .statusOverwritten:
       "Another controller keeps overwriting the status or the pool annotation of the Service. The message explains how to resolve the conflict."
+    case .addressNotAnnounced:
+      "An address in `spec.externalIPs`, or in the status of a Service of another class, is not announced. The message names the cause and the fix. See [Gateway API](../configuration/gateway-api.md)."
+    case .retentionOverridden:
+      "The Service received an address that was retained for a deleted Service, because it requested the address or the pool was full."
+    case .invalidAnnotation:
+      "The `metallb.io/last-addresses` annotation is malformed and is ignored. The controller maintains this annotation, so remove it from your manifest."
     case .internalError:
       "An assigned address does not belong to any known pool. This indicates a bug in MetalLB."
     }
@@ -256,6 +262,8 @@ enum ReasonDescriptions {
       "The ConfigMap or an AddressPool repeats the definition of another resource. MetalLB treats the two as one."
     case .doubtfulAddresses:
       "A pool contains addresses that clients are unlikely to reach, or a CIDR block that is written with a host address."
+    case .poolReplaced:
+      "Another pool names this pool in `spec.extensions.replaces`, so this pool has no effect. Delete it."
     case .occupiedAddresses:
       "A pool contains addresses of nodes or the API server, or overlaps the Pod network or the Service network."
     case .differentOwnership:

@@ -66,11 +66,15 @@ struct Scene {
 
   /// Creates a Service with one endpoint.
   ///
-  /// - Parameter address: The Service's address, or nil to use the scene's address.
-  func createService(_ name: String = "web", at address: IPAddress? = nil) async throws {
+  /// - Parameters:
+  ///   - address: The Service's address, or nil to use the scene's address.
+  ///   - loadBalancerClass: The Service's class, or nil to use the scene's class.
+  func createService(
+    _ name: String = "web", at address: IPAddress? = nil, loadBalancerClass: String? = nil
+  ) async throws {
     var spec = Service.Spec(type: "LoadBalancer")
     spec.ports = [Service.Port(port: 80)]
-    spec.loadBalancerClass = loadBalancerClass
+    spec.loadBalancerClass = loadBalancerClass ?? self.loadBalancerClass
     let created = try await client.create(
       Service(metadata: ObjectMeta(name: name, namespace: namespace), spec: spec))
     try await setAddresses([address ?? self.address], of: created)
@@ -151,7 +155,7 @@ struct Scene {
 }
 
 extension APIClient {
-  fileprivate func retryingConflicts(_ body: () async throws -> Void) async throws {
+  func retryingConflicts(_ body: () async throws -> Void) async throws {
     while true {
       do {
         return try await body()

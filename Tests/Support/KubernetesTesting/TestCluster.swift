@@ -110,6 +110,8 @@ extension TestCluster {
       try await client.deleteCollection(
         Pod.self, namespace: namespace, options: DeleteOptions(gracePeriodSeconds: 0))
     }
+    // A namespace is emptied asynchronously, and the next test's controller would skip the addresses of these Services.
+    try await client.deleteCollection(Service.self, namespace: namespace)
     try await client.delete(Namespace.self, namespace)
   }
 

@@ -12,6 +12,7 @@ package struct ParsedPool: Sendable, Hashable {
   package var autoAssign: Bool
   package var avoidBuggyIPs: Bool
   package var serviceAllocation: IPAddressPool.ServiceAllocation?
+  package var extensions = ConfiguredPool.Extensions()
 
   /// Runs all checks of a pool that do not depend on other objects.
   /// - Throws: The first error, in field order.
@@ -54,6 +55,25 @@ package struct ParsedPool: Sendable, Hashable {
       ranges.append(range)
     }
     if let serviceAllocation { try Self.check(serviceAllocation) }
+    if let written = pool.spec.extensions { extensions = try Self.parse(written) }
+  }
+
+  private static func parse(
+    _ written: IPAddressPool.Extensions
+  ) throws(ConfigurationFault) -> ConfiguredPool.Extensions {
+    var extensions = ConfiguredPool.Extensions()
+    if let text = written.retainFor {
+      guard let duration = Duration(goText: text), duration >= .zero else {
+        throw ConfigurationFault(
+          .invalidTimer, field: "spec.extensions.retainFor",
+          "\"\(text)\" is not a valid duration: use hours, minutes or seconds, such as 24h or 30m")
+      }
+      extensions.retainFor = duration > .zero ? duration : nil
+    }
+    // The CRD rejects other values.
+    extensions.externalIPs = written.externalIPs.flatMap { .init(rawValue: $0) } ?? .ignore
+    extensions.announceForClasses = Set(written.announceForClasses ?? [])
+    return extensions
   }
 
   private static func check(
@@ -77,10 +97,12 @@ package struct ParsedPool: Sendable, Hashable {
   func configured(
     source: ConfigurationObject, _ namespaces: inout NamespaceSelection
   ) -> ConfiguredPool {
-    ConfiguredPool(
+    var pool = ConfiguredPool(
       name: name, source: source, ranges: ranges, autoAssign: autoAssign,
       avoidBuggyIPs: avoidBuggyIPs,
       serviceAllocation: serviceAllocation.map { $0.resolved(in: &namespaces) })
+    pool.extensions = extensions
+    return pool
   }
 }
 

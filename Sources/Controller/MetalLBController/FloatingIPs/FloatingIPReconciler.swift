@@ -89,16 +89,27 @@ final class FloatingIPReconciler: Sendable {
 
   /// Queues the addresses of a Service after the Service or its owning node changes.
   func note(_ name: NamespacedName) {
-    // Ignore other classes: another load balancer may use the same addresses on a different network.
-    let service = informers.services.store[name].flatMap {
-      $0.hasClass(loadBalancerClass) ? $0 : nil
-    }
+    let service = informers.services.store[name]
+    let (isOwn, labels) = (
+      service?.hasClass(loadBalancerClass) ?? false, service?.metadata.labels ?? [:]
+    )
     let addresses = state.withLock { state -> Set<IPAddress> in
       guard state.hasHooks || state.addresses[name] != nil else { return [] }
       var found: [IPAddress: Assignment] = [:]
       for address in (service?.ingressIPs ?? []).compactMap({ IPAddress($0) }) {
-        let advertisement = state.configuration.pool(containing: address)?.l2Advertisements
-          .first { $0.hook != nil && $0.selectsService(labels: service?.metadata.labels ?? [:]) }
+        guard let pool = state.configuration.pool(containing: address) else { continue }
+        if !isOwn {
+          // Another load balancer may use the same addresses on a different network.
+          guard
+            pool.announces(
+              otherClass: service?.spec?.loadBalancerClass, namespace: name.namespace,
+              labels: labels),
+            state.assignments[address]?.service ?? name == name
+          else { continue }
+        }
+        let advertisement = pool.l2Advertisements.first {
+          $0.hook != nil && $0.selectsService(labels: labels)
+        }
         guard let advertisement, let hook = advertisement.hook else { continue }
         let reference = advertisement.source.reference
         found[address] = Assignment(
@@ -107,7 +118,8 @@ final class FloatingIPReconciler: Sendable {
             namespace: reference.namespace ?? "", name: reference.name ?? ""), hook: hook)
       }
       let old = state.addresses[name] ?? []
-      for address in old where found[address] == nil { state.assignments[address] = nil }
+      for address in old where found[address] == nil && state.assignments[address]?.service == name
+      { state.assignments[address] = nil }
       state.assignments.merge(found) { _, new in new }
       state.addresses[name] = found.isEmpty ? nil : Set(found.keys)
       return Set(found.keys)

@@ -1,0 +1,66 @@
+import KubernetesAPI
+import MetalLBAPI
+
+/// Resolves `spec.extensions.replaces`, which renames a pool without a moment in which neither name works.
+///
+/// A replaced pool is ignored, and its name becomes an alias of the new pool. An invalid pool replaces nothing. If two
+/// pools replace each other, or replace the same pool, the newer one wins.
+struct PoolReplacements {
+  /// The name of the replacement, by the name of the replaced pool.
+  private var aliases: [String: String] = [:]
+
+  init(_ pools: [IPAddressPool]) {
+    let replacing = pools.filter { $0.spec.extensions?.replaces != nil }
+    let predecessors = Dictionary(
+      replacing.map { ($0.metadata.name, $0.spec.extensions?.replaces ?? "") }
+    ) { first, _ in first }
+    var replacements: Set<String> = []
+    for pool in replacing.ranked.reversed() {
+      let name = pool.metadata.name
+      guard aliases[name] == nil, (try? ParsedPool(pool)) != nil else { continue }
+      replacements.insert(name)
+      var next = predecessors[name]
+      while let old = next, aliases[old] == nil, !replacements.contains(old) {
+        aliases[old] = name
+        next = predecessors[old]
+      }
+    }
+  }
+
+  /// Returns the names that refer to the pool in addition to its own, sorted.
+  func formerNames(of pool: String) -> [String] {
+    aliases.filter { $0.value == pool }.keys.sorted()
+  }
+
+  /// Removes the replaced pools, and points advertisements to their replacements.
+  /// - Returns: A warning for each replaced pool that still exists.
+  func apply(to sources: inout ConfigurationSources) -> [ConfigurationWarning] {
+    guard !aliases.isEmpty else { return [] }
+    let warnings = sources.ipAddressPools.ranked.compactMap { pool in
+      aliases[pool.metadata.name].map { replacement in
+        ConfigurationWarning(
+          object: ConfigurationObject(pool), reason: .poolReplaced,
+          "the pool has no effect because pool \"\(replacement)\" replaces it: delete it")
+      }
+    }
+    sources.ipAddressPools.removeAll { aliases[$0.metadata.name] != nil }
+    for index in sources.l2Advertisements.indices {
+      let names = resolved(sources.l2Advertisements[index].spec?.ipAddressPools)
+      sources.l2Advertisements[index].spec?.ipAddressPools = names
+    }
+    for index in sources.bgpAdvertisements.indices {
+      let names = resolved(sources.bgpAdvertisements[index].spec?.ipAddressPools)
+      sources.bgpAdvertisements[index].spec?.ipAddressPools = names
+    }
+    return warnings
+  }
+
+  /// Resolves aliases. An advertisement may list both the old and the new name.
+  private func resolved(_ names: [String]?) -> [String]? {
+    guard let names else { return nil }
+    return names.reduce(into: []) { result, name in
+      guard let new = aliases[name] else { return result.append(name) }
+      if !names.contains(new), !result.contains(new) { result.append(new) }
+    }
+  }
+}

@@ -1,0 +1,57 @@
+package import KubernetesAPI
+import MetalLBAPI
+package import NetworkAddresses
+
+/// An entry of the ConfigMap in which the controller records the addresses of pools that set `retainFor`.
+///
+/// The key is `NAMESPACE.NAME`. The value is a comma-separated list of addresses, followed by a space and an RFC 3339
+/// time once the Service is deleted. Existing Services are recorded too, so that the controller can retain the addresses
+/// of a Service that is deleted while the controller is not running.
+package struct RetainedAddresses: Sendable, Hashable {
+  /// The name of the ConfigMap, in MetalLB's namespace.
+  package static let configMapName = IPAddressPool.retentionConfigMapName
+
+  package var service: NamespacedName
+  package var addresses: [IPAddress]
+  /// When the controller noticed the deletion, or `nil` if the Service still had the addresses.
+  package var since: Timestamp?
+
+  package init(service: NamespacedName, addresses: [IPAddress], since: Timestamp?) {
+    self.service = service
+    self.addresses = addresses
+    self.since = since
+  }
+
+  /// Parses an entry. Returns `nil` if it is malformed.
+  package init?(key: String, value: String) {
+    let (names, words) = (key.split(separator: "."), value.split(separator: " "))
+    guard names.count == 2, 1...2 ~= words.count, let addresses = [IPAddress](list: words[0])
+    else { return nil }
+    service = NamespacedName(namespace: String(names[0]), name: String(names[1]))
+    self.addresses = addresses
+    since = words.count == 2 ? Timestamp(words[1]) : nil
+    guard words.count == 1 || since != nil else { return nil }
+  }
+
+  /// Returns the well-formed entries of the ConfigMap, sorted by Service.
+  package static func entries(of configMap: ConfigMap?) -> [RetainedAddresses] {
+    (configMap?.data ?? [:]).compactMap { Self(key: $0.key, value: $0.value) }
+      .sorted { $0.service < $1.service }
+  }
+
+  package var key: String { "\(service.namespace).\(service.name)" }
+
+  package var value: String { addresses.list + (since.map { " \($0.rfc3339)" } ?? "") }
+}
+
+extension [IPAddress] {
+  /// Parses distinct addresses that are separated by commas. Returns `nil` if any of them is invalid.
+  package init?(list: some StringProtocol) {
+    let texts = list.split(separator: ",", omittingEmptySubsequences: false)
+    self = texts.compactMap { IPAddress($0) }
+    guard Set(self).count == texts.count else { return nil }
+  }
+
+  /// The addresses, separated by commas.
+  package var list: String { map(\.description).joined(separator: ",") }
+}

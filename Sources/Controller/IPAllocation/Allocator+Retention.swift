@@ -1,0 +1,162 @@
+package import NetworkAddresses
+
+/// The addresses of a deleted Service, which are kept for a new Service with the same namespace and name.
+package struct Retention: Sendable, Hashable {
+  package var service: ServiceKey
+  package var addresses: [IPAddress]
+  /// The time of the deletion, since the Unix epoch.
+  package var since: Duration
+
+  package init(service: ServiceKey, addresses: [IPAddress], since: Duration) {
+    self.service = service
+    self.addresses = addresses
+    self.since = since
+  }
+}
+
+/// The Services that are associated with each address.
+struct AddressIndex: Sendable {
+  private var services: [IPAddress: Set<ServiceKey>] = [:]
+
+  var addresses: some Collection<IPAddress> { services.keys }
+
+  subscript(address: IPAddress) -> Set<ServiceKey> { services[address] ?? [] }
+
+  mutating func insert(_ service: ServiceKey, at address: IPAddress) {
+    services[address, default: []].insert(service)
+  }
+
+  mutating func remove(_ service: ServiceKey, at address: IPAddress) {
+    services[address]?.remove(service)
+    if services[address]?.isEmpty == true { services[address] = nil }
+  }
+}
+
+// MARK: - Retained addresses
+
+extension Allocator {
+  /// How long addresses outside all pools are retained, in case their pool is restored.
+  private static let retentionWithoutPool = Duration.seconds(30 * 86_400)
+
+  /// Keeps addresses for a Service that has no claim. The retention ends when the Service gets any address.
+  package mutating func retain(_ retention: Retention) {
+    endRetention(of: retention.service)
+    retentions[retention.service] = retention
+    for address in retention.addresses {
+      retainers.insert(retention.service, at: address)
+      block(address)
+    }
+  }
+
+  /// Makes the addresses that are retained for the Service available.
+  @discardableResult
+  package mutating func endRetention(of service: ServiceKey) -> Retention? {
+    guard let retention = retentions.removeValue(forKey: service) else { return nil }
+    for address in retention.addresses {
+      retainers.remove(service, at: address)
+      unblock(address)
+    }
+    return retention
+  }
+
+  /// Returns how long the pool of these addresses retains them, or `nil` if there is no such pool or it does not.
+  package func retentionPeriod(of addresses: [IPAddress]) -> Duration? {
+    addresses.first.flatMap { table.place(of: $0) }.flatMap {
+      table.pool(table.pool(of: $0)).retainFor
+    }
+  }
+
+  /// Returns the time at which a retention ends, since the Unix epoch.
+  package func expiry(of retention: Retention) -> Duration {
+    let hasPool = retention.addresses.first.flatMap { table.place(of: $0) } != nil
+    let period = hasPool ? retentionPeriod(of: retention.addresses) : Self.retentionWithoutPool
+    return retention.since + (period ?? .zero)
+  }
+
+  /// Ends the retentions that expire at or before `now`, which is measured from the Unix epoch.
+  package mutating func expireRetentions(now: Duration) {
+    for retention in retentions.values where expiry(of: retention) <= now {
+      endRetention(of: retention.service)
+    }
+  }
+
+  /// Returns the retentions of other Services that a new claim on these addresses ends.
+  func retentions(displacedBy service: ServiceKey, taking addresses: [IPAddress]) -> [Retention] {
+    guard !retentions.isEmpty else { return [] }
+    // Services that shared an address, or still share it, do not displace each other.
+    let taken = addresses.filter { !retainers[$0].contains(service) && services(on: $0).isEmpty }
+    return Set(taken.flatMap { retainers[$0] }).sorted().compactMap { retentions[$0] }
+  }
+
+  /// Completes a placement with the addresses that have been retained longest, because no pool has enough free ones.
+  func placementFromRetained(_ request: ServiceRequest) -> Placement? {
+    let oldestFirst = retentions.values.sorted { ($0.since, $0.service) < ($1.since, $1.service) }
+    let places = oldestFirst.flatMap(\.addresses).compactMap { address in
+      externalUsers[address].isEmpty ? selectablePlace(of: address, for: request) : nil
+    }
+    var tried: Set<Int> = []
+    for pool in places.map({ table.pool(of: $0) }) where tried.insert(pool).inserted {
+      let found = request.families.families.compactMap { family in
+        place(for: request, in: pool, family)
+          ?? places.first { table.pool(of: $0) == pool && table.address(at: $0).family == family }
+      }
+      if let placement = Placement(found), satisfies(placement, request) { return placement }
+    }
+    return nil
+  }
+}
+
+// MARK: - Addresses that other controllers assign
+
+extension Allocator {
+  /// The addresses that a Service uses without a claim, and the labels that pools select the Service by.
+  struct ExternalUse: Sendable, Equatable {
+    var addresses: [IPAddress]
+    var labels: [String: String]
+  }
+
+  /// Records the addresses that a Service uses without having them allocated, such as its `externalIPs`.
+  ///
+  /// They are not allocated to other Services, provided that this Service may use their pool. Existing claims are not
+  /// affected.
+  package mutating func setExternalUse(
+    _ addresses: [IPAddress], by service: ServiceKey, labels: [String: String] = [:]
+  ) {
+    let new = addresses.isEmpty ? nil : ExternalUse(addresses: addresses, labels: labels)
+    let old = externalUses[service]
+    guard new != old else { return }
+    externalUses[service] = new
+    for address in old?.addresses ?? [] {
+      externalUsers.remove(service, at: address)
+      unblock(address)
+    }
+    if let new { index(new, by: service) }
+  }
+
+  mutating func index(_ use: ExternalUse, by service: ServiceKey) {
+    for address in use.addresses {
+      guard let place = table.place(of: address) else { continue }
+      let allocation = table.pool(table.pool(of: place)).serviceAllocation
+      guard allocation?.matches(namespace: service.namespace) ?? true,
+        allocation?.matches(labels: use.labels) ?? true
+      else { continue }
+      externalUsers.insert(service, at: address)
+      block(address)
+    }
+  }
+
+  /// Throws if an address without a claim is retained for another Service or used by another Service.
+  ///
+  /// - Parameter isRequested: Whether the Service requests the address explicitly. Such a request overrides a retention
+  ///   for the same namespace.
+  func checkUnclaimed(
+    _ address: IPAddress, for service: ServiceKey, isRequested: Bool
+  ) throws(AllocationError) {
+    let (retaining, users) = (retainers[address], externalUsers[address])
+    guard !retaining.contains(service), services(on: address).isEmpty else { return }
+    if let other = retaining.filter({ !isRequested || $0.namespace != service.namespace }).min() {
+      throw .retained(address, for: other)
+    }
+    if let user = users.min(), !users.contains(service) { throw .usedExternally(address, by: user) }
+  }
+}

@@ -1,0 +1,78 @@
+import ClusterConfiguration
+import ControllerRuntime
+import KubernetesAPI
+import KubernetesClient
+import Synchronization
+import Timekeeping
+
+/// Keeps the ConfigMap of ``RetainedAddresses`` in sync with the allocator, and expires retentions.
+///
+/// An administrator releases retained addresses by removing their entry. The ConfigMap is created only when a pool that
+/// sets `retainFor` has assigned an address.
+final class RetentionReconciler: Sendable {
+  /// Batches the changes of many Services into one write.
+  private static let debounce = Duration.milliseconds(200)
+
+  private let name: NamespacedName
+  private let configMaps: Store<ConfigMap>
+  private let services: ServiceReconciler
+  private let client: APIClient
+  /// The entries after the last reconcile, or `nil` before the first.
+  private let stored = Mutex<[String: String]?>(nil)
+
+  init(
+    namespace: String, configMaps: Store<ConfigMap>, services: ServiceReconciler, client: APIClient
+  ) {
+    name = NamespacedName(namespace: namespace, name: RetainedAddresses.configMapName)
+    self.configMaps = configMaps
+    self.services = services
+    self.client = client
+  }
+
+  static func schedule(in queue: WorkQueue<SingleKey>) {
+    queue.add(SingleKey("retained addresses"), after: debounce)
+  }
+
+  func reconcile() async throws -> ReconcileResult {
+    let cached = configMaps[name]?.data ?? [:]
+    let known = stored.withLock { $0 } ?? cached
+    guard var state = services.updateRetentions(releasing: []) else { return .done }
+    var current = known
+    if Self.data(state.entries) != known || cached != known {
+      // The cache may not include the last write yet, which would look like a removal by an administrator.
+      let object = try await client.find(ConfigMap.self, name.name, namespace: name.namespace)
+      current = object?.data ?? [:]
+      let removed = known.filter { current[$0.key] == nil }
+        .compactMap { RetainedAddresses(key: $0.key, value: $0.value)?.service }
+      state = services.updateRetentions(releasing: removed) ?? state
+      // If the response to the write is lost, entries that it adds must not count as removed later.
+      stored.withLock { [current] in $0 = current }
+      current = try await write(Self.data(state.entries), over: current, exists: object != nil)
+    }
+    stored.withLock { [current] in $0 = current }
+    return state.nextExpiry.map { .requeue(after: $0) } ?? .done
+  }
+
+  /// Patches only the entries that differ, so that a concurrent removal of another entry is preserved.
+  private func write(
+    _ wanted: [String: String], over current: [String: String], exists: Bool
+  ) async throws -> [String: String] {
+    guard wanted != current else { return current }
+    if !exists {
+      // Server-side apply can create an object with a permission that is restricted to its name.
+      _ = try await client.apply(
+        ConfigMap(metadata: ObjectMeta(name: name.name, namespace: name.namespace)),
+        fieldManager: "metallb-controller", force: true)
+    }
+    var changes = wanted.filter { current[$0.key] != $0.value }.mapValues(String?.some)
+    for key in current.keys where wanted[key] == nil { changes[key] = .some(nil) }
+    _ = try await client.patch(
+      ConfigMap.self, name.name, namespace: name.namespace,
+      .merge(["data": try JSONValue(encoding: changes)]))
+    return wanted
+  }
+
+  private static func data(_ entries: [RetainedAddresses]) -> [String: String] {
+    Dictionary(entries.map { ($0.key, $0.value) }) { first, _ in first }
+  }
+}

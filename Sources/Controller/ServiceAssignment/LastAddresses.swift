@@ -1,0 +1,30 @@
+import ClusterConfiguration
+import KubernetesAPI
+import NetworkAddresses
+
+/// The value of the `metallb.io/last-addresses` annotation: `NAMESPACE/NAME=ADDRESS,ADDRESS`.
+///
+/// The annotation survives a backup and restore, which the status does not. It includes the name so that it has no effect
+/// in a copy of the Service.
+struct LastAddresses: Sendable, Hashable, CustomStringConvertible {
+  var service: NamespacedName
+  var addresses: [IPAddress]
+
+  init(service: NamespacedName, addresses: [IPAddress]) {
+    self.service = service
+    self.addresses = addresses
+  }
+
+  /// Returns `nil` if the text is malformed.
+  init?(_ text: String) {
+    let parts = text.split(separator: "=", omittingEmptySubsequences: false)
+    let names = parts[0].split(separator: "/")
+    guard parts.count == 2, names.count == 2, let addresses = [IPAddress](list: parts[1]),
+      addresses.count <= 2 * ServiceIntent.mostAddresses
+    else { return nil }
+    service = NamespacedName(namespace: String(names[0]), name: String(names[1]))
+    self.addresses = addresses
+  }
+
+  var description: String { "\(service)=\(addresses.list)" }
+}

@@ -1,0 +1,94 @@
+import ClusterConfiguration
+import IPAllocation
+import KubernetesAPI
+import MetalLBAPI
+import NetworkAddresses
+
+/// The rules for addresses that users or other controllers write into a Service, as Gateway implementations do.
+extension ServiceConvergence {
+  /// Keeps the Service's `externalIPs`, and the status addresses of a Service of another class, from being allocated to
+  /// other Services.
+  mutating func recordExternalUse(of service: Service) {
+    var texts = service.spec?.externalIPs ?? []
+    let key = ServiceKey(service.namespacedName)
+    // A Service that changed its class may still show the addresses that this controller assigned.
+    if !isOurs(service), service.spec?.type == "LoadBalancer", allocator.assignment(of: key) == nil
+    {
+      texts += service.ingressIPs
+    }
+    allocator.setExternalUse(
+      texts.compactMap { IPAddress($0) }, by: key, labels: service.metadata.labels)
+  }
+
+  /// Returns the request with the Service's `externalIPs` as the requested addresses, if their pool allows that and the
+  /// Service requests nothing else. If they cover only one of two IP families, the other family is added afterwards.
+  func requestingExternalIPs(of service: Service, _ request: ServiceRequest) -> ServiceRequest {
+    guard let texts = service.spec?.externalIPs, request.requestedAddresses.isEmpty,
+      request.requestedPool == nil, request.count == 1
+    else { return request }
+    let candidates = texts.compactMap { IPAddress($0) }.filter { address in
+      guard let pool = configuration.pool(containing: address) else { return false }
+      return request.families.families.contains(address.family)
+        && pool.extensions.externalIPs == .request && pool.isAvailable(to: service.metadata)
+    }
+    guard let first = candidates.first else { return request }
+    let second = candidates.first {
+      $0.family != first.family && allocator.pool(of: $0) == allocator.pool(of: first)
+    }
+    var request = request
+    request.requestedAddresses = second.map { [first, $0] } ?? [first]
+    if second == nil { request.families = .single(first.family) }
+    return request
+  }
+
+  /// Returns a warning for each of the Service's `externalIPs` that the user probably expects MetalLB to announce.
+  func externalIPWarnings(for service: Service, assigned: [IPAddress]) -> [ServiceEvent] {
+    let unassigned = (service.spec?.externalIPs ?? []).compactMap { IPAddress($0) }
+      .filter { !assigned.contains($0) }
+    return unassigned.compactMap { address in
+      let cause: String
+      if let pool = configuration.pool(containing: address) {
+        cause =
+          if !pool.isAvailable(to: service.metadata) {
+            "the serviceAllocation of pool \"\(pool.name)\" excludes this Service"
+          } else if pool.extensions.externalIPs == .request {
+            "the Service already has or requests other addresses; to switch to this one, request it with the metallb.io/loadBalancerIPs annotation"
+          } else {
+            "pool \"\(pool.name)\" ignores externalIPs; set spec.extensions.externalIPs to Request in the pool and recreate the Service, or request the address with the metallb.io/loadBalancerIPs annotation"
+          }
+      } else if configuration.pools.contains(where: { $0.extensions.externalIPs == .request }) {
+        cause = "it is not in any pool; add it to a pool, or use an address of a pool"
+      } else {
+        return nil
+      }
+      return ServiceEvent(
+        .addressNotAnnounced, "\(address) in spec.externalIPs is not announced: \(cause)")
+    }
+  }
+
+  /// Returns a warning for each status address of a Service that speakers do not announce although a pool lists the
+  /// Service's class in `announceForClasses`.
+  func otherClassWarnings(for service: Service) -> [ServiceEvent] {
+    guard let name = service.spec?.loadBalancerClass,
+      configuration.pools.contains(where: { $0.extensions.announceForClasses.contains(name) })
+    else { return [] }
+    return service.ingressIPs.compactMap { IPAddress($0) }.compactMap { address in
+      let cause: String
+      if let pool = configuration.pool(containing: address) {
+        if !pool.extensions.announceForClasses.contains(name) {
+          cause = "add \(name) to spec.extensions.announceForClasses in pool \"\(pool.name)\""
+        } else if !pool.isAvailable(to: service.metadata) {
+          cause = "the serviceAllocation of pool \"\(pool.name)\" excludes this Service"
+        } else if let holder = allocator.services(on: address).first {
+          cause = "it is assigned to \(holder); use a different address"
+        } else {
+          return nil
+        }
+      } else {
+        cause = "it is not in any pool; add it to a pool, or use an address of a pool"
+      }
+      return ServiceEvent(
+        .addressNotAnnounced, "\(address) in status.loadBalancer is not announced: \(cause)")
+    }
+  }
+}

@@ -1,0 +1,79 @@
+package import ClusterConfiguration
+import IPAllocation
+package import KubernetesAPI
+import NetworkAddresses
+
+/// The rules that keep the addresses of a deleted Service for its successor.
+extension ServiceConvergence {
+  /// The entries that the ConfigMap of retained addresses should have.
+  package var retainedAddresses: [RetainedAddresses] {
+    let deleted = allocator.retentions.values.map { retention in
+      RetainedAddresses(
+        service: retention.service.namespacedName, addresses: retention.addresses,
+        since: Timestamp(seconds: retention.since.components.seconds))
+    }
+    guard configuration.pools.contains(where: { $0.extensions.retainFor != nil }) else {
+      return deleted
+    }
+    return deleted
+      + records.keys.compactMap { key in
+        retainableAddresses(of: key).map {
+          RetainedAddresses(service: key.namespacedName, addresses: $0, since: nil)
+        }
+      }
+  }
+
+  /// Ends the retentions that have expired, and returns the time until the next one expires.
+  package mutating func expireRetentions() -> Duration? {
+    guard now != nil else { return nil }
+    allocator.expireRetentions(now: sinceEpoch)
+    return allocator.retentions.values.map { allocator.expiry(of: $0) - sinceEpoch }.min()
+  }
+
+  /// Makes the addresses that are retained for a deleted Service available.
+  package mutating func endRetention(of service: NamespacedName) {
+    allocator.endRetention(of: ServiceKey(service))
+  }
+
+  /// Retains the addresses of all entries. ``adopt(_:)`` then ends the retentions of the Services that still exist.
+  mutating func restore(_ entries: [RetainedAddresses]) {
+    for entry in entries {
+      allocator.retain(
+        Retention(
+          service: ServiceKey(entry.service), addresses: entry.addresses,
+          since: entry.since.map { .seconds($0.seconds) } ?? sinceEpoch))
+    }
+  }
+
+  /// Releases the claim of a Service that no longer needs addresses, and retains them if their pool sets `retainFor`.
+  mutating func releaseAndRetain(_ key: ServiceKey) {
+    let addresses = retainableAddresses(of: key)
+    allocator.release(key)
+    waiting[key] = nil
+    records[key] = nil
+    guard let addresses else { return }
+    allocator.retain(Retention(service: key, addresses: addresses, since: sinceEpoch))
+  }
+
+  /// Returns an event for each retention that ended because the Service received its addresses.
+  func displacementEvents(for request: ServiceRequest) -> [ServiceEvent] {
+    let cause =
+      request.requestedAddresses.isEmpty
+      ? "the pool has no free addresses" : "this Service requests it"
+    return (allocator.displaced[request.service] ?? []).map { retention in
+      ServiceEvent(
+        .retentionOverridden,
+        "\(retention.addresses.list) is no longer retained for the deleted Service \(retention.service), because \(cause)"
+      )
+    }
+  }
+
+  private func retainableAddresses(of key: ServiceKey) -> [IPAddress]? {
+    guard let addresses = allocator.assignment(of: key)?.addresses,
+      allocator.retentionPeriod(of: addresses) != nil
+    else { return nil }
+    return addresses
+  }
+
+  private var sinceEpoch: Duration { .seconds(now?.seconds ?? 0) }
+}

@@ -1,0 +1,145 @@
+import ClusterConfiguration
+import KubernetesAPI
+import KubernetesClient
+import KubernetesTesting
+import MetalLBAPI
+import Testing
+
+/// Tests that Services keep their addresses through what backup and GitOps tools do.
+@Suite(.timeLimit(.minutes(5)))
+struct RestoreTests {
+  /// Waits until `count` Services have an address, and returns them.
+  private func assigned(_ count: Int, _ harness: ControllerHarness) async throws -> [Service] {
+    while true {
+      let services = try await harness.client.list(
+        Service.self, namespace: harness.cluster.namespace
+      ).items
+      if services.count(where: { !$0.ingressIPs.isEmpty }) == count { return services }
+      try await Task.sleep(for: .milliseconds(200))
+    }
+  }
+
+  private func addresses(of services: [Service]) -> [String: [String]] {
+    Dictionary(uniqueKeysWithValues: services.map { ($0.metadata.name, $0.ingressIPs) })
+  }
+
+  private func create(
+    _ name: String, annotations: [String: String] = [:], _ harness: ControllerHarness
+  ) async throws {
+    try await harness.createService(name) {
+      $0.metadata.annotations = annotations
+      $0.spec?.allocateLoadBalancerNodePorts = false
+    }
+  }
+
+  private func createRetainingPool(_ range: String, _ harness: ControllerHarness) async throws {
+    var pool = IPAddressPool(
+      metadata: ObjectMeta(name: "gold", namespace: harness.cluster.namespace),
+      spec: .init(addresses: [range]))
+    pool.spec.extensions = .init(retainFor: "24h")
+    _ = try await harness.client.create(pool)
+  }
+
+  /// Waits until the stored entry of a Service satisfies the condition.
+  private func entry(
+    of name: String, _ harness: ControllerHarness,
+    _ condition: @escaping @Sendable (RetainedAddresses?) -> Bool
+  ) async throws {
+    try await harness.cluster.eventually(ConfigMap.self, RetainedAddresses.configMapName) {
+      condition(RetainedAddresses.entries(of: $0).first { $0.service.name == name })
+    }
+  }
+
+  @Test func `500 Services that are restored before their pools get their old addresses (long)`()
+    async throws
+  {
+    try await withHarness { harness in
+      let namespace = harness.cluster.namespace
+      let pools = [("gold", "203.0.113.0/24"), ("silver", "198.51.100.0/24")]
+      for (name, range) in pools { try await harness.createPool(name, [range]) }
+      let backup = try await harness.running {
+        for index in 0..<500 { try await create("web-\(index)", harness) }
+        return try await assigned(500, harness).shuffled()
+      }
+      try await harness.client.deleteCollection(Service.self, namespace: namespace)
+      try await harness.client.deleteCollection(IPAddressPool.self, namespace: namespace)
+      let restore = { @Sendable (services: ArraySlice<Service>) in
+        for service in services {
+          try await create(
+            service.metadata.name, annotations: service.metadata.annotations, harness)
+        }
+      }
+      try await harness.running { try await restore(backup[..<250]) }
+      let restored = try await harness.running {
+        try await restore(backup[250...])
+        for (name, range) in pools.reversed() { try await harness.createPool(name, [range]) }
+        return try await assigned(500, harness)
+      }
+      #expect(addresses(of: restored) == addresses(of: backup))
+    }
+  }
+
+  @Test func `A Service that is recreated 50 times among 200 others keeps its address (long)`()
+    async throws
+  {
+    try await withHarness { harness in
+      try await createRetainingPool("203.0.113.0/24", harness)
+      try await harness.running {
+        for round in 0..<50 {
+          try await create("web", harness)
+          try await harness.client.delete(try await harness.service("web", has: ["203.0.113.0"]))
+          for index in 0..<4 { try await create("other-\(round)-\(index)", harness) }
+        }
+        _ = try await assigned(200, harness)
+      }
+    }
+  }
+
+  @Test
+  func `An address is retained across a deletion that the controller missed, until it is released`()
+    async throws
+  {
+    try await withHarness { harness in
+      let namespace = harness.cluster.namespace
+      try await createRetainingPool("203.0.113.1-203.0.113.9", harness)
+      try await harness.running {
+        try await create("web", harness)
+        try await entry(of: "web", harness) { $0 != nil }
+      }
+      try await harness.client.delete(Service.self, "web", namespace: namespace)
+      try await create("second", harness)
+      try await harness.running {
+        try await harness.service("second", has: ["203.0.113.2"])
+        try await create("web", harness)
+        try await harness.client.delete(try await harness.service("web", has: ["203.0.113.1"]))
+        // Entries are written in order, so this one shows that the deletion has been stored too.
+        try await create("third", harness)
+        try await entry(of: "third", harness) { $0 != nil }
+        try await entry(of: "web", harness) { $0?.since != nil }
+        _ = try await harness.client.patch(
+          ConfigMap.self, RetainedAddresses.configMapName, namespace: namespace,
+          .json([["op": "remove", "path": .string("/data/\(namespace).web")]]))
+        try await harness.cluster.eventually(IPAddressPool.self, "gold") {
+          $0?.status?.assignedIPv4 == 2
+        }
+        try await create("fourth", harness)
+        try await harness.service("fourth", has: ["203.0.113.1"])
+      }
+    }
+  }
+
+  @Test func `Pools without retainFor cause no additional writes`() async throws {
+    try await withHarness { harness in
+      try await harness.createPool("gold", ["203.0.113.1/32"])
+      try await harness.running {
+        try await create("web", harness)
+        try await harness.client.delete(try await harness.service("web", has: ["203.0.113.1"]))
+        try await create("next", harness)
+        try await harness.service("next", has: ["203.0.113.1"])
+      }
+      let stored = try await harness.client.find(
+        ConfigMap.self, RetainedAddresses.configMapName, namespace: harness.cluster.namespace)
+      #expect(stored == nil)
+    }
+  }
+}

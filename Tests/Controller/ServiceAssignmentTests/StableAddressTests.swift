@@ -1,0 +1,294 @@
+import ClusterConfiguration
+import IPAllocation
+import KubernetesAPI
+import MetalLBAPI
+import NetworkAddresses
+import ServiceAssignment
+import Testing
+
+private let gold = pool("gold", ["203.0.113.1-203.0.113.4"])
+private let silver = pool("silver", ["198.51.100.1-198.51.100.4"])
+
+private func extended(_ pool: IPAddressPool, _ extensions: IPAddressPool.Extensions)
+  -> IPAddressPool
+{
+  var pool = pool
+  pool.spec.extensions = extensions
+  return pool
+}
+
+/// Returns a Service as a backup tool restores it: with its annotations, but without a status.
+private func restored(_ name: String, _ address: String, pool: String = "gold", created: Int64 = 0)
+  -> Service
+{
+  service(
+    name, created: created, pool: pool,
+    annotations: ["metallb.io/last-addresses": "default/\(name)=\(address)"])
+}
+
+private func requesting(_ name: String, _ address: String, namespace: String = "default") -> Service
+{
+  service(name, created: 9, annotations: ["metallb.io/loadBalancerIPs": address]) {
+    $0.metadata.namespace = namespace
+  }
+}
+
+extension ServiceConvergence {
+  /// Converges the Service and returns its addresses.
+  fileprivate mutating func addresses(_ service: Service) -> [String] {
+    settle(service).service.ingressIPs
+  }
+
+  fileprivate mutating func delete(_ name: String) {
+    forget(ServiceKey(namespace: "default", name: name))
+  }
+}
+
+@Suite struct LastAddressesTests {
+  @Test func `The annotation is written with the status and restores the addresses in their order`()
+  {
+    let both = pool("gold", ["203.0.113.0/29", "2001:db8::/125"])
+    var first = ServiceConvergence(both)
+    var exported = first.settle(dual(addresses: ["2001:db8::5", "203.0.113.3"])).service
+    #expect(
+      exported.metadata.annotations["metallb.io/last-addresses"]
+        == "default/web=2001:db8::5,203.0.113.3")
+    exported.status = nil
+    var second = ServiceConvergence(both)
+    #expect(second.addresses(exported) == ["2001:db8::5", "203.0.113.3"])
+  }
+
+  @Test(arguments: [
+    "default/other=203.0.113.3",  // copied from another Service
+    "default/web=203.0.113.4",  // in use
+    "default/web=198.51.100.1",  // pool without autoAssign
+    "default/web=192.0.2.1",  // pool of another namespace
+    "default/web=10.0.0.1",  // no pool
+  ])
+  func `The annotation grants nothing that the Service could not get anyway`(text: String) {
+    var convergence = ServiceConvergence(
+      gold, pool("manual", ["198.51.100.1"], autoAssign: false),
+      pool("team", ["192.0.2.1"], allocation: .init(namespaces: ["team"])))
+    _ = convergence.settle(requesting("holder", "203.0.113.4"))
+    let (decision, result) = convergence.settle(
+      service(annotations: ["metallb.io/last-addresses": text]))
+    #expect(result.ingressIPs == ["203.0.113.1"] && decision.reasons == [.ipAllocated])
+  }
+
+  @Test(arguments: ["203.0.113.3", "=", "default/web=", "default/web=gold", "web=203.0.113.3"])
+  func `A malformed annotation is ignored with an event`(text: String) {
+    var convergence = ServiceConvergence(gold)
+    let (decision, result) = convergence.settle(
+      service(annotations: ["metallb.io/last-addresses": text]))
+    #expect(result.ingressIPs == ["203.0.113.1"])
+    #expect(decision.reasons == [.ipAllocated, .invalidAnnotation])
+  }
+
+  @Test(arguments: [false, true])
+  func `A backlog serves explicit requests, then previous addresses, then the rest`(isWaiting: Bool)
+  {
+    let services = [
+      service("automatic", created: 1), restored("displaced", "203.0.113.1", created: 2),
+      restored("previous", "203.0.113.2", created: 3), requesting("explicit", "203.0.113.1"),
+    ]
+    var convergence = ServiceConvergence(gold)
+    if isWaiting {
+      for index in 0..<4 { _ = convergence.settle(service("old\(index)")) }
+      for service in services { _ = convergence.settle(service) }
+      for index in 0..<4 { convergence.delete("old\(index)") }
+      _ = convergence.serveWaiters()
+    } else {
+      convergence.adopt(services)
+    }
+    let assigned = services.flatMap { convergence.addresses($0) }
+    #expect(assigned == ["203.0.113.3", "203.0.113.4", "203.0.113.2", "203.0.113.1"])
+  }
+
+  @Test func `Services keep their addresses while pools are deleted and restored one at a time`() {
+    var convergence = ServiceConvergence(gold, silver)
+    convergence.now = Timestamp(seconds: 100)
+    let web = convergence.settle(service(addresses: ["198.51.100.3"])).service
+    for pools in [[], [gold], [gold, silver]] {
+      convergence.configure(pools)
+      convergence.adopt([web])
+      #expect(convergence.settle(web).decision.update == nil)
+    }
+  }
+
+  @Test func `A restored Service waits only briefly for a missing pool`() {
+    var convergence = ServiceConvergence(gold)
+    let web = restored("web", "198.51.100.3", pool: "silver")
+    convergence.now = Timestamp(seconds: 100)
+    let decision = convergence.settle(web).decision
+    #expect(
+      decision.outcome == .failed(.waitingForPool("silver")) && decision.retryAfter == .seconds(10))
+    convergence.now = Timestamp(seconds: 110)
+    #expect(convergence.addresses(web) == ["203.0.113.1"])
+  }
+
+  @Test func `A pool that replaces another one also serves requests for the old name`() {
+    var convergence = ServiceConvergence(gold)
+    let web = convergence.settle(service(annotations: ["metallb.io/address-pool": "gold"])).service
+    let renamed = extended(pool("public", gold.spec.addresses), .init(replaces: "gold"))
+    for pools in [[gold, renamed], [renamed]] {
+      convergence.configure(pools)
+      let result = convergence.settle(web).service
+      #expect(result.ingressIPs == web.ingressIPs && result.allocatedFrom == "public")
+    }
+  }
+}
+
+@Suite struct RetentionTests {
+  private let retaining = extended(gold, .init(retainFor: "1h"))
+
+  /// Returns a convergence in which `a` (203.0.113.1) and then `b` (203.0.113.2) have been deleted.
+  private func withDeletedServices() -> ServiceConvergence {
+    var convergence = ServiceConvergence(retaining)
+    for name in ["a", "b"] { _ = convergence.settle(service(name)) }
+    for (name, time) in [("a", Int64(100)), ("b", 200)] {
+      convergence.now = Timestamp(seconds: time)
+      convergence.delete(name)
+    }
+    return convergence
+  }
+
+  @Test func `Addresses are kept for the same name, and the annotation does not override that`() {
+    var convergence = withDeletedServices()
+    #expect(convergence.addresses(restored("other", "203.0.113.1")) == ["203.0.113.3"])
+    #expect(convergence.addresses(service("b")) == ["203.0.113.2"])
+    #expect(convergence.retainedAddresses.filter { $0.since != nil }.map(\.key) == ["default.a"])
+  }
+
+  @Test func `Only a request from the same namespace overrides a retention`() {
+    var convergence = withDeletedServices()
+    let owner = ServiceKey(namespace: "default", name: "b")
+    #expect(
+      convergence.settle(requesting("x", "203.0.113.2", namespace: "team")).decision.outcome
+        == .failed(.allocation(.retained(ip("203.0.113.2"), for: owner))))
+    let (decision, result) = convergence.settle(requesting("y", "203.0.113.2"))
+    #expect(result.ingressIPs == ["203.0.113.2"])
+    #expect(decision.reasons == [.ipAllocated, .retentionOverridden])
+  }
+
+  @Test func `A full pool gives up its oldest retention`() {
+    var convergence = withDeletedServices()
+    for name in ["c", "d"] {
+      #expect(convergence.settle(service(name)).decision.reasons == [.ipAllocated])
+    }
+    let (decision, result) = convergence.settle(service("e"))
+    #expect(result.ingressIPs == ["203.0.113.1"])
+    #expect(decision.reasons == [.ipAllocated, .retentionOverridden])
+    #expect(convergence.addresses(service("b")) == ["203.0.113.2"])
+  }
+
+  @Test func `A retention ends when it expires or the pool stops retaining`() {
+    var convergence = withDeletedServices()
+    convergence.now = Timestamp(seconds: 3_700)
+    #expect(convergence.expireRetentions() == .seconds(100))
+    #expect(convergence.addresses(service("c")) == ["203.0.113.1"])
+    convergence.configure([gold])
+    convergence.adopt([])
+    #expect(convergence.retainedAddresses == [])
+    #expect(convergence.addresses(service("d")) == ["203.0.113.2"])
+  }
+
+  @Test func `Services that shared an address both get it back`() {
+    var convergence = ServiceConvergence(retaining)
+    _ = convergence.settle(service("first"))
+    let pair = [53, 54].map {
+      service("dns\($0)", annotations: ["metallb.io/allow-shared-ip": "dns"], port: $0)
+    }
+    for service in pair { _ = convergence.settle(service) }
+    for name in ["dns53", "dns54"] { convergence.delete(name) }
+    for service in pair {
+      let (decision, result) = convergence.settle(service)
+      #expect(result.ingressIPs == ["203.0.113.2"] && decision.reasons == [.ipAllocated])
+    }
+  }
+
+  @Test func `The stored form can be read back, and malformed entries are skipped`() {
+    let entries = withDeletedServices().retainedAddresses.sorted { $0.key < $1.key }
+    var data = Dictionary(uniqueKeysWithValues: entries.map { ($0.key, $0.value) })
+    #expect(data["default.a"] == "203.0.113.1 1970-01-01T00:01:40Z")
+    data.merge(["web": "203.0.113.3", "default.c": "", "default.d": "203.0.113.4 never"]) { $1 }
+    #expect(RetainedAddresses.entries(of: ConfigMap(metadata: ObjectMeta(), data: data)) == entries)
+  }
+}
+
+@Suite struct ExternalAddressTests {
+  private let onRequest = extended(gold, .init(externalIPs: "Request"))
+
+  private func withExternalIP(_ address: String, type: String = "LoadBalancer") -> Service {
+    service("gateway") {
+      $0.spec?.type = type
+      $0.spec?.externalIPs = [address]
+    }
+  }
+
+  private func ofOtherClass(_ address: String) -> Service {
+    service("gateway", addresses: [address]) { $0.spec?.loadBalancerClass = "example.com/other" }
+  }
+
+  @Test(arguments: [false, true])
+  func `An address that another Service uses is skipped, and its user is named`(isInStatus: Bool) {
+    var convergence = ServiceConvergence(gold)
+    let user =
+      isInStatus ? ofOtherClass("203.0.113.1") : withExternalIP("203.0.113.1", type: "ClusterIP")
+    #expect(convergence.settle(user).decision.update == nil)
+    #expect(convergence.addresses(service()) == ["203.0.113.2"])
+    #expect(
+      convergence.settle(requesting("x", "203.0.113.1")).decision.outcome
+        == .failed(
+          .allocation(.usedExternally(ip("203.0.113.1"), by: ServiceKey(user.namespacedName)))))
+    convergence.delete("gateway")
+    let served = convergence.serveWaiters()
+    #expect(served.map(\.name) == ["x"])
+  }
+
+  @Test func `External IPs neither revoke an address nor block a pool of another namespace`() {
+    var convergence = ServiceConvergence(
+      gold, pool("team", ["192.0.2.1"], allocation: .init(namespaces: ["team"])))
+    let web = convergence.settle(service()).service
+    var tenant = withExternalIP("203.0.113.1", type: "ClusterIP")
+    tenant.spec?.externalIPs?.append("192.0.2.1")
+    convergence.adopt([tenant, web])
+    #expect(convergence.settle(web).decision.update == nil)
+    #expect(
+      convergence.addresses(service("app") { $0.metadata.namespace = "team" }) == ["192.0.2.1"])
+  }
+
+  @Test func `External IPs count as a request only if the pool allows it`() {
+    var convergence = ServiceConvergence(gold)
+    let (decision, existing) = convergence.settle(withExternalIP("203.0.113.3"))
+    #expect(existing.ingressIPs == ["203.0.113.1"])
+    #expect(decision.reasons == [.ipAllocated, .addressNotAnnounced])
+    convergence.configure([onRequest])
+    #expect(convergence.addresses(existing) == ["203.0.113.1"])
+    convergence.delete("gateway")
+    let (next, recreated) = convergence.settle(withExternalIP("203.0.113.3"))
+    #expect(recreated.ingressIPs == ["203.0.113.3"] && next.reasons == [.ipAllocated])
+  }
+
+  @Test(arguments: ["PreferDualStack", "RequireDualStack"])
+  func `A dual-stack Service with one external IP also gets the other family`(policy: String) {
+    var convergence = ServiceConvergence(
+      extended(pool("gold", ["203.0.113.0/29", "2001:db8::/125"]), .init(externalIPs: "Request")))
+    var gateway = dual(policy: policy)
+    gateway.spec?.externalIPs = ["203.0.113.3"]
+    #expect(convergence.addresses(gateway) == ["203.0.113.3", "2001:db8::"])
+  }
+
+  @Test func `An address outside all pools is named once`() {
+    var convergence = ServiceConvergence(
+      extended(gold, .init(externalIPs: "Request", announceForClasses: ["example.com/other"])))
+    for gateway in [withExternalIP("192.0.2.9"), ofOtherClass("192.0.2.9")] {
+      let (decision, result) = convergence.settle(gateway)
+      #expect(
+        decision.events.contains {
+          $0.reason == .addressNotAnnounced && $0.message.contains("192.0.2.9")
+        })
+      #expect(convergence.settle(result).decision.events == [])
+      convergence.delete("gateway")
+    }
+  }
+}
