@@ -555,7 +555,8 @@ let wings: [[Target]] = [
         subprocess,
       ],
       exclude: [
-        "Releases", "chart.py", "host-rules.sh", "load.py", "release-faults.sh", "requirements.txt",
+        "Releases", "chart.py", "disruptions.py", "host-rules.sh", "load.py", "release-faults.sh",
+        "requirements.txt",
         "shadow.py",
       ],
       swiftSettings: settings),

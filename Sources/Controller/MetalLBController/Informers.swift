@@ -94,7 +94,10 @@ struct Informers: Sendable {
 
   var all: [any ServiceLifecycle.Service] {
     let secrets: [any ServiceLifecycle.Service] = memberlistSecret.map { [$0] } ?? []
-    return [services, states, speakerStates, nodes, serviceCIDRs, apiServerSlices, retained, layer2Statuses]
+    return [
+      services, states, speakerStates, nodes, serviceCIDRs, apiServerSlices, retained,
+      layer2Statuses,
+    ]
       + configuration.all + secrets
   }
 

@@ -136,7 +136,9 @@ extension AssignmentPlan.Change {
       guard let after else { return }
       guard
         let cause = after.announces(self.after)
-          ? obstacle(new, after) : poolsAfter.isEmpty ? "no pool would contain it" : "no advertisement would select its pool"
+          ? obstacle(new, after)
+          : poolsAfter.isEmpty
+            ? "no pool would contain it" : "no advertisement would select its pool"
       else { return nil }
       self.reason = cause
     }

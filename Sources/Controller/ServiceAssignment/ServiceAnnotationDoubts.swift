@@ -40,7 +40,9 @@ extension ServiceAnnotation {
 
   /// Finds the annotation that was most likely intended. Returns `nil` if there is no clear match.
   fileprivate init?(meant name: String) {
-    let names = Self.allCases.filter { ![.allocatedFromPool, .configuredOnNodes, .lastAddresses].contains($0) }.map {
+    let names = Self.allCases.filter {
+      ![.allocatedFromPool, .configuredOnNodes, .lastAddresses].contains($0)
+    }.map {
       ($0.rawValue, $0)
     }
     let known = Dictionary(uniqueKeysWithValues: names).merging(Self.otherNames) { first, _ in first

@@ -9,7 +9,11 @@ extension Roles {
       .allow(Verbs.read, "events", "namespaces", "nodes", "pods", "services"),
       // The legacy configuration, the ARP settings of kube-proxy, the excluded interfaces, and the retained addresses.
       .allow(
-        Verbs.read, "configmaps", named: ["config", "kube-proxy", ObjectName.excludedInterfaces, IPAddressPool.retentionConfigMapName]),
+        Verbs.read, "configmaps",
+        named: [
+          "config", "kube-proxy", ObjectName.excludedInterfaces,
+          IPAddressPool.retentionConfigMapName,
+        ]),
       .allow(Verbs.read, "daemonsets", "deployments", group: "apps"),
       .allow(Verbs.read, "endpointslices", group: "discovery.k8s.io"),
       .allow(Verbs.read, "networkpolicies", "servicecidrs", group: "networking.k8s.io"),

@@ -1,0 +1,42 @@
+import Testing
+
+/// The traffic that everyday events cost with default settings. `disruptions.py` causes and measures the events.
+extension SharedLabTests {
+  @Suite(.enabled(if: Benchmark.isRunning)) struct DisruptionBenchmarks {
+    /// The scenario without a health port comes first, because it applies only shortly after the nodes have booted.
+    private static let scenarios = [
+      "no_health_port", "short_outages", "partition", "crash", "containers_stop", "hang",
+      "released_address", "speakers_deleted",
+    ]
+
+    @Test(.timeLimit(.minutes(60)))
+    func `Everyday events stay within their goals`() async throws {
+      // Each change of implementation reinstalls MetalLB, so a run without upstream uses a single installation.
+      let groups =
+        Implementation.available.count == 1 ? [Self.scenarios] : Self.scenarios.map { [$0] }
+      for group in groups {
+        for implementation in Implementation.available {
+          try await Shell.withInstallation(manifest: implementation.manifest) { shell in
+            try await shell.quickStart()
+            for scenario in group { try await measure(scenario, implementation, shell) }
+          }
+        }
+      }
+    }
+
+    private func measure(_ scenario: String, _ implementation: Implementation, _ shell: Shell)
+      async throws
+    {
+      let output = try await shell.output(
+        "nsenter --net=$CLIENT Tests/EndToEndTests/disruptions.py \(scenario)")
+      try #require(!output.isEmpty)
+      for fields in output.split(separator: "\n").map({ $0.split(separator: "\t") }) {
+        let (value, goal) = (try #require(Double(fields[1])), try #require(Double(fields[2])))
+        switch implementation {
+        case .ours: Benchmark.record(String(fields[0]), value, atMost: goal)
+        case .upstream: print("result: \(fields[0]): \(value) (upstream)")
+        }
+      }
+    }
+  }
+}
