@@ -338,6 +338,14 @@ import Testing
       #expect(report.result == .broken)
       #expect(report.problems.map(\.object) == ["DaemonSet speaker"])
       #expect(report.problems.first?.message.contains("exceeded quota: pods") == true)
+
+      let manifest = "metallb-operator-openshift.yaml"
+      #expect(!"\(report.problems)".contains(manifest))
+      _ = try await client.patch(
+        Event.self, "speaker.1", namespace: namespace,
+        .merge(["message": "unable to validate against any security context constraint"]))
+      let onOpenShift = try await scene.inspector(probes: false).status()
+      #expect("\(onOpenShift.problems)".contains(manifest))
     }
   }
 

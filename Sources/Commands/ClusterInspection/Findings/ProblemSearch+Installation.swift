@@ -200,7 +200,13 @@ extension ProblemSearch {
   }
 
   private func inspect(_ part: InstalledParts.Part) -> Advice {
-    .nextStep(
+    // OpenShift rejects the operator of the Kubernetes manifest, so the operator cannot report this itself.
+    if rejection(of: part)?.contains("security context constraint") == true {
+      return .nextStep(
+        "on OpenShift, install MetalLB with metallb-operator-openshift.yaml or the OpenShift OLM bundle"
+      )
+    }
+    return .nextStep(
       "inspect the \(part.kind)",
       command: commands.kubectl("describe \(part.kind.lowercased()) \(part.object)", in: namespace))
   }
