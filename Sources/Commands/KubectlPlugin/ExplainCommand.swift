@@ -9,7 +9,7 @@ import NetworkAddresses
 package struct ExplainCommand: AsyncParsableCommand {
   package static let configuration = CommandConfiguration(
     commandName: "explain",
-    abstract: "Diagnose a Service, address, pool or node and suggest fixes.",
+    abstract: "Diagnose a Service, Gateway, address, pool or node and suggest fixes.",
     discussion: """
       For a Service, checks each step from address assignment to announcement, and then probes the address from other \
       nodes and from this machine.
@@ -24,6 +24,9 @@ package struct ExplainCommand: AsyncParsableCommand {
         # Diagnose the Services that use an address
         kubectl metallb explain 192.0.2.3
 
+        # Check that the addresses of Gateway public are announced
+        kubectl metallb explain gateway/public -n shop
+
         # Show when and why the address of a Service moved between nodes
         kubectl metallb explain shop/web --history
 
@@ -34,7 +37,7 @@ package struct ExplainCommand: AsyncParsableCommand {
 
   @Argument(
     help: ArgumentHelp(
-      "A Service (NAME, NAMESPACE/NAME or svc/NAME), an IP address, pool/NAME or node/NAME.",
+      "A Service (NAME, NAMESPACE/NAME or svc/NAME), an IP address, gateway/NAME, pool/NAME or node/NAME.",
       valueName: "target"))
   var what: String
 
@@ -69,9 +72,10 @@ package struct ExplainCommand: AsyncParsableCommand {
     let (history, save, namespace) = (history, save, scope.namespace)
     if history || save != nil {
       switch subject {
-      case .service, .address: break
+      case .service, .address, .gateway: break
       case .pool, .node:
-        writeToStandardError("error: --history and --save require a Service or an IP address")
+        writeToStandardError(
+          "error: --history and --save require a Service, a Gateway or an IP address")
         throw ExitCode(InspectionResult.unclear.exitStatus)
       }
     }
@@ -100,6 +104,11 @@ package struct ExplainCommand: AsyncParsableCommand {
         for name in names { explanations.append(try await inspector.explain(name)) }
         let finding = Finding(explanations, isWide: isWide, style, inspector.commands)
         return try await finding.adding(history: history, save: save, of: names, style, inspector)
+      case .gateway(let name):
+        let explanations = try await inspector.explain(gateway: name)
+        return try await Finding(explanations, isWide: isWide, style, inspector.commands)
+          .adding(
+            history: history, save: save, of: explanations.map(\.service.service), style, inspector)
       case .pool(let name):
         return Finding(
           try await inspector.status().explanation(ofPool: name, style, inspector.commands))

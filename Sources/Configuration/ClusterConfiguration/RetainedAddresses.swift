@@ -39,7 +39,11 @@ package struct RetainedAddresses: Sendable, Hashable {
       .sorted { $0.service < $1.service }
   }
 
-  package var key: String { "\(service.namespace).\(service.name)" }
+  package static func key(of service: NamespacedName) -> String {
+    "\(service.namespace).\(service.name)"
+  }
+
+  package var key: String { Self.key(of: service) }
 
   package var value: String { addresses.list + (since.map { " \($0.rfc3339)" } ?? "") }
 }

@@ -1,4 +1,5 @@
 import Algorithms
+package import KubernetesAPI
 package import NetworkAddresses
 
 /// The configuration of a cluster, independent of the form in which it was written.
@@ -43,6 +44,16 @@ package struct ValidatedConfiguration: Sendable, Hashable {
     let next = ranges.partitioningIndex { $0.range.first > address }
     guard next > 0, ranges[next - 1].range.contains(address) else { return nil }
     return pools[ranges[next - 1].pool]
+  }
+
+  /// Returns whether a pool with one of the Service's status addresses admits the Service through `announceForClasses`.
+  package func announces(otherClass service: Service) -> Bool {
+    guard let name = service.spec?.loadBalancerClass else { return false }
+    return service.ingressIPs.compactMap { IPAddress($0) }.contains { address in
+      pool(containing: address)?.announces(
+        otherClass: name, namespace: service.namespacedName.namespace,
+        labels: service.metadata.labels) ?? false
+    }
   }
 
   /// Returns a pool that overlaps the range.

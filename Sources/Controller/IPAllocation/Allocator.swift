@@ -93,8 +93,8 @@ package struct Allocator: Sendable {
     table = new
     holders = AddressHolders()
     availability += 1
-    for address in quarantined.union(reserved).union(retainers.addresses) { block(address) }
     externalUsers = AddressIndex()
+    for address in withheld { block(address) }
     for (service, use) in externalUses { index(use, by: service) }
     var losses: [Loss] = []
     for (service, claim) in claims {
@@ -238,6 +238,11 @@ package struct Allocator: Sendable {
     reserved = addresses
     for address in addresses.subtracting(old) { block(address) }
     for address in old.subtracting(addresses) { unblock(address) }
+  }
+
+  /// The single addresses that automatic allocation skips even if no Service has a claim on them.
+  package var withheld: Set<IPAddress> {
+    quarantined.union(reserved).union(retainers.addresses).union(externalUsers.addresses)
   }
 
   /// Returns whether automatic allocation must skip the address even if no Service has a claim on it.

@@ -72,6 +72,16 @@ package struct AssignmentPlan: Sendable, Hashable {
       else { continue }
       changes.append(change)
     }
+    for service in services
+    where !service.hasClass(loadBalancerClass) && !service.hasClass(newClass) {
+      let wasAnnounced = before.configuration.announces(otherClass: service)
+      guard wasAnnounced, !after.configuration.announces(otherClass: service),
+        let change = Change(
+          service, service, reason: "no pool would announce it for its load balancer class",
+          before: before.configuration, after: nil)
+      else { continue }
+      changes.append(change)
+    }
     sort()
   }
 

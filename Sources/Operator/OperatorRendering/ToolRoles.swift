@@ -21,6 +21,7 @@ extension Roles {
         Verbs.read, "addresspools", "bfdprofiles", "bgpadvertisements", "bgppeers", "communities",
         "configurationstates", "ipaddresspools", "l2advertisements", "metallbs",
         "servicebgpstatuses", "servicel2statuses", group: metalLBGroup),
+      .allow(["get"], "gateways", group: "gateway.networking.k8s.io"),
       .allow(Verbs.read, "bgpsessionstates", group: "frrk8s.metallb.io"),
       // Needed to check the admission and conversion webhooks for these objects.
       .allow(

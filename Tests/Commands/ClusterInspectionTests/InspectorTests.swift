@@ -31,6 +31,56 @@ import Testing
     }
   }
 
+  @Test func `A Gateway is followed to its Service, and a missing address is reported`()
+    async throws
+  {
+    try await withScene { scene in
+      let (client, namespace) = (scene.cluster.client, scene.web.namespace)
+      try await scene.cluster.installCRDs(
+        yaml: """
+          apiVersion: apiextensions.k8s.io/v1
+          kind: CustomResourceDefinition
+          metadata:
+            name: gateways.gateway.networking.k8s.io
+            annotations: {api-approved.kubernetes.io: "unapproved, for tests only"}
+          spec:
+            group: gateway.networking.k8s.io
+            names: {kind: Gateway, plural: gateways}
+            scope: Namespaced
+            versions:
+            - name: v1
+              served: true
+              storage: true
+              schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}
+          """)
+      let kind = ResourceKind(
+        group: "gateway.networking.k8s.io", version: "v1", kind: "Gateway", plural: "gateways")
+      _ = try await client.create(
+        [
+          "apiVersion": .string(kind.apiVersion), "kind": "Gateway",
+          "metadata": ["name": "public", "namespace": .string(namespace)],
+          "spec": [
+            "addresses": [["value": "198.18.0.1"], ["type": "Hostname", "value": "example.com"]]
+          ],
+        ], kind)
+      let name = NamespacedName(namespace: namespace, name: "public")
+      let inspector = scene.inspector(probes: false, settles: false)
+      await #expect(throws: InspectionError.self) { try await inspector.explain(gateway: name) }
+      let labels = [
+        "gateway.envoyproxy.io/owning-gateway-name": "public",
+        "gateway.envoyproxy.io/owning-gateway-namespace": namespace,
+      ]
+      _ = try await client.patch(
+        Service.self, scene.web.name, namespace: namespace,
+        .merge(["metadata": ["labels": .strings(labels)]]))
+      let explanations = try await inspector.explain(gateway: name).map(\.service)
+      #expect(explanations.map(\.service) == [scene.web])
+      #expect(
+        explanations.first?.result == .broken
+          && explanations.first?.cause?.reason == .gatewayAddressMissing)
+    }
+  }
+
   /// - Parameter isOld: Whether the installation predates the speakers' status objects.
   private func withScene(
     isOld: Bool = false, _ body: (Scene) async throws -> Void

@@ -36,6 +36,8 @@ struct ShopCluster {
   var ownerPods: [Pod]?
   var policies: [NetworkPolicy]?
   var rivals: [Service]?
+  /// The data of the ConfigMap of retained addresses.
+  var retained: [String: String] = [:]
   var service = service("web", ["192.0.2.8"])
   var make = "localhost/metallb:v1.4.0"
   var loadBalancerClass: String?
@@ -222,15 +224,18 @@ struct ShopCluster {
     controller.name = "controller"
     let daemonSet = Self.daemonSet(
       speaker, ready: speakers.count(where: \.isReady), of: speakers.count)
+    var sources = ConfigurationSources(
+      ipAddressPools: pools, l2Advertisements: l2Advertisements,
+      bgpAdvertisements: bgpAdvertisements, bgpPeers: peers)
+    sources.retained = RetainedAddresses.entries(
+      of: ConfigMap(metadata: ObjectMeta(), data: retained))
     return ClusterKnowledge(
       location: MetalLBLocation(namespace: Self.namespace),
       parts: InstalledParts(
         deployments: [Self.deployment("controller", controller)]
           + (metalLB == nil ? [] : [Self.deployment("operator")]), daemonSets: [daemonSet]),
       metalLB: metalLB,
-      sources: ConfigurationSources(
-        ipAddressPools: pools, l2Advertisements: l2Advertisements,
-        bgpAdvertisements: bgpAdvertisements, bgpPeers: peers),
+      sources: sources,
       nodes: nodes, pods: speakers, layer2Statuses: statuses.map { .found($0) } ?? .lacking,
       bgpStatuses: bgpStatuses.map { .found($0) } ?? .lacking,
       states: .found(states), sessions: .found(sessions), now: Self.now)

@@ -67,6 +67,8 @@ package struct AddressExamination: Sendable {
   /// Whether the decision depends on the other Services: they may hold the requested address, or fill the pool.
   package var needsRivals: Bool {
     guard service.spec?.type == "LoadBalancer", addresses.isEmpty else { return false }
+    // Without the other Services, the stored addresses of existing Services look like those of deleted ones.
+    if !cluster.assessment.retained.isEmpty { return true }
     guard case .assigned(let assignment) = decision.outcome else { return poolOnRequest != nil }
     if request?.requestedAddresses.isEmpty == false { return true }
     let status = cluster.sources.ipAddressPools.first { $0.metadata.name == assignment.pool }?
@@ -108,6 +110,21 @@ package struct AddressExamination: Sendable {
     return Check(
       .address, .ok, "\(list) from pool \(pool.name)\(origin(pool.name))",
       details: passedOver(before: pool.name))
+  }
+
+  /// Returns a warning for each external IP that the user probably expects MetalLB to announce.
+  func externalIPChecks(_ commands: PastedCommands) -> [Check] {
+    let pools = (service.spec?.externalIPs ?? []).compactMap { IPAddress($0) }
+      .filter { !addresses.contains($0) }.compactMap { cluster.configuration.pool(containing: $0) }
+    return decision.events.filter { $0.reason == .addressNotAnnounced }.map { event in
+      Check(
+        .address, .warning, .externalIPNotAnnounced, event.message,
+        advice: pools.filter { $0.extensions.externalIPs == .ignore }.map {
+          commands.allowExternalIPs(in: $0)
+        },
+        // Something else may route an address outside all pools.
+        headline: pools.isEmpty ? nil : "an address in its spec.externalIPs is not announced")
+    }
   }
 
   /// Why this pool was chosen, if that can still be determined.

@@ -12,6 +12,7 @@ package enum CheckState: String, Sendable, Hashable, CaseIterable {
 package struct Check: Sendable, Hashable {
   /// The links in the chain. Their names appear in text and JSON output.
   package enum Link: String, Sendable, Hashable {
+    case gateway
     case serviceClass = "class"
     case status, address, endpoints, ports, advertised, nodes, owner, moved, interface
     case dataPlane = "data plane"
@@ -98,6 +99,10 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case foreignAddress = "ForeignAddress"
   /// Another controller keeps overwriting the Service's status.
   case statusOverwritten = "StatusOverwritten"
+  /// The Service of a Gateway does not have an address that the Gateway requests.
+  case gatewayAddressMissing = "GatewayAddressMissing"
+  /// An address in `spec.externalIPs` is not announced.
+  case externalIPNotAnnounced = "ExternalIPNotAnnounced"
   // Address assignment
   case noPool = "NoPool"
   case noPoolFits = "NoPoolFits"

@@ -1,3 +1,4 @@
+import ClusterConfiguration
 import KubernetesAPI
 import NetworkAddresses
 
@@ -39,5 +40,13 @@ extension IPAddress {
   /// at least this large.
   func probablySharesSubnet(with other: IPAddress) -> Bool {
     CIDRBlock(self, prefixLength: family == .ipv4 ? 24 : 64)?.contains(other) == true
+  }
+}
+
+extension ClusterKnowledge {
+  /// Returns whether the Service has another class, and a pool of its addresses lists that class in `announceForClasses`.
+  func announcesOtherClass(_ service: Service) -> Bool {
+    service.spec?.loadBalancerClass != loadBalancerClass
+      && configuration.announces(otherClass: service)
   }
 }

@@ -7,8 +7,9 @@ package enum ExplainedSubject: Sendable, Hashable {
   case address(IPAddress)
   case pool(String)
   case node(String)
+  case gateway(NamespacedName)
 
-  /// Parses an argument such as `web`, `shop/web`, `svc/web`, an IP address, `pool/gold` or `node/worker-1`.
+  /// Parses an argument such as `web`, `shop/web`, `svc/web`, an IP address, `pool/gold`, `node/worker-1` or `gateway/public`.
   ///
   /// - Parameter namespace: The namespace to use for a Service name that does not include one.
   package init(_ text: String, namespace: String) {
@@ -24,6 +25,8 @@ package enum ExplainedSubject: Sendable, Hashable {
     switch parts[0] {
     case "pool", "pools", "ipaddresspool", "ipaddresspools": self = .pool(parts[1])
     case "node", "nodes", "no": self = .node(parts[1])
+    case "gateway", "gateways", "gtw":
+      self = .gateway(NamespacedName(namespace: namespace, name: parts[1]))
     case "svc", "service", "services":
       self = .service(NamespacedName(namespace: namespace, name: parts[1]))
     default: self = .service(NamespacedName(namespace: parts[0], name: parts[1]))

@@ -1,6 +1,8 @@
 import Announcement
+import ClusterConfiguration
 package import KubernetesAPI
 import MetalLBAPI
+import NetworkAddresses
 import ServiceAssignment
 
 /// The checks of the Service itself and its Pods.
@@ -26,6 +28,7 @@ extension ServiceExamination {
             "the load balancer class of this installation", Deployment.resource, MetalLB.resource))
     }
     guard own == served else {
+      if let check = otherClassCheck(own, served: served) { return check }
       let wish =
         served.isEmpty ? "without spec.loadBalancerClass" : "with spec.loadBalancerClass: \(served)"
       return Check(
@@ -39,6 +42,64 @@ extension ServiceExamination {
       own.isEmpty
         ? "not set; MetalLB handles Services without a class"
         : "\(own); MetalLB handles this class")
+  }
+
+  /// Checks a Service to which another controller has assigned an address. Returns nil if it has no address.
+  private func otherClassCheck(_ name: String, served: String) -> Check? {
+    let facts = ServiceFacts(service.service)
+    guard !name.isEmpty, let first = facts.addresses.first, cluster.knowsPools else { return nil }
+    let headline = "another controller assigned its address, and MetalLB does not announce it"
+    if cluster.announcesOtherClass(service.service) {
+      let rivals = (service.rivals ?? []).map { ServiceFacts($0) }
+      let eligible = try? EligibleService(
+        facts, loadBalancerClass: served.isEmpty ? nil : served,
+        configuration: cluster.configuration,
+        holders: { address in rivals.filter { $0.addresses.contains(address) } })
+      guard eligible == nil else {
+        return Check(.serviceClass, .ok, "\(name); the pool lists this class in announceForClasses")
+      }
+      let holders = rivals.filter {
+        $0.key != facts.key && $0.addresses.contains(where: facts.addresses.contains)
+      }
+      return Check(
+        .serviceClass, .failed, .addressHeld,
+        holders.isEmpty
+          ? "the Service's addresses belong to different pools"
+          : "\(holders.map { "\($0.key)" }.inWords()) already has this address",
+        advice: [.nextStep("give the Service a different address")], headline: headline)
+    }
+    guard
+      let pool = facts.addresses.compactMap({ cluster.configuration.pool(containing: $0) }).first
+    else {
+      return Check(
+        .serviceClass, .failed, .otherClass,
+        "the controller for class \(name) assigned \(first), which is not in any pool",
+        advice: [
+          .nextStep(
+            "for MetalLB to announce the address, add it to a pool that lists the class in spec.extensions.announceForClasses"
+          )
+        ], headline: headline)
+    }
+    let classes = pool.extensions.announceForClasses.union([name]).sorted()
+    let patch = commands.patchExtensions(of: pool, ["announceForClasses": .strings(classes)])
+    guard pool.isAvailable(to: service.service.metadata), let patch else {
+      return Check(
+        .serviceClass, .failed, .otherClass,
+        "pool \(pool.name) is not available to this Service of class \(name)",
+        advice: [
+          .nextStep(
+            "use an IPAddressPool that admits the Service and lists the class in spec.extensions.announceForClasses"
+          )
+        ], headline: headline)
+    }
+    return Check(
+      .serviceClass, .failed, .otherClass,
+      "pool \(pool.name) does not list class \(name) in spec.extensions.announceForClasses",
+      advice: [
+        .fix(
+          patch, caveat: "this applies to all Services of that class with an address of the pool")
+      ],
+      headline: headline)
   }
 
   private var typeAdvice: Advice {

@@ -45,6 +45,12 @@ package struct ServiceExplanation: Sendable {
     result = Self.result(of: checks, wire, service: service)
   }
 
+  /// Adds checks at the start of the chain. If one of them failed, the Service is not working.
+  mutating func prepend(_ first: [Check]) {
+    checks = first + checks
+    if first.contains(where: { $0.state == .failed }) { result = .broken }
+  }
+
   /// Whether a network probe detected the failure.
   var blamesNetwork: Bool {
     checks.contains { check in
@@ -96,6 +102,7 @@ struct ServiceExamination {
     if let foreign = foreignAddresses() { checks.append(foreign) }
     checks.append(address.check(commands, events: service.events))
     guard !address.addresses.isEmpty else { return checks }
+    checks += address.externalIPChecks(commands)
     let endpoints = endpointsCheck()
     let port = [.ok, .warning].contains(endpoints.state) ? portCheck() : nil
     return checks + [endpoints, port, advertisedCheck()].compactMap(\.self)

@@ -36,7 +36,7 @@ package struct ServiceSurvey: Sendable {
     package var pool: String? { configuredPool?.name }
   }
 
-  /// One row per Service, sorted by name. Services of other classes are excluded.
+  /// One row per Service, sorted by name. Services of other classes are included only if a pool announces them.
   package private(set) var rows: [Row] = []
   /// Whether the Services of only one namespace could be read.
   package private(set) var isPartial = false
@@ -46,8 +46,12 @@ package struct ServiceSurvey: Sendable {
     var convergence = ServiceConvergence(loadBalancerClass: cluster.loadBalancerClass)
     _ = convergence.configure(cluster.assessment)
     for (address, _) in cluster.quarantines { _ = convergence.quarantine(address) }
-    let own = services.filter { convergence.isOurs($0) && $0.spec?.type == "LoadBalancer" }
-    convergence.adopt(own)
+    let own = services.filter {
+      $0.spec?.type == "LoadBalancer" && (convergence.isOurs($0) || cluster.announcesOtherClass($0))
+    }
+    convergence.now = cluster.now
+    convergence.adopt(services)
+    convergence.now = nil
     self.convergence = convergence
     let announcements = Announcements(cluster)
     let order = own.indices.map { (name: own[$0].namespacedName, index: $0) }
@@ -141,6 +145,21 @@ package struct ServiceSurvey: Sendable {
   package func counters(ofPool name: String) -> PoolCounters? {
     convergence.allocator.counters(ofPool: name)
   }
+
+  /// The addresses that are kept for deleted Services, each with the time at which that ends, sorted by address.
+  var retained: [(address: IPAddress, service: NamespacedName, until: Timestamp)] {
+    guard !isPartial else { return [] }
+    let allocator = convergence.allocator
+    return allocator.retentions.values.flatMap { retention in
+      let until = Timestamp(seconds: allocator.expiry(of: retention).components.seconds)
+      return retention.addresses.map {
+        (address: $0, service: retention.service.namespacedName, until: until)
+      }
+    }.sorted { ($0.address, $0.service) < ($1.address, $1.service) }
+  }
+
+  /// The addresses that automatic allocation skips even if no Service of this installation has them.
+  var withheld: Set<IPAddress> { convergence.allocator.withheld }
 
   package func holders(of address: IPAddress) -> [NamespacedName] {
     convergence.allocator.services(on: address).map(\.namespacedName)

@@ -50,7 +50,9 @@ extension Inspector {
       Service.resource, Node.resource, Pod.resource, IPAddressPool.resource,
       L2Advertisement.resource, BGPAdvertisement.resource)
     let ownClass = cluster.loadBalancerClass ?? ""
-    let services = all.filter { ($0.spec?.loadBalancerClass ?? "") == ownClass }
+    let services = all.filter {
+      ($0.spec?.loadBalancerClass ?? "") == ownClass || cluster.announcesOtherClass($0)
+    }
     return (cluster, services, try await reader.endpoints(ofLocal: services))
   }
 }

@@ -38,7 +38,7 @@ package struct ShadowReport: Sendable {
   private var servicesByAddress: [IPAddress: NamespacedName] = [:]
 
   /// - Parameters:
-  ///   - services: All LoadBalancer Services.
+  ///   - services: All LoadBalancer Services, and all Services with external IPs.
   ///   - endpoints: The endpoints of the announced Services.
   ///   - cluster: The cluster as it is now.
   ///   - migrated: The cluster with the settings and the speakers that it would have after the migration.
@@ -159,7 +159,7 @@ extension Inspector {
   /// - Throws: ``InspectionError`` if the user may not read the objects that determine addresses and nodes.
   package func shadow(with proposed: MetalLB? = nil) async throws -> ShadowReport {
     let reader = SourceReader(client: client)
-    async let found = reader.loadBalancers()
+    async let found = reader.addressUsers()
     var cluster = try await cluster(reader)
     let services = try await found.items
     let announced = Set(cluster.layer2Statuses.items.compactMap(\.service))

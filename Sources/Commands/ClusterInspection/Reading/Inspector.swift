@@ -65,6 +65,11 @@ package struct Inspector: Sendable {
 
   /// - Throws: ``InspectionError`` when there is no such Service.
   package func explain(_ name: NamespacedName) async throws -> Explanation {
+    try await explain(name, gateway: nil)
+  }
+
+  /// - Parameter gateway: The Gateway that the Service belongs to, whose addresses are checked as well.
+  func explain(_ name: NamespacedName, gateway: GatewayExamination?) async throws -> Explanation {
     let deadline = time.now.advanced(by: ServiceExamination.convergenceTime)
     while true {
       let reader = SourceReader(client: client, time: time)
@@ -87,6 +92,8 @@ package struct Inspector: Sendable {
           explanation.isConverging = true
         }
       }
+      explanation.prepend(
+        gateway?.checks(of: scene.service.service, in: scene.cluster, commands) ?? [])
       // Another node may be taking over.
       guard settles, explanation.isConverging, time.now < deadline else {
         return Explanation(service: explanation, unreadable: reader.unreadable)
@@ -130,7 +137,9 @@ package struct Inspector: Sendable {
     }
     var knowledge = try await reader.knowledge(of: service, in: cluster)
     var address = AddressExamination(service, in: cluster, rivals: nil)
-    if address.needsRivals, let rivals = try await reader.loadBalancers().value {
+    if address.needsRivals || cluster.announcesOtherClass(service),
+      let rivals = try await reader.addressUsers().value
+    {
       knowledge.rivals = rivals
       address = AddressExamination(service, in: cluster, rivals: rivals)
     }
@@ -298,6 +307,10 @@ package struct Inspector: Sendable {
     var survey: ServiceSurvey?
     if let services = services.value {
       survey = ServiceSurvey(services, in: cluster)
+      // Reading all Services is expensive, and matters only if their external IPs keep a Service waiting.
+      if !isPartial, survey?.count(.waiting) != 0, let all = try await reader.addressUsers().value {
+        survey = ServiceSurvey(all, in: cluster)
+      }
       let undecided = survey?.undecided ?? []
       survey?.note(try await reader.endpoints(of: undecided), in: cluster)
     }

@@ -15,7 +15,7 @@ package struct ServiceKnowledge: Sendable {
   package var events: [Event]
   /// The Pods on the node that announces the Service, or nil if the user may not read them.
   package var ownerPods: [Pod]?
-  /// All load balancer Services, if they are needed to explain why this one has no address.
+  /// The Services that can occupy addresses, if they are needed to explain the address of this Service.
   package var rivals: [Service]?
   /// The NetworkPolicies in the namespace, which are read only when connections fail. Nil if the user may not read
   /// them.
@@ -139,14 +139,24 @@ extension SourceReader {
     return (try await loadBalancers(in: namespace), true)
   }
 
+  /// Lists all Services that can occupy an address of a pool: load balancers, and Services with external IPs.
+  func addressUsers() async throws -> Source<[Service]> {
+    try await read(Service.resource, in: nil) {
+      try await trimmedServices(in: nil, fieldSelector: nil, includesExternalIPs: true)
+    }
+  }
+
   private func trimmedServices(
-    in namespace: String?, fieldSelector: String?
+    in namespace: String?, fieldSelector: String?, includesExternalIPs: Bool = false
   ) async throws -> [Service] {
     var services: [Service] = []
     let options = ListOptions(fieldSelector: fieldSelector, representation: .protobuf)
     try await client.forEach(Service.resource, namespace: namespace, options: options) { item in
       var service = try item.decode(Service.self)
-      guard service.spec?.type == "LoadBalancer" else { return }
+      guard
+        service.spec?.type == "LoadBalancer"
+          || includesExternalIPs && service.spec?.externalIPs != nil
+      else { return }
       service.metadata.ownerReferences = []
       service.metadata.dropForeignAnnotations()
       services.append(service)

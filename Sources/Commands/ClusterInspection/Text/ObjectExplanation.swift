@@ -23,11 +23,21 @@ extension StatusReport {
     let origin =
       pool.map { " It belongs to pool \($0)." }
       ?? (cluster.knowsPools ? " It does not belong to any pool." : "")
-    let text = "Address \(address) is not assigned to any Service\(scope).\(origin)"
+    var text = "Address \(address) is not assigned to any Service\(scope).\(origin)"
+    let retained = (survey?.retained ?? []).filter { $0.address == address }
+    for entry in retained {
+      let patch: JSONValue = ["data": .object([RetainedAddresses.key(of: entry.service): .null])]
+      let release = commands.kubectl(
+        "patch configmap \(RetainedAddresses.configMapName) --type=merge -p \(patch.jsonText.quotedForShell)",
+        in: cluster.location.namespace)
+      text +=
+        "\nIt is retained for the deleted Service \(entry.service) for another \(entry.until.duration(since: cluster.now).ageText). To release it, run:\n  \(release)"
+    }
     var json: JSONObject = [
       "addresses": [.string("\(address)")], "result": .string(result.rawValue),
     ]
     json["pool"] = pool.map { .string($0) }
+    if !retained.isEmpty { json["retainedFor"] = .strings(retained.map { "\($0.service)" }) }
     return ObjectExplanation(
       result: result, text: "\(text)\n\(unreadable.text(commands, style))", json: .object(json))
   }

@@ -218,13 +218,41 @@ extension StatusReport {
           + "Cannot list the available addresses of pool \(pool.name), because not all Services could be read.\n"
       }
       return (table.isEmpty ? "Pool \(pool.name) has no assigned addresses.\n" : table.text(style))
+        + retained(in: pool.name).map {
+          "Retained: \($0.address) for \($0.service), for another \($0.until.duration(since: cluster.now).ageText)\n"
+        }.joined()
         + "Available: \(availableText(of: pool, assigned: Array(held.keys)))\n"
     }.joined(separator: "\n")
   }
 
+  private func retained(in pool: String) -> [(
+    address: IPAddress, service: NamespacedName, until: Timestamp
+  )] {
+    (survey?.retained ?? []).filter {
+      cluster.configuration.pool(containing: $0.address)?.name == pool
+    }
+  }
+
+  /// The pools as JSON. A pool with retained addresses also lists them.
+  private func poolsJSON(_ name: String?) -> JSONValue {
+    let objects = pools.filter { name == nil || $0.name == name }.json.arrayValue ?? []
+    return .array(
+      objects.map { object in
+        var object = object
+        let entries = retained(in: object["name"]?.stringValue ?? "").map { entry -> JSONValue in
+          [
+            "address": .string("\(entry.address)"), "service": .string("\(entry.service)"),
+            "until": .string(entry.until.rfc3339),
+          ]
+        }
+        if !entries.isEmpty { object["retained"] = .array(entries) }
+        return object
+      })
+  }
+
   /// Lists the first ranges from which the controller can still assign addresses.
   private func availableText(of pool: ConfiguredPool, assigned: [IPAddress]) -> String {
-    let taken = assigned + cluster.quarantines.map(\.address)
+    let taken = assigned + (survey?.withheld ?? [])
     var free: [AddressRange] = []
     for range in pool.ranges.flatMap({ $0.subtracting(taken) }) where free.count <= Self.rowLimit {
       free += pool.avoidBuggyIPs ? range.withoutBuggyAddresses(limit: Self.rowLimit + 1) : [range]
@@ -241,7 +269,7 @@ extension StatusReport {
   {
     switch view {
     case .services: rows(name, namespace).json
-    case .pools: pools.filter { name == nil || $0.name == name }.json
+    case .pools: poolsJSON(name)
     case .nodes: nodes.filter { name == nil || $0.name == name }.json
     case nil: wholeJSON
     }
@@ -253,7 +281,7 @@ extension StatusReport {
     object["namespace"] = .string(cluster.location.namespace)
     object["make"] = cluster.parts?.make.map { .string($0.rawValue) }
     object["parts"] = (cluster.parts?.parts ?? []).json
-    object["pools"] = pools.json
+    object["pools"] = poolsJSON(nil)
     object["nodes"] = nodes.json
     if let survey {
       func count(_ state: ServiceSurvey.State) -> JSONValue { .integer(Int64(survey.count(state))) }

@@ -1,0 +1,69 @@
+import ClusterConfiguration
+import KubernetesAPI
+import MetalLBAPI
+import NetworkAddresses
+import Testing
+
+@testable import ClusterInspection
+
+@Suite struct GatewayTests {
+  private static let nginx = "gateway.nginx.org/nginx-gateway-controller"
+
+  private func checks(_ shop: ShopCluster, requesting addresses: String...) -> [Check] {
+    let gateway: JSONValue = [
+      "spec": ["addresses": .array(addresses.map { ["value": .string($0)] })]
+    ]
+    return GatewayExamination(NamespacedName(namespace: "shop", name: "public"), gateway)
+      .checks(of: shop.service, in: shop.cluster, PastedCommands())
+  }
+
+  @Test func `An external IP that the pool ignores is reported with the setting`() {
+    let shop = ShopCluster { $0.service.spec?.externalIPs = ["192.0.2.9"] }
+    let explanation = shop.explain()
+    #expect(explanation.result == .unclear && explanation.cause?.reason == .externalIPNotAnnounced)
+    let check = checks(shop, requesting: "192.0.2.9")[0]
+    #expect(check.state == .failed)
+    #expect(check.advice.first?.command?.contains(#""externalIPs":"Request""#) == true)
+  }
+
+  @Test func `A Service of another class works once the pool lists the class`() {
+    var shop = ShopCluster { $0.service.spec?.loadBalancerClass = Self.nginx }
+    let cause = shop.explain().cause
+    #expect(cause?.reason == .otherClass)
+    #expect(
+      cause?.advice.fixes.first?.contains(#""announceForClasses":["\#(Self.nginx)"]"#) == true)
+    shop.pools[0].spec.extensions = .init(announceForClasses: [Self.nginx])
+    #expect(shop.explain().result == .looksRight)
+    #expect(ServiceSurvey([shop.service], in: shop.cluster).rows.map(\.state) == [.announced])
+    shop.rivals = [ShopCluster.service("ours", ["192.0.2.8"])]
+    #expect(shop.explain().cause?.reason == .addressHeld)
+  }
+
+  @Test func `A second IP family needs the annotation, and an address outside all pools is named`()
+  {
+    let shop = ShopCluster {
+      $0.pools = [ShopCluster.pool("gold", ["192.0.2.0/28", "2001:db8::/124"])]
+      $0.service.spec?.loadBalancerIP = "192.0.2.8"
+    }
+    let dual = checks(shop, requesting: "192.0.2.8", "2001:db8::8")
+    #expect(dual.map(\.state) == [.ok, .failed])
+    #expect(dual[1].advice.first?.command?.contains("192.0.2.8,2001:db8::8") == true)
+    #expect(checks(shop, requesting: "198.51.100.1").map(\.reason) == [.gatewayAddressMissing])
+  }
+
+  @Test func `Retained addresses are shown and are not available`() throws {
+    let shop = ShopCluster {
+      $0.pools[0].spec.extensions = .init(retainFor: "24h")
+      $0.retained = ["shop.old": "192.0.2.0 \(ShopCluster.now.rfc3339)", "shop.web": "192.0.2.8"]
+    }
+    let survey = ServiceSurvey([shop.service], in: shop.cluster)
+    #expect(survey.retained.map(\.service.name) == ["old"])
+    let report = StatusReport(shop.cluster, survey: survey)
+    let text = report.text(.pools, name: nil, namespace: nil, isWide: false)
+    #expect(text.contains("shop/old") && text.contains("Available: 192.0.2.1-"))
+    #expect(report.json(.pools)[0]?["retained"]?[0]?["service"] == "shop/old")
+    let address = try #require(IPAddress("192.0.2.0"))
+    #expect(
+      report.explanation(ofUnused: address, .plain, PastedCommands()).text.contains("shop/old"))
+  }
+}
