@@ -1527,11 +1527,12 @@ spec:
                   gossipProfile:
                     type: string
                     description: >-
-                      How quickly speakers detect a failed node. If omitted, detection takes about 1 second when all
-                      speakers support fast detection, and about 6 seconds otherwise. With "Upstream", it always takes
-                      about 6 seconds. With "Fast", it takes about 1 second even alongside upstream MetalLB speakers, at
-                      the cost of about four times as much gossip traffic. The lowercase forms of these values are
-                      deprecated but still accepted.
+                      How quickly speakers detect a failed node. If omitted, layer 2 addresses stay on a node through 3
+                      seconds of silence and move within 4 seconds of a crash, or after about 6 seconds while upstream
+                      MetalLB speakers are running. With "Upstream", detection always takes about 6 seconds. With
+                      "Fast", it takes less than 1 second, but half a second of packet loss can then move addresses and
+                      reset their connections, and gossip traffic is about four times as high. The lowercase forms of
+                      these values are deprecated but still accepted.
                     enum: [Upstream, Fast, upstream, fast]
                   bmpCollector:
                     type: object
@@ -1612,9 +1613,10 @@ spec:
                       If set to "Fast", the Pods of a failed node are removed from Service endpoints within about 2
                       seconds, instead of the 40 to 50 seconds that Kubernetes takes. When a majority of the speakers
                       report the node as failed, the controller sets the Ready condition of these Pods to False.
-                      Database operators that watch Pod readiness can then also fail over sooner. Requires Kubernetes
-                      1.30 or later and at least three nodes. The lowercase value "fast" is deprecated but still
-                      accepted.
+                      Database operators that watch Pod readiness can then also fail over sooner. Speakers then detect a
+                      failed node in less than 1 second, so half a second of packet loss can move layer 2 addresses and
+                      reset their connections. Requires Kubernetes 1.30 or later and at least three nodes. The lowercase
+                      value "fast" is deprecated but still accepted.
                     enum: [Fast, fast]
                   hostRules:
                     type: string

@@ -37,7 +37,7 @@ struct LabDemoTests {
     async throws
   {
     let json = try await Self.run(["failover", "--rounds", "1", "--node-grace-period", "8"])
-    for (cause, limit) in [("crash", 20.0), ("termination", 5.0), ("pause", 20.0)] {
+    for (cause, limit) in [("crash", 4.0), ("termination", 5.0), ("pause", 20.0)] {
       let figures = try #require(json[path: ["summary", cause]])
       #expect(figures["rounds"] == 1)
       let longest = try #require(figures[path: ["announcedSeconds", "max"]]?.doubleValue)

@@ -37,9 +37,9 @@ struct GossipArguments: ParsableArguments {
     help: .init(
       """
       Failure detection profile: 'Upstream' or 'Fast'. 'Upstream' uses the default memberlist timing. \
-      'Fast' detects a failed node in about a second and sends more gossip traffic. Defaults to \
-      $METALLB_ML_PROFILE. If empty, speakers use the default timing and also probe \
-      unresponsive nodes directly, provided that all speakers support it.
+      'Fast' detects a failed node within a second, but also moves addresses after a brief network \
+      outage. Defaults to $METALLB_ML_PROFILE. If empty, speakers tolerate 3 seconds of silence and \
+      detect a failed node within 4 seconds, provided that all speakers support it.
       """,
       valueName: "profile")
   )

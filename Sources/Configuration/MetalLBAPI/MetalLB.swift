@@ -43,8 +43,8 @@ package struct MetalLB: KubernetesResource {
     /// A `core/v1 ResourceRequirements` for each sidecar and init container of the FRR-based backends, and for the
     /// status cleaner of frr-k8s.
     package var sidecarResources: JSONValue?
-    /// A ``MetalLB/GossipProfile``: how quickly speakers detect a failed node. If omitted, detection takes about 1
-    /// second when all speakers support fast detection, and about 6 seconds otherwise.
+    /// A ``MetalLB/GossipProfile``: how quickly speakers detect a failed node. If omitted, detection takes 3 to 4
+    /// seconds when all speakers support kernel probes, and about 6 seconds otherwise.
     package var gossipProfile: String?
     /// The BMP collector that monitors the BGP sessions of all speakers (RFC 7854). Requires the `native` backend.
     package var bmpCollector: BMPCollector?

@@ -67,6 +67,9 @@ package struct ClusterView: Sendable, Hashable {
   /// The nodes whose speaker is alive but partitioned from gossip (see ``LostSpeakers``). Such a node is a candidate
   /// only for addresses that it is seen answering for on the link.
   package var cutOff: Set<String> = []
+  /// The members that gossip cannot reach, but whose kernels respond on the links that they announce on (see
+  /// ``AnnouncedLinks``). They keep their addresses.
+  package var partitioned: Set<String> = []
   /// The members whose speaker is temporarily down while the node stays up and keeps its addresses. Another node
   /// answers on their behalf, using these MAC addresses.
   package var away: [String: LinkAddresses] = [:]

@@ -9,6 +9,7 @@ package import NetworkAddresses
 /// | not a node | before the first announcement | does not announce it; reports it in an event and the status, and the controller assigns another address |
 /// | not a node | after the first announcement | defends the address and reports the conflict |
 /// | a node that ranks higher | partitioned from gossip, but proven alive | yields, and probes that node every second |
+/// | a member that gossip cannot reach | its kernel responds on the link | yields, and probes that node every second |
 /// | any other node | for longer than a brief overlap | defends the address and reports the conflict |
 extension Layer2Ownership {
   /// The time for which two nodes may announce an address during a move before it counts as a split brain.
@@ -103,10 +104,10 @@ extension Layer2Ownership {
     consequence.services = announced
     consequence.lookAgain(
       at: announced + watched, after: LinkKnowledge.witnessLife + .milliseconds(100))
-    // After the overlap, the node that lost the election should have stopped.
     consequence.commands = noteAnswer(for: claim.address)
+    // After the overlap, the node that lost the election should have stopped.
     guard claim.stage == .announcing, witness.last - witness.first >= Self.overlap else { return }
-    consequence.commands = [.defend(claim.address)]
+    consequence.commands.append(.defend(claim.address))
     if link.tellWitness(node, of: claim.address) {
       consequence.news = .splitBrain(claim, node: node)
     }

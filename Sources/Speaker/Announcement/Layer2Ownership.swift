@@ -236,6 +236,14 @@ package struct Layer2Ownership: Sendable {
       of: rules.decide(
         situation, cluster: cluster, witnessed: witnessed, owners: owners, known: known),
       unserved: situation.unserved, interfaces: interfaces)
+    // Both sides of a partition elect the same owners, unless one side has also lost the API server. A node that takes
+    // over an address then has the more recent information.
+    if let announcement = outcome.announcement, !cluster.partitioned.isEmpty,
+      let successor = link.witnesses(of: announcement.addresses, now: now)
+        .intersection(cluster.partitioned).min()
+    {
+      return .yielded(announcement, to: successor)
+    }
     switch outcome {
     case .withheld(.otherNodeLeads(let leader)):
       link.noteKnown(addresses)

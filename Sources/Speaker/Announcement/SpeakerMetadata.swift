@@ -11,6 +11,7 @@ package import NetworkAddresses
 ///  | with `balancedOwnership`: the tenure (a byte)
 ///  | with `gracefulRestart`: the number of interfaces, or 0 | each, in the same order: its MAC address (6 bytes)
 ///  | with `servingChecks`: the ``ServingStatus``
+///  | with `linkAddresses`: their number | each: length, IP address
 /// ```
 ///
 /// Numbers are big-endian, lengths and counts one byte. Later versions may append fields: readers ignore them.
@@ -29,6 +30,8 @@ package struct SpeakerMetadata: Sendable, Hashable {
   /// is shutting down permanently.
   package var links = LinkAddresses()
   package var serving = ServingStatus()
+  /// The addresses at which other speakers probe this node if gossip cannot reach it. See ``AnnouncedLinks``.
+  package var linkAddresses: [IPAddress] = []
 
   /// The age of a speaker, as a measure of its stability.
   package enum Tenure: UInt8, Sendable, Hashable {
@@ -59,6 +62,9 @@ package struct SpeakerMetadata: Sendable, Hashable {
     package static let drainConditions = Capabilities(rawValue: 32)
     /// Records owners (``AddressOwners``).
     package static let balancedOwnership = Capabilities(rawValue: 64)
+
+    /// Marks the presence of ``SpeakerMetadata/linkAddresses``. It is set only in the encoded form.
+    fileprivate static let linkAddresses = Capabilities(rawValue: 2048)
 
     /// Probes the kernel of a silent node to determine whether the node is still up.
     package static let nodeQuestions = Capabilities(rawValue: 128)
@@ -137,8 +143,14 @@ package struct SpeakerMetadata: Sendable, Hashable {
     } else {
       capabilities.remove(.hardwareAddresses)
     }
+    var fields = version + listed + families + addresses + tenure + links + serving
+    let probed = linkAddresses.flatMap { Self.text($0.bytes) }
+    if !probed.isEmpty, Self.start.count + 4 + fields.count + probed.count < Self.limit {
+      capabilities.insert(.linkAddresses)
+      fields += [UInt8(linkAddresses.count)] + probed
+    }
     let flags = (0..<4).map { UInt8(truncatingIfNeeded: capabilities.rawValue >> (24 - 8 * $0)) }
-    return Self.start + flags + version + listed + families + addresses + tenure + links + serving
+    return Self.start + flags + fields
   }
 
   private static func text(_ bytes: [UInt8]) -> [UInt8] {
@@ -203,11 +215,22 @@ package struct SpeakerMetadata: Sendable, Hashable {
       guard let status = ServingStatus(consuming: &rest) else { return nil }
       serving = status
     }
+    var linkAddresses: [IPAddress] = []
+    if capabilities.contains(.linkAddresses) {
+      guard let count = rest.popFirst() else { return nil }
+      for _ in 0..<count {
+        guard let length = rest.popFirst(), let bytes = take(Int(length)),
+          let address = IPAddress(bytes: bytes)
+        else { return nil }
+        linkAddresses.append(address)
+      }
+    }
     self.init(
-      version: version, capabilities: capabilities,
+      version: version, capabilities: capabilities.subtracting(.linkAddresses),
       interfaces: Dictionary(
         zip(names, families.map(Self.families)), uniquingKeysWith: { first, _ in first }),
       hardwareAddresses: addresses)
+    self.linkAddresses = linkAddresses
     self.tenure = tenure
     self.serving = serving
     self.links = LinkAddresses(Dictionary(zip(names, links)) { first, _ in first })

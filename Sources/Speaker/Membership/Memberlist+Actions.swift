@@ -6,6 +6,8 @@ package struct StreamID: Hashable, Sendable {
 /// Identifies a kernel probe between the state machine and its transport.
 package struct KernelQuestion: Hashable, Sendable {
   let number: UInt32
+  /// The link address that is probed, or nil for the gossip address.
+  var link: MemberAddress?
 }
 
 extension Memberlist {

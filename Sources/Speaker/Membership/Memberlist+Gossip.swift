@@ -124,16 +124,17 @@ extension Memberlist {
     }
   }
 
-  /// Sends a message about this member directly to up to ``Limits/directReceivers`` other members.
+  /// Sends a message about this member directly to up to `limit` other members.
   ///
   /// Gossip occasionally misses a member, which would otherwise be out of date until the next push/pull exchange.
   ///
   /// - Returns: Whether there are other members.
   @discardableResult
   mutating func tellOthers(
-    _ message: Message, _ step: inout Step<some RandomNumberGenerator>
+    _ message: Message, limit: Int = Limits.directReceivers,
+    _ step: inout Step<some RandomNumberGenerator>
   ) -> Bool {
-    let others = table.random(Limits.directReceivers, using: &step.generator) {
+    let others = table.random(limit, using: &step.generator) {
       $0.member.name != name && $0.member.state.isPresent
     }
     for other in others {

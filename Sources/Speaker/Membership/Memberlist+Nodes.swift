@@ -3,7 +3,7 @@ extension Memberlist {
   /// The verdicts of the node watch by member name, for members whose gossip state they override.
   package var verdicts: [String: NodeVerdict] { watch.verdicts }
 
-  /// Enables or disables kernel probes, which determine within a second whether an unresponsive member's node is up.
+  /// Enables or disables kernel probes, which determine whether an unresponsive member's node is up.
   ///
   /// Enable them only if every member does. Other members would treat the accusations as failures of their own.
   package mutating func watchNodes(
@@ -15,13 +15,24 @@ extension Memberlist {
     }
   }
 
+  /// Sets the addresses at which unresponsive members are probed in addition to their gossip addresses.
+  ///
+  /// - Parameter addresses: Each member's addresses on the links that it announces on, by member name.
+  package mutating func setLinkAddresses(_ addresses: [String: Set<MemberAddress>]) {
+    watch.linkAddresses = addresses
+  }
+
   /// Handles the result of ``Action/askKernel(_:of:)``. Do not call this method if there was no response.
   package mutating func kernelAnswered(
     _ answer: KernelAnswer, to question: KernelQuestion, now: ContinuousClock.Instant,
     using generator: inout some RandomNumberGenerator
   ) -> [Action] {
     perform(now: now, using: &generator) { memberlist, step in
-      memberlist.watch.noteAnswer(answer, to: question.number, now: step.now)
+      if let link = question.link {
+        memberlist.watch.noteAnswer(answer, to: question.number, onLink: link)
+      } else {
+        memberlist.watch.noteAnswer(answer, to: question.number, now: step.now)
+      }
     }
   }
 
@@ -34,6 +45,9 @@ extension Memberlist {
         case .sendSign(let address): sendSign(to: address, &step)
         case .ask(let number, let address):
           step.act(.askKernel(KernelQuestion(number: number), of: address))
+        case .probeLink(let number, let address):
+          step.act(.askKernel(KernelQuestion(number: number, link: address), of: address))
+        case .resendSuspicion(let member): resendSuspicion(to: member, &step)
         case .accuse(let name): accuse(name, &step)
         case .judged(let member): step.report(.judged(member, watch.verdicts[member.name]))
         }
@@ -54,6 +68,14 @@ extension Memberlist {
     step.act(.send(datagram, to: address))
   }
 
+  private mutating func resendSuspicion(
+    to member: Member, _ step: inout Step<some RandomNumberGenerator>
+  ) {
+    let incarnation = table[member.name]?.member.incarnation ?? member.incarnation
+    let suspicion = Accusation(incarnation: incarnation, node: member.name, from: own.name)
+    send([Message.suspect(suspicion).encoded], to: member.address, knownAs: member, &step)
+  }
+
   /// Marks a member as suspect and notifies the other members, which then also probe its kernel.
   ///
   /// Some members are asked to ping it, because the failure may affect only the path from this node.
@@ -64,8 +86,9 @@ extension Memberlist {
     let accusation = Accusation(
       incarnation: member.incarnation, node: name, from: own.name)
     handleSuspect(accusation, &step)
-    // If the member was already suspect, the other members have already been notified.
-    if member.state == .alive { tellOthers(.suspect(accusation), &step) }
+    // If the member was already suspect, the other members have already been notified. Otherwise all of them are
+    // notified directly, because gossip would delay the verdict in a large cluster.
+    if member.state == .alive { tellOthers(.suspect(accusation), limit: table.count, &step) }
     let sequenceNumber = relays.nextSequenceNumber()
     watch.setPing(sequenceNumber, of: name)
     requestPings(of: member, sequenceNumber, &step)

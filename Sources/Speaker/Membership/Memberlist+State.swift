@@ -32,6 +32,7 @@ extension Memberlist {
     awareness.apply(1)
     broadcastSelf()
     step.report(.refuted(incarnation: own.incarnation))
+    if watch.isOn { tellOthers(.alive(own.alive), &step) }
   }
 
   /// Corrects a member that holds an impossibly high incarnation for this member.
@@ -208,6 +209,10 @@ extension Memberlist {
     _ accusation: Accusation, from source: MemberAddress? = nil,
     _ step: inout Step<some RandomNumberGenerator>
   ) {
+    if watch.isOn, accusation.node == name, accusation.incarnation < own.incarnation, let source {
+      // The sender has missed the refutation.
+      return send([Message.alive(own.alive).encoded], to: source, knownAs: nil, &step)
+    }
     guard let record = accused(by: accusation, from: source, &step) else { return }
     if record.suspicion != nil { return confirm(accusation, &step) }
     guard record.member.state == .alive else { return }
@@ -320,6 +325,10 @@ extension Memberlist {
           Accusation(incarnation: row.incarnation, node: row.name, from: name), from: source, &step)
       }
     }
+    // After a restart, the other members ignore this member until they receive its refutation. Send it now that they
+    // are all known, because gossip can miss one of them for seconds.
+    let isMisreported = rows.contains { $0.name == name && $0.state != .alive }
+    if isMisreported, phase == .running { tellOthers(.alive(own.alive), &step) }
   }
 
   /// Returns the local member table as a push/pull message.

@@ -95,7 +95,8 @@ package struct Memberlist: Sendable {
     own = OwnMember(
       name: configuration.name, address: configuration.address, versions: configuration.versions,
       metadata: configuration.metadata)
-    watch = NodeWatch(own: configuration.name)
+    watch = NodeWatch(
+      own: configuration.name, toleratedSilence: configuration.parameters.toleratedSilence)
     parameters = configuration.parameters
     awareness = Awareness(maxMultiplier: parameters.awarenessMaxMultiplier)
     format = WireFormat()
@@ -114,8 +115,10 @@ package struct Memberlist: Sendable {
 
   var name: String { own.name }
 
-  /// All members in the table, including this one and those that are gone.
-  package var members: [Member] { table.all.map(\.member) }
+  /// All known members, including this one and those that are gone.
+  package var members: [Member] {
+    table.all.map(\.member) + watch.retainedMembers.filter { table[$0.name] == nil }
+  }
 
   /// 0 when this node seems healthy, higher when its own probes fail.
   package var healthScore: Int { awareness.score }

@@ -42,6 +42,11 @@ package struct MemberlistParameters: Hashable, Sendable {
   package var deadNodeReclaim: Duration
   /// The interval between attempts to join peers that are not members. This is not part of the protocol.
   package var rejoinInterval: Duration
+  /// How long a node may be silent before kernel probes declare it dead. This is not part of the protocol.
+  ///
+  /// Moving an address resets its connections, and short outages are more common than crashes. The value must be at
+  /// least a second below the minimum suspicion timeout, or gossip declares the node dead first.
+  package var toleratedSilence = Duration.seconds(3)
 
   /// The memberlist defaults for a local network, which MetalLB uses.
   ///
@@ -86,6 +91,7 @@ package struct MemberlistParameters: Hashable, Sendable {
     parameters.gossipInterval = .milliseconds(50)
     parameters.deadNodeReclaim = .seconds(2)
     parameters.rejoinInterval = .seconds(2)
+    parameters.toleratedSilence = .zero
     return parameters
   }()
 }

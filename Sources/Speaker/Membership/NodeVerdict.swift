@@ -14,6 +14,7 @@ package enum KernelAnswer: Sendable, Hashable {
 /// |---|---|---|
 /// | left, missed a heartbeat, or dead | responds | ``speakerAway(since:)`` |
 /// | the same, for longer than ``NodeWatch/longestAbsence`` or repeatedly | responds | ``speakerGone`` |
+/// | missed a heartbeat, or dead | responds only on the links that the node announces on | ``partitioned`` |
 /// | missed a heartbeat | does not respond | ``dead(since:)`` |
 /// | any | does not respond to routine probes either, or was never probed | none |
 package enum NodeVerdict: Sendable, Hashable {
@@ -21,13 +22,15 @@ package enum NodeVerdict: Sendable, Hashable {
   case speakerAway(since: ContinuousClock.Instant)
   /// The node is up, but its speaker is not expected back.
   case speakerGone
+  /// Gossip cannot reach the node, but clients can.
+  case partitioned
   /// The node is down. `since` is the time of its last sign of life.
   case dead(since: ContinuousClock.Instant)
 
   /// Whether the member still counts as part of the cluster.
   package var isPresent: Bool {
     switch self {
-    case .speakerAway: true
+    case .speakerAway, .partitioned: true
     case .speakerGone, .dead: false
     }
   }

@@ -5,8 +5,19 @@
 /// attackers reply on behalf of dead nodes.
 ///
 /// A heartbeat ("sign") is sent every 300 ms. If one is missed, the first probe ("question") starts at most 380 ms
-/// after the previous heartbeat. If the probe gets no response within 100 ms, the member is accused. Every member then
-/// probes the node and reaches its verdict 300 ms later.
+/// after the previous heartbeat. If the probe gets no response within 100 ms, the member is accused, and every member
+/// starts probing the node. Each probe consists of three connection attempts, 100 ms apart. With
+/// ``MemberlistParameters/toleratedSilence``, probes are repeated until the node has been silent for that long.
+///
+/// | Time since the node fell silent | 3 s tolerated | None tolerated |
+/// |---|---|---|
+/// | first attempt by the watching member | 0.08–0.38 s | 0.08–0.38 s |
+/// | first attempt by the other members | 0.18–0.48 s | 0.18–0.48 s |
+/// | last attempt, which a node must miss to be declared dead | 3.18–3.58 s | 0.28–0.68 s |
+/// | verdict | 3.28–3.68 s | 0.38–0.78 s |
+///
+/// The accusation also starts a gossip suspicion, which expires after 4.18 s at the earliest. Its broadcast and the
+/// refutation may both be lost in the outage, so the suspicion is resent to the member with every heartbeat.
 ///
 /// Members form a ring ordered by name. Each member sends heartbeats to the next one, which watches it. The traffic per
 /// member and the time to detect a crash are therefore independent of the cluster size.
@@ -15,6 +26,9 @@
 /// healthy, because otherwise a firewall may be dropping the probes. Second, some other member must be reachable,
 /// because otherwise the local node may be the isolated one, and the decision is left to gossip. In a cluster of two
 /// there is no other member to check.
+///
+/// If a node announces addresses on other links than the one that carries gossip, it is also probed on those links. A
+/// node that responds on all of them is partitioned and not dead.
 ///
 /// Members do not have to agree on whether watching is enabled. A member that receives no heartbeats probes the kernel
 /// instead.
@@ -33,11 +47,20 @@ struct NodeWatch: Sendable {
     var isImpossible = false
     /// The sequence number of the indirect ping that runs alongside the probe.
     var ping: UInt32?
+    /// The node's link addresses that have responded.
+    var respondingLinks: Set<MemberAddress> = []
+
+    /// When the latest attempt was made.
+    var lastAttempt: ContinuousClock.Instant { due - NodeWatch.attemptInterval }
   }
 
   enum Command: Hashable, Sendable {
     case sendSign(to: MemberAddress)
     case ask(UInt32, MemberAddress)
+    /// Probe a node's kernel at one of its link addresses.
+    case probeLink(UInt32, MemberAddress)
+    /// Send a member the suspicion about it, so that it can refute it.
+    case resendSuspicion(Member)
     /// Notify all members that a node is unresponsive, and ask some of them to ping it.
     case accuse(String)
     /// The verdict about a member has changed.
@@ -46,6 +69,7 @@ struct NodeWatch: Sendable {
 
   private enum State: Hashable {
     case present
+    case partitioned
     case away(since: ContinuousClock.Instant)
     case gone(since: ContinuousClock.Instant)
     case dead(since: ContinuousClock.Instant, noticed: ContinuousClock.Instant)
@@ -66,10 +90,15 @@ struct NodeWatch: Sendable {
     /// Whether its kernel accepted a connection while the member was healthy.
     var isTrusted = false
     var wasSilent = false
+    /// The start of the first of the consecutive probes that timed out while the silence is tolerated.
+    var silentSince: ContinuousClock.Instant?
     /// The number of false alarms since the kernel last accepted a connection. In a false alarm, a probe timed out or
     /// was refused although the speaker was running.
     var mistakes = 0
     var crashes: [ContinuousClock.Instant] = []
+
+    /// The time of the last datagram or response to a probe.
+    var lastContact: ContinuousClock.Instant { max(lastSign, lastAnswer ?? lastSign) }
   }
 
   static let signInterval = Duration.milliseconds(300)
@@ -91,10 +120,17 @@ struct NodeWatch: Sendable {
   private static let routineInterval = Duration.seconds(30)
   /// The interval between routine probes while some kernels have never been probed.
   private static let firstRoutineInterval = Duration.milliseconds(100)
+  /// The delay of the routine probe after a false alarm, which lets a short outage pass.
+  private static let recheckDelay = Duration.seconds(5)
+  /// The time without contact to any other member after which the local node is considered isolated.
+  private static let isolationTimeout = Duration.seconds(1)
   /// How long a node without a speaker is remembered.
   private static let memory = Duration.seconds(600)
 
   private let own: String
+  private let toleratedSilence: Duration
+  /// The addresses of each member on the links that it announces on, if gossip does not use those links.
+  var linkAddresses: [String: Set<MemberAddress>] = [:]
   private(set) var isOn = false
   private var nodes: [String: Node] = [:]
   private var names: [MemberAddress: String] = [:]
@@ -108,7 +144,10 @@ struct NodeWatch: Sendable {
   /// Whether ``next`` may be earlier than at the last call of ``takeSchedule()``.
   private var isRescheduled = false
 
-  init(own: String) { self.own = own }
+  init(own: String, toleratedSilence: Duration) {
+    self.own = own
+    self.toleratedSilence = toleratedSilence
+  }
 
   mutating func takeCommands() -> [Command] {
     defer { commands = [] }
@@ -125,9 +164,19 @@ struct NodeWatch: Sendable {
   /// The verdicts by member name, for members whose gossip state they override.
   var verdicts: [String: NodeVerdict] { nodes.compactMapValues { Self.verdict($0.state) } }
 
+  /// The members that count as part of the cluster although gossip has declared them dead.
+  var retainedMembers: [Member] {
+    nodes.values.filter { !$0.isListed && Self.verdict($0.state)?.isPresent == true }.map { node in
+      var member = node.member
+      member.state = .dead
+      return member
+    }
+  }
+
   private static func verdict(_ state: State) -> NodeVerdict? {
     switch state {
     case .present: nil
+    case .partitioned: .partitioned
     case .away(let since): .speakerAway(since: since)
     case .gone: .speakerGone
     case .dead(let since, _): .dead(since: since)
@@ -148,9 +197,9 @@ struct NodeWatch: Sendable {
   mutating func end() {
     guard isOn else { return }
     let judged = nodes.values.filter { Self.verdict($0.state) != nil }.map(\.member)
-    let last = lastQuestion
-    self = NodeWatch(own: own)
-    lastQuestion = last
+    let kept = (lastQuestion, linkAddresses)
+    self = NodeWatch(own: own, toleratedSilence: toleratedSilence)
+    (lastQuestion, linkAddresses) = kept
     commands = judged.sorted { $0.name < $1.name }.map { .judged($0) }
   }
 
@@ -183,9 +232,11 @@ struct NodeWatch: Sendable {
       if now - since < Self.retryInterval {
         // No process restarts this fast. A firewall must be refusing connections, and the speaker never stopped.
         nodes[name]?.crashes.removeLast()
-        noteMistake(about: name)
+        noteMistake(about: name, now: now)
       }
-    case .gone, .dead: break
+    // Without a verdict, the member would count as dead until its refutation arrives.
+    case .partitioned where !node.isListed: return noteSign(of: name, now: now)
+    case .partitioned, .gone, .dead: break
     }
     noteSign(of: name, now: now)
     change(name, to: .present, now: now)
@@ -193,17 +244,25 @@ struct NodeWatch: Sendable {
 
   private mutating func noteSign(of name: String, now: ContinuousClock.Instant) {
     nodes[name]?.lastSign = now
+    nodes[name]?.silentSince = nil
     guard let node = nodes[name] else { return }
     if node.state == .present, !node.isSuspected { nodes[name]?.nextQuestion = nil }
     guard node.wasSilent else { return }
     nodes[name]?.wasSilent = false
-    noteMistake(about: name)
+    // The attempts made before an outage ended must not count as a second false alarm.
+    nodes[name]?.question?.attempts = 0
+    noteMistake(about: name, now: now)
   }
 
   /// Records a false alarm. A single one may be a coincidence, so only the second one revokes trust in the probes.
-  private mutating func noteMistake(about name: String) {
+  private mutating func noteMistake(about name: String, now: ContinuousClock.Instant) {
     nodes[name]?.mistakes += 1
-    if let count = nodes[name]?.mistakes, count > 1 { nodes[name]?.isTrusted = false }
+    guard let count = nodes[name]?.mistakes else { return }
+    if count > 1 { nodes[name]?.isTrusted = false }
+    guard count <= 2 else { return }
+    nodes[name]?.lastRoutine = nil
+    nextRoutine = min(nextRoutine ?? now, now + Self.recheckDelay)
+    isRescheduled = true
   }
 
   /// Handles the ack to an indirect ping.
@@ -293,6 +352,13 @@ struct NodeWatch: Sendable {
     nodes[name]?.question?.ping = sequenceNumber
   }
 
+  /// Handles the response to a probe of a link address. The speaker does not listen there, so a refusal is expected.
+  mutating func noteAnswer(_ answer: KernelAnswer, to number: UInt32, onLink address: MemberAddress)
+  {
+    guard answer != .impossible, let name = questions[number] else { return }
+    nodes[name]?.question?.respondingLinks.insert(address)
+  }
+
   mutating func noteAnswer(
     _ answer: KernelAnswer, to number: UInt32, now: ContinuousClock.Instant
   ) {
@@ -308,6 +374,7 @@ struct NodeWatch: Sendable {
     nodes[name]?.question = nil
     nodes[name]?.lastAnswer = now
     nodes[name]?.wasSilent = false
+    nodes[name]?.silentSince = nil
     switch (node.state, answer) {
     case (.present, .accepted):
       nodes[name]?.isTrusted = true
@@ -319,6 +386,9 @@ struct NodeWatch: Sendable {
       noteAbsence(of: name, isCrash: true, now: now)
     case (.present, _):
       if !question.isRoutine { nodes[name]?.lastSign = now }
+    case (.partitioned, .refused): noteAbsence(of: name, isCrash: true, now: now)
+    // The partition ends when the speaker refutes the suspicion.
+    case (.partitioned, _): nodes[name]?.nextQuestion = now + Self.absenceInterval
     case (.away, _):
       nodes[name]?.isTrusted = true
       let next = now + absencePause
@@ -333,7 +403,11 @@ struct NodeWatch: Sendable {
   private mutating func continueQuestion(_ name: String, now: ContinuousClock.Instant) {
     guard var question = nodes[name]?.question, let node = nodes[name] else { return }
     if now - question.due > Self.standstill { (question.attempts, question.start) = (0, now) }
-    guard question.attempts < Self.attempts else {
+    // If another probe would run past the last attempt that is needed for a verdict, extend this probe instead.
+    let isExtended = node.silentSince.map(decisiveAttempt).map { decisive in
+      question.lastAttempt < decisive && decisive <= now + Self.attemptInterval * 2
+    }
+    guard question.attempts < Self.attempts || isExtended == true else {
       questions[question.number] = nil
       nodes[name]?.question = nil
       return noteSilence(of: name, question, now: now)
@@ -342,7 +416,16 @@ struct NodeWatch: Sendable {
     question.due = now + Self.attemptInterval
     nodes[name]?.question = question
     commands.append(.ask(question.number, node.member.address))
-    if question.attempts > 1, !question.isRoutine { raiseAlarm(about: name, now: now) }
+    guard question.attempts > 1, !question.isRoutine else { return }
+    let links = linkAddresses[name, default: []].subtracting(question.respondingLinks)
+    // Sorted, so that replays have the same order.
+    commands += links.sorted { "\($0)" < "\($1)" }.map { .probeLink(question.number, $0) }
+    raiseAlarm(about: name, now: now)
+  }
+
+  /// Returns the time from which an attempt that times out proves that a silence is longer than tolerated.
+  private func decisiveAttempt(silentSince: ContinuousClock.Instant) -> ContinuousClock.Instant {
+    silentSince + toleratedSilence + Self.attemptInterval
   }
 
   /// Accuses the member and probes two other nodes, after the first attempt has timed out.
@@ -350,8 +433,13 @@ struct NodeWatch: Sendable {
     guard let node = nodes[name], node.question?.isAlarmRaised == false else { return }
     nodes[name]?.question?.isAlarmRaised = true
     if node.state == .present { commands.append(.accuse(name)) }
-    // Their responses show that the local node is not the one that is isolated.
-    for witness in others(than: name).prefix(2) { ask(witness, isRoutine: true, now: now) }
+    // Their responses show that the local node is not the one that is isolated. Several nodes may have failed together,
+    // so choose those that are most likely to be up.
+    let witnesses = others(than: name).sorted { left, right in
+      guard left.wasSilent == right.wasSilent else { return right.wasSilent }
+      return (left.lastContact, left.member.name) > (right.lastContact, right.member.name)
+    }
+    for witness in witnesses.prefix(2) { ask(witness.member.name, isRoutine: true, now: now) }
   }
 
   private mutating func noteSilence(
@@ -365,25 +453,47 @@ struct NodeWatch: Sendable {
       // A failure of that node could not be detected.
       return change(name, to: .gone(since: now), now: now)
     }
-    guard node.lastSign < question.start, node.isTrusted, !question.isImpossible,
-      isConnected(without: name, since: question.start)
-    else { return }
+    guard node.lastSign < question.start, node.isTrusted else { return }
     if case .dead = node.state { return }
-    // The member that watches this node missed a heartbeat shortly before the probe started.
-    let missed = question.start - Self.signInterval - Self.tolerance - Self.attemptInterval
+    if Self.verdict(node.state)?.isPresent != false, let links = linkAddresses[name],
+      !links.isEmpty, links.isSubset(of: question.respondingLinks)
+    {
+      let next = now + absencePause
+      nodes[name]?.nextQuestion = next
+      nodes[name]?.silentSince = nil
+      return change(name, to: .partitioned, now: now)
+    }
+    // During a partition, the local gossip interface may be the one that is down.
+    let isConclusive = !question.isImpossible || node.state == .partitioned
+    let start = node.silentSince ?? question.start
+    // A node that falls silent after its speaker has stopped is probably shutting down, so it gets no extra time.
+    if toleratedSilence > .zero, node.state == .present || node.state == .partitioned {
+      // Silence does not count while the local node is isolated, because paths recover one by one afterward.
+      let counts = isConclusive && isConnected(without: name, since: now - Self.isolationTimeout)
+      nodes[name]?.silentSince = counts ? start : nil
+      guard counts, question.lastAttempt >= decisiveAttempt(silentSince: start),
+        isConnected(without: name, since: question.start)
+      else {
+        nodes[name]?.nextQuestion = now
+        return
+      }
+    }
+    guard isConclusive, isConnected(without: name, since: question.start) else { return }
+    nodes[name]?.silentSince = nil
+    // The member that watches this node missed a heartbeat shortly before the first probe started.
+    let missed = start - Self.signInterval - Self.tolerance - Self.attemptInterval
     let signs = [node.lastSign, node.lastAnswer, missed].compactMap(\.self)
     change(name, to: .dead(since: signs.max() ?? missed, noticed: now), now: now)
   }
 
-  /// Returns the sorted names of all present members except the given one.
-  private func others(than name: String) -> [String] {
-    nodes.filter { $0.key != name && $0.value.state == .present }.keys.sorted()
+  /// Returns all present members except the given one.
+  private func others(than name: String) -> [Node] {
+    nodes.values.filter { $0.member.name != name && $0.state == .present }
   }
 
   private func isConnected(without name: String, since start: ContinuousClock.Instant) -> Bool {
-    let others = others(than: name).compactMap { nodes[$0] }
-    return others.isEmpty
-      || others.contains { max($0.lastSign, $0.lastAnswer ?? $0.lastSign) >= start }
+    let others = others(than: name)
+    return others.isEmpty || others.contains { $0.lastContact >= start }
   }
 
   // MARK: Time
@@ -398,7 +508,7 @@ struct NodeWatch: Sendable {
   private static func next(_ node: Node) -> ContinuousClock.Instant? {
     let end: ContinuousClock.Instant? =
       switch node.state {
-      case .present: nil
+      case .present, .partitioned: nil
       case .away(let since): since + longestAbsence
       case .gone(let since): since + memory
       case .dead(_, let noticed): noticed + memory
@@ -417,7 +527,10 @@ struct NodeWatch: Sendable {
   mutating func advance(now: ContinuousClock.Instant) {
     guard isOn else { return }
     isRescheduled = true
-    if let nextSign, nextSign <= now { sendSign(now: now) }
+    if let nextSign, nextSign <= now {
+      sendSign(now: now)
+      resendSuspicions()
+    }
     if let lateness, lateness <= now, let watched {
       ask(watched.name, isRoutine: false, now: now)
     }
@@ -436,7 +549,7 @@ struct NodeWatch: Sendable {
       change(name, to: .gone(since: now), now: now)
     case .gone(let since) where now - since >= Self.memory: return forget(name)
     case .dead(_, let noticed) where now - noticed >= Self.memory: return forget(name)
-    case .present, .away, .gone, .dead: break
+    case .present, .partitioned, .away, .gone, .dead: break
     }
     if let question = nodes[name]?.question, question.due <= now {
       continueQuestion(name, now: now)
@@ -455,8 +568,15 @@ struct NodeWatch: Sendable {
     if let address = after.flatMap({ nodes[$0]?.member.address }) {
       commands.append(.sendSign(to: address))
     }
-    let before = ring.filter { $0 < own }.max() ?? ring.max()
+    // A silent member is being probed already, and no longer watches the member before it.
+    let responsive = ring.filter { nodes[$0]?.silentSince == nil }
+    let before = responsive.filter { $0 < own }.max() ?? responsive.max()
     if before != watched?.name { watched = before.map { ($0, now) } }
+  }
+
+  private mutating func resendSuspicions() {
+    let suspects = nodes.values.filter { $0.isSuspected && $0.isListed || $0.state == .partitioned }
+    commands += suspects.map(\.member).sorted { $0.name < $1.name }.map { .resendSuspicion($0) }
   }
 
   private mutating func askSoon(now: ContinuousClock.Instant) {

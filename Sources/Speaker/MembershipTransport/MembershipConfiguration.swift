@@ -90,7 +90,12 @@ package struct MembershipView: Sendable, Hashable {
   }
 
   /// The names of members that are expected back soon and whose nodes still forward traffic.
-  package var absentees: Set<String> { Set(verdicts.filter(\.value.isPresent).keys) }
+  package var absentees: Set<String> {
+    Set(verdicts.filter(\.value.isPresent).keys).subtracting(partitioned)
+  }
+
+  /// The names of members that gossip cannot reach, but whose kernels respond on the links that they announce on.
+  package var partitioned: Set<String> { Set(verdicts.filter { $0.value == .partitioned }.keys) }
 
   /// The names of the members that have missed a probe and have not refuted the suspicion yet.
   package var suspects: Set<String> { Set(members.filter { $0.state == .suspect }.map(\.name)) }

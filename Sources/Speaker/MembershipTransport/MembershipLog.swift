@@ -105,6 +105,10 @@ struct MembershipLog {
     switch verdict {
     case .speakerAway:
       logger.info("a speaker is down, but its node is still reachable", metadata: facts)
+    case .partitioned:
+      logger.warning(
+        "a node is unreachable at its memberlist address but responds on the interfaces that it announces on; check the network that carries memberlist traffic",
+        metadata: facts)
     case .speakerGone:
       logger.info("a speaker did not come back before the timeout", metadata: facts)
     case .dead:

@@ -204,6 +204,10 @@ actor MembershipLoop {
     perform(core?.watchNodes(isOn, now: .now, using: &generator))
   }
 
+  func setLinkAddresses(_ addresses: [String: Set<MemberAddress>]) {
+    core?.setLinkAddresses(addresses)
+  }
+
   func setKeys(_ keys: [GossipKey]) {
     core?.setKeys(keys)
   }

@@ -26,6 +26,7 @@ package final class MembershipNode: ServiceLifecycle.Service {
     var metadata: [UInt8]?
     var keys: [GossipKey]?
     var watchesNodes: Bool?
+    var linkAddresses: [String: Set<MemberAddress>] = [:]
     var loop: MembershipLoop?
   }
 
@@ -74,11 +75,17 @@ package final class MembershipNode: ServiceLifecycle.Service {
     wish { $0.keys = keys }
   }
 
-  /// Enables or disables kernel probes, which determine within a second whether an unresponsive member's node is up.
-  /// Enable them only if every member does.
+  /// Enables or disables kernel probes, which determine whether an unresponsive member's node is up. Enable them only
+  /// if every member does.
   package func watchNodes(_ isOn: Bool) {
     guard wishes.withLock({ $0.watchesNodes }) != isOn else { return }
     wish { $0.watchesNodes = isOn }
+  }
+
+  /// Sets each member's addresses on the links that it announces on, at which its kernel is also probed.
+  package func setLinkAddresses(_ addresses: [String: Set<MemberAddress>]) {
+    guard wishes.withLock({ $0.linkAddresses }) != addresses else { return }
+    wish { $0.linkAddresses = addresses }
   }
 
   /// Leaves the cluster, and returns once the leave message has spread or after one second.
@@ -144,6 +151,7 @@ package final class MembershipNode: ServiceLifecycle.Service {
         if let keys { loop.setKeys(keys) }
         // ``setMetadata(_:)`` has checked the length.
         if let metadata { try? loop.setMetadata(metadata) }
+        loop.setLinkAddresses(wishes.withLock { $0.linkAddresses })
         if let watchesNodes { loop.watchNodes(watchesNodes) }
         if let peers { loop.setPeers(peers.addresses, names: peers.names) }
       }

@@ -5,10 +5,11 @@ package import NetworkAddresses
 package struct GossipOptions: Sendable, Hashable {
   /// The trade-off between the speed and the cost of failure detection.
   package enum Profile: String, Sendable, Hashable, CaseIterable {
-    /// Memberlist's defaults, as used by upstream speakers. Detection takes about 6 seconds. Intended for clusters that
-    /// still run upstream speakers.
+    /// Memberlist's defaults, as used by upstream speakers. Detection takes about 6 seconds, or between 3 and 4 seconds
+    /// with ``GossipOptions/watchesNodes``.
     case upstream
     /// Detection takes less than a second on a single switch, and costs about 7 small datagrams per second per node.
+    /// A network outage of half a second can move addresses.
     case fast
   }
 

@@ -17,6 +17,18 @@ enum MemberlistTuning {
     var description: String { "\(path): \(reason)" }
   }
 
+  /// Returns the parameters of a speaker. With `nodeFailure: Fast`, no silence is tolerated, whatever the profile.
+  ///
+  /// - Parameter gossip: The gossip options, or nil if gossip is off.
+  static func parameters(
+    speaker: SpeakerOptions, gossip: GossipOptions?
+  ) throws(Invalid) -> MemberlistParameters {
+    guard let gossip else { return .lan }
+    var result = try parameters(gossip)
+    if speaker.reportsDeadNodes { result.toleratedSilence = .zero }
+    return result
+  }
+
   /// Returns the parameters from the file if it exists, and those of the profile otherwise.
   static func parameters(_ options: GossipOptions) throws(Invalid) -> MemberlistParameters {
     let profile: MemberlistParameters =

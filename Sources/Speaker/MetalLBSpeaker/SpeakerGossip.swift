@@ -29,8 +29,10 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     /// The first join attempt has not finished. No decisions change until it has.
     case joining
     /// The metadata of each member, keyed by node name. The speakers of `absentees` are expected to return soon. For
-    /// the nodes in `outOfReach`, readiness is used instead of gossip.
-    case members([String: [UInt8]], absentees: Set<String>, outOfReach: Set<String>)
+    /// the nodes in `outOfReach`, readiness is used instead of gossip. The nodes in `partitioned` respond only on the
+    /// links that they announce on.
+    case members(
+      [String: [UInt8]], absentees: Set<String>, outOfReach: Set<String>, partitioned: Set<String>)
   }
 
   /// The interval at which key files are read. The kubelet replaces them about once a minute.
@@ -45,6 +47,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     var peers: [String: MemberAddress] = [:]
     /// Members that left gracefully and have not returned.
     var politelyGone: Set<String> = []
+    var announcedLinks = AnnouncedLinks()
   }
 
   private struct Handlers {
@@ -78,7 +81,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     nodeName = options.nodeName
     self.informers = informers
     self.speakers = speakers
-    parameters = try gossip.map { try MemberlistTuning.parameters($0) } ?? .lan
+    parameters = try MemberlistTuning.parameters(speaker: options, gossip: gossip)
     metrics = gossip.map { _ in MembershipMetrics(factory: factory) }
     var capabilities = SpeakerMetadata.Capabilities.known
     // Custom tuning implies that the user wants slower failure detection, which kernel probes would override.
@@ -109,7 +112,8 @@ final class SpeakerGossip: ServiceLifecycle.Service {
       return .members(
         Dictionary(view.present.map { ($0.name, $0.metadata) }) { first, _ in first },
         absentees: view.absentees,
-        outOfReach: Set(state.peers.filter { view.outOfReach.contains($0.value) }.keys))
+        outOfReach: Set(state.peers.filter { view.outOfReach.contains($0.value) }.keys),
+        partitioned: view.partitioned)
     }
   }
 
@@ -136,6 +140,29 @@ final class SpeakerGossip: ServiceLifecycle.Service {
 
   /// Turns kernel probes of silent nodes on or off. Turn them on only if all members support them.
   func watchNodes(_ isOn: Bool) { state.withLock { $0.node }?.watchNodes(isOn) }
+
+  /// Publishes this node's addresses on the links that it announces on, and probes silent nodes on those links.
+  func setAnnouncedLinks(_ links: AnnouncedLinks) {
+    state.withLock { $0.announcedLinks = links }
+    tell { $0.linkAddresses = links.addresses }
+    updateLinkAddresses()
+  }
+
+  private func updateLinkAddresses() {
+    guard let port = options?.bindPort else { return }
+    state.withLock { state in
+      var addresses: [String: Set<MemberAddress>] = [:]
+      let members = state.announcedLinks.addresses.isEmpty ? [] : state.view?.present ?? []
+      // A node that no longer has a speaker Pod is not kept as a member.
+      for member in members where state.peers[member.name] != nil {
+        let published = SpeakerMetadata(decoding: member.metadata)?.linkAddresses ?? []
+        addresses[member.name] = Set(
+          state.announcedLinks.probeTargets(among: published)
+            .compactMap { MemberAddress(bytes: $0.bytes, port: port) })
+      }
+      state.node?.setLinkAddresses(addresses)
+    }
+  }
 
   /// Returns how a former member left.
   func departure(of node: String) -> Takeover.Departure {
@@ -289,6 +316,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
       return state.node
     }
     node?.setPeers(Set(known.map(\.1)), names: names)
+    updateLinkAddresses()
   }
 
   // MARK: Events
@@ -299,6 +327,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
       state.view = view
       return events.map { state.politelyGone.isDoubtful($0) }.contains(true)
     }
+    updateLinkAddresses()
     known.open()
     tellChange()
     if isDoubtful { for handler in handlers.withLock(\.onDoubt) { handler() } }

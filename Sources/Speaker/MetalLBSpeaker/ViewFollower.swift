@@ -26,6 +26,8 @@ final class ViewFollower: Sendable {
     var cluster: ClusterView?
     var memory = PeerMemory()
     var lost = LostSpeakers()
+    /// Nil until the first join attempt has finished.
+    var startup: StartupWait?
     var addresses: [String: [IPAddress]] = [:]
     var nodesWithoutSpeaker: Set<String> = []
     var configuredAddresses: Set<IPAddress>?
@@ -188,22 +190,28 @@ final class ViewFollower: Sendable {
       case .joining, .useReadiness:
         view = ClusterView(
           nodes: facts, members: SpeakerMembership.members(nodes: nodes, speakers: speakers))
-      case .members(var metadata, let absentees, let outOfReach):
+      case .members(var metadata, let absentees, let outOfReach, let partitioned):
         // Treat unreachable speakers like upstream speakers, which have no metadata.
         let running = SpeakerMembership.members(nodes: nodes, speakers: speakers)
         for name in running
         where outOfReach.contains(name) && metadata[name] == nil {
           metadata[name] = []
         }
+        // A kernel that responds does not prove that the speaker runs or that the node still reaches the API server.
+        for name in partitioned.subtracting(running) { metadata[name] = nil }
         // Without the Pods, the running speakers are unknown.
         state.memory.note(
           metadata, nodes: Set(facts.keys), running: speakers == nil ? [] : running,
           absentees: absentees)
         state.lost.note(running: speakers == nil ? [] : running, members: metadata.keys, now: now)
+        let startup = state.startup ?? StartupWait(nodes: nodes, speakers: speakers ?? [], now: now)
+        state.startup = startup
+        metadata = startup.members(metadata, own: node, now: now)
         view = ClusterView(
           nodes: facts, metadata: metadata, memory: state.memory, absentees: absentees,
           suspects: suspects)
         view.cutOff = state.lost.proven(now: now).subtracting([node])
+        view.partitioned = partitioned.intersection(view.members)
       }
       view.nodeAddresses = nodeAddresses
       // Without `ownership: Balanced`, tenures have no effect and must not trigger a new view.
@@ -215,6 +223,9 @@ final class ViewFollower: Sendable {
       return (oldView, view, isNew, state.lost.next(after: now))
     }
     gossip.watchNodes(view.extensions.contains(.nodeQuestions))
+    if let end = state.withLock({ $0.startup?.end }), now < end {
+      queue.add(.cluster, after: end - now)
+    }
     if let nextProof { queue.add(.cluster, after: nextProof - now) }
     if view.nodes[node] == nil, old == nil || old?.nodes[node] != nil {
       logger.warning(

@@ -79,6 +79,18 @@ import Testing
     }
   }
 
+  @Test func `A delayed report of a split brain also ends the verification`() throws {
+    var ownership = ownership("node2")
+    let claim = AddressClaim(
+      address: address, hardwareAddress: .zero, interface: "eth0", peer: "node1", stage: .announcing
+    )
+    _ = try look(&ownership)
+    _ = ownership.handle(.claimed(claim), now: start)
+    #expect(try look(&ownership, away: ["node3": links]).commands == [.watch(address, .all)])
+    let consequence = ownership.handle(.claimed(claim), now: start + .seconds(2))
+    #expect(consequence.commands.contains(.withdraw(address)))
+  }
+
   @Test func `A third node that starts assisting stops probing and keeps answering`() throws {
     var ownership = ownership("node2")
     _ = try look(&ownership, away: ["node3": links])

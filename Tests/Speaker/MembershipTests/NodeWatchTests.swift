@@ -5,11 +5,13 @@ import Testing
 /// Members that use the default memberlist timing and probe the kernels of unresponsive nodes.
 struct NodeWatchTests {
   private func cluster(
-    _ count: Int, seed: Int, keys: [GossipKey] = [],
+    _ count: Int, seed: Int, keys: [GossipKey] = [], toleratedSilence: Duration = .seconds(3),
     change: (inout Simulation) -> Void = { _ in }
   ) throws -> Simulation {
     var simulation = try Simulation.converged(nodes: count, parameters: .lan, seed: seed) {
-      configuration, _ in configuration.keys = keys
+      configuration, _ in
+      configuration.keys = keys
+      configuration.parameters.toleratedSilence = toleratedSilence
     }
     change(&simulation)
     for node in 0..<count { simulation.watchNodes(node) }
@@ -20,10 +22,27 @@ struct NodeWatchTests {
   }
 
   @Test(arguments: [2, 3, 5, 30], 0..<5)
-  func `All members declare a node that loses power dead within a second`(
+  func `All members declare a node that loses power dead between 3.2 and 3.7 seconds later`(
     count: Int, seed: Int
   ) throws {
     var simulation = try cluster(count, seed: seed)
+    simulation.run(for: .milliseconds(70) * seed)
+    let time = simulation.now
+    simulation.cutPower(1)
+    simulation.run(for: .milliseconds(3200))
+    #expect(simulation.judgements == [])
+    try simulation.run(until: { $0.judges(1, \.isDeath) }, within: .milliseconds(500))
+    for node in 0..<count where node != 1 {
+      guard case .dead(let since)? = simulation.verdict(of: node, about: 1) else { continue }
+      #expect((time - .milliseconds(500)...time + .milliseconds(500)).contains(since))
+    }
+  }
+
+  @Test(arguments: [2, 3, 5, 30], 0..<5)
+  func `If no silence is tolerated, a node that loses power is dead within a second`(
+    count: Int, seed: Int
+  ) throws {
+    var simulation = try cluster(count, seed: seed, toleratedSilence: .zero)
     simulation.run(for: .milliseconds(70) * seed)
     let time = simulation.now
     simulation.cutPower(1)
@@ -156,7 +175,7 @@ struct NodeWatchTests {
 
   @Test(arguments: 0..<5)
   func `A node that is isolated for three seconds declares no other node dead`(seed: Int) throws {
-    var simulation = try cluster(4, seed: seed)
+    var simulation = try cluster(4, seed: seed, toleratedSilence: .zero)
     simulation.network.part([0], from: [1, 2, 3])
     simulation.run(for: .seconds(3))
     #expect(simulation.nodes[0].core?.verdicts == [:])
@@ -173,13 +192,15 @@ struct NodeWatchTests {
     #expect(simulation.judgements == [])
   }
 
-  @Test(arguments: 0..<5) func `Two failures within a second are detected`(seed: Int) throws {
-    var simulation = try cluster(5, seed: seed)
+  @Test(arguments: 0..<5, [Duration.zero, .seconds(3)])
+  func `Two failures within a second are detected`(seed: Int, tolerated: Duration) throws {
+    var simulation = try cluster(5, seed: seed, toleratedSilence: tolerated)
     simulation.cutPower(1)
     simulation.run(for: .milliseconds(150) * seed)
     simulation.cutPower(2)
     try simulation.run(
-      until: { $0.judges(1, \.isDeath) && $0.judges(2, \.isDeath) }, within: .seconds(2))
+      until: { $0.judges(1, \.isDeath) && $0.judges(2, \.isDeath) }, within: tolerated + .seconds(2)
+    )
   }
 
   /// Counts UDP and TCP payload. A heartbeat has 31 bytes and is sent 3.3 times per second.

@@ -76,6 +76,17 @@ struct MemberlistTuningTests {
     #expect(try MemberlistTuning.parameters(options { $0.profile = .fast }) == .fast)
   }
 
+  @Test func `Only the fast profile and fast node failure handling tolerate no silence`() throws {
+    var speaker = SpeakerOptions(namespace: "metallb-system", nodeName: "node")
+    func tolerated(_ gossip: GossipOptions) throws -> Duration {
+      try MemberlistTuning.parameters(speaker: speaker, gossip: gossip).toleratedSilence
+    }
+    #expect(try tolerated(options()) == .seconds(3))
+    #expect(try tolerated(options { $0.profile = .fast }) == .zero)
+    speaker.reportsDeadNodes = true
+    #expect(try tolerated(options()) == .zero)
+  }
+
   @Test func `The error names a file that is not a JSON object`() throws {
     let path = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString).path
     try Data("[]".utf8).write(to: URL(filePath: path))

@@ -59,6 +59,21 @@ import Testing
     }
   }
 
+  @Test func `A speaker that starts alone waits for a starting speaker before it takes over`()
+    async throws
+  {
+    try await Scene.with { scene in
+      try await hosts.placePods(scene)
+      try await scene.setSpeaker(on: scene.nodes[0], ready: false)
+      let log = RecordedLog()
+      try await withSpeaker(1, of: scene, logger: log.logger) { second in
+        try await second.isAnnouncing([scene.address])
+        let decision = try await log.line { $0.isWithdrawal(of: scene.service) }
+        #expect(decision.metadata["reason"] == "notOwner")
+      }
+    }
+  }
+
   @Test func `Speakers exchange their MAC addresses and retain them after one leaves`() async throws
   {
     try await Scene.with { scene in

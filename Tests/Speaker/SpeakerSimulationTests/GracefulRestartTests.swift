@@ -3,11 +3,14 @@ import NetworkAddresses
 import SpeakerSimulation
 import Testing
 
-/// Tests speakers that probe the kernels of silent nodes, using memberlist's default timing.
+/// Tests speakers that probe the kernels of silent nodes, using memberlist's default timing and tolerating no
+/// silence, as with `nodeFailure: Fast`.
 @Suite struct GracefulRestartTests {
   private func cluster(_ nodes: Int, seed: UInt64) throws -> SpeakerSimulation {
+    var parameters = MemberlistParameters.lan
+    parameters.toleratedSilence = .zero
     var simulation = try SpeakerSimulation(
-      nodes: nodes, services: 12, parameters: .lan, isGraceful: true, seed: seed)
+      nodes: nodes, services: 12, parameters: parameters, isGraceful: true, seed: seed)
     for node in 0..<nodes { try simulation.boot(node) }
     _ = simulation.run(until: \.isAsItShouldBe, within: .seconds(10))
     simulation.run(for: .seconds(10))

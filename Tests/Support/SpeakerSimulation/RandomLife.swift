@@ -40,7 +40,7 @@ package struct RandomLife {
 
   private enum Fault: CaseIterable {
     case kill, powerCut, pause, gossipPart, deafNode, linkDown, apiCut, loss, delay, terminate
-    case endpoint, unplug, refusal, lateInterfaces
+    case endpoint, unplug, refusal, lateInterfaces, outage
   }
 
   private let seed: UInt64
@@ -64,6 +64,7 @@ package struct RandomLife {
     simulation = try SpeakerSimulation(
       nodes: nodes, services: services, parameters: isGraceful ? .lan : parameters,
       peerKnowledge: knowledge, mixesFamilies: mixesFamilies, isGraceful: isGraceful, seed: seed)
+    simulation.hasLinkAddresses = Bool.random(using: &generator)
     // Nodes in different IP families cannot exchange MAC addresses through gossip.
     knowsNodes = !(knowledge == .gossip && mixesFamilies)
   }
@@ -116,6 +117,12 @@ package struct RandomLife {
     case .unplug: simulation.unplug(node)
     case .refusal: simulation.network.refusingNodes.insert(node)
     case .lateInterfaces: appearLate()
+    case .outage:
+      let outage =
+        SpeakerSimulation.Outage.allCases.randomElement(using: &simulation.generator) ?? .pair
+      let length = duration(100...5000)
+      simulation.run(for: length, during: outage, of: node)
+      knowsNodes = false
     case .loss:
       simulation.network.loss = .random(in: 0.01...0.3, using: &simulation.generator)
       knowsNodes = false

@@ -34,7 +34,6 @@ package struct RestartLife {
   }
 
   private static let tick = Duration.milliseconds(20)
-  private static let failover = Duration.seconds(1)
   /// A speaker that has just started relies on gossip for failure detection, and gossip probes in a different order in
   /// each run.
   private static let tolerance = MemberlistParameters.lan.probeInterval
@@ -45,10 +44,13 @@ package struct RestartLife {
 
   private let seed: UInt64
   private let nodes: Int
+  private var parameters = MemberlistParameters.lan
   private var events: [Event] = []
 
   private init(seed: UInt64) {
     self.seed = seed
+    // Half of the scenarios use the timing of `nodeFailure: Fast`.
+    if seed % 2 == 0 { parameters.toleratedSilence = .zero }
     var generator = SeededGenerator(seed: seed ^ 0x11fe)
     nodes = .random(in: 2...5, using: &generator)
     var time = Duration.zero
@@ -65,11 +67,13 @@ package struct RestartLife {
     events.sort { $0.time < $1.time }
   }
 
+  private var failover: Duration { parameters.toleratedSilence + .seconds(1) }
+
   /// - Throws: ``RandomLife/Violation``
   package static func run(seed: UInt64) throws {
     let life = RestartLife(seed: seed)
     let now = try life.run(isGraceful: true)
-    if now.silence > failover, case let before = try life.run(isGraceful: false),
+    if now.silence > life.failover, case let before = try life.run(isGraceful: false),
       now.silence > before.silence + tolerance
     {
       throw life.fails("no answer for \(now.silence), and \(before.silence) in upstream's way")
@@ -81,7 +85,7 @@ package struct RestartLife {
 
   private func run(isGraceful: Bool) throws -> (silence: Duration, ambiguity: Duration) {
     var simulation = try SpeakerSimulation(
-      nodes: nodes, services: 6, parameters: .lan, isGraceful: isGraceful, seed: seed)
+      nodes: nodes, services: 6, parameters: parameters, isGraceful: isGraceful, seed: seed)
     for node in 0..<nodes { try simulation.boot(node) }
     simulation.run(for: .seconds(5))
     let start = simulation.now

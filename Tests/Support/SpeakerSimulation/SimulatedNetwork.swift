@@ -19,6 +19,12 @@ package struct SimulatedNetwork: Sendable {
   package var refusingNodes: Set<Int> = []
   /// Nodes that receive no updates from the API server.
   package var cutAPI: Set<Int> = []
+  /// Nodes that the API server reports as not ready, although they may be running.
+  var notReadyNodes: Set<Int> = []
+  /// Nodes whose outgoing frames the switch drops.
+  var mutedNodes: Set<Int> = []
+  /// Nodes to which the switch delivers no frames.
+  var deafNodes: Set<Int> = []
 
   /// Cuts two groups off from each other's gossip.
   package mutating func part(_ left: Set<Int>, from right: Set<Int>) {
@@ -39,6 +45,10 @@ package struct SimulatedNetwork: Sendable {
   package func isOnLink(_ node: Int) -> Bool {
     !downLinks.contains(node) && !missingInterfaces.contains(node)
   }
+
+  func canSend(_ node: Int) -> Bool { isOnLink(node) && !mutedNodes.contains(node) }
+
+  func canReceive(_ node: Int) -> Bool { isOnLink(node) && !deafNodes.contains(node) }
 
   package mutating func heal() { self = SimulatedNetwork() }
 }

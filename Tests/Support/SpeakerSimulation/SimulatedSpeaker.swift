@@ -28,7 +28,7 @@ struct SimulatedSpeaker {
     case wake
     case look([NamespacedName])
     case joinIsOver
-    /// A speaker that is missing from gossip is now proven alive.
+    /// A speaker that is missing from gossip is now proven alive, or is no longer awaited.
     case proof
     /// A version of the API server's state has arrived.
     case services(version: Int)
@@ -61,6 +61,8 @@ struct SimulatedSpeaker {
   var memory = PeerMemory()
   /// The simulated API server detects a dead node after five seconds.
   var lost = LostSpeakers(noticeTime: .seconds(6))
+  /// Nil until the first join attempt has finished.
+  var startup: StartupWait?
   var ownership: Layer2Ownership
   var checks = SimulatedServingChecks()
   var services: [NamespacedName: SimulatedService] = [:]

@@ -161,6 +161,7 @@ extension SpeakerSimulation {
 
   package mutating func heal() {
     let (down, missing) = (network.downLinks, network.missingInterfaces)
+    for index in network.notReadyNodes.sorted() { plan(.readiness(index), after: .seconds(1)) }
     network.heal()
     for index in down.sorted() { setLink(of: index, isUp: true) }
     for index in missing.sorted() { setInterface(of: index, isPresent: true) }
@@ -187,6 +188,7 @@ extension SpeakerSimulation {
     metadata.links = LinkAddresses(
       network.isOnLink(index) ? ["eth0": speakers[index].hardwareAddress] : [:])
     metadata.serving = speakers[index].checks.status
+    metadata.linkAddresses = announcedLinks(of: index).addresses
     return metadata.encoded
   }
 }

@@ -38,6 +38,8 @@ extension SpeakerSimulation {
       if let link = links.removeValue(forKey: end) {
         schedule(.closed(link.other.stream), at: link.other)
       }
+    case .askKernel(let question, let address) where respondsOnLink(address, to: index):
+      schedule(.answer(.refused, question), at: index)
     case .askKernel(let question, let address):
       guard let target = reachable(address, from: index),
         reachable(speakers[index].address, from: target) != nil,

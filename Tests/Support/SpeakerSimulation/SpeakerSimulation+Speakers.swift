@@ -80,13 +80,16 @@ extension SpeakerSimulation {
     guard speakers[index].core != nil else { return }
     if speakers[index].hasMemberNews {
       speakers[index].hasMemberNews = false
-      let metadata = presentMetadata(index)
+      var metadata = presentMetadata(index)
+      updateLinkAddresses(index, metadata: metadata)
+      let running = Set(speakers[index].readyNodes.map { speakers[$0].name })
+      for name in partitioned(from: index).subtracting(running) { metadata[name] = nil }
       updatePeers(index, metadata: metadata)
       updateAbsences(index, metadata: metadata)
-      var view = clusterView(of: index, metadata)
-      speakers[index].lost.note(
-        running: Set(speakers[index].readyNodes.map { speakers[$0].name }), members: metadata.keys,
-        now: now)
+      let members = awaitingStarts(index, metadata)
+      var view = clusterView(of: index, members)
+      view.partitioned = partitioned(from: index).intersection(view.members)
+      speakers[index].lost.note(running: running, members: metadata.keys, now: now)
       view.cutOff = speakers[index].lost.proven(now: now)
       if let next = speakers[index].lost.next(after: now) {
         schedule(.proof, at: index, after: next - now)
@@ -168,6 +171,21 @@ extension SpeakerSimulation {
     return told.merging(silent.map { ($0.name, []) }) { told, _ in told }
   }
 
+  /// Adds the speakers that a new speaker waits for. Upstream's speakers do not wait.
+  private mutating func awaitingStarts(
+    _ index: Int, _ metadata: [String: [UInt8]]
+  ) -> [String: [UInt8]] {
+    if isGraceful, speakers[index].isSettled, speakers[index].startup == nil {
+      let starting = speakers.indices.filter {
+        speakers[$0].power != .off && !speakers[index].readyNodes.contains($0)
+      }
+      speakers[index].startup = StartupWait(for: Set(starting.map { speakers[$0].name }), now: now)
+      schedule(.proof, at: index, after: StartupWait.timeout)
+    }
+    return speakers[index].startup?.members(metadata, own: speakers[index].name, now: now)
+      ?? metadata
+  }
+
   private func clusterView(of index: Int, _ metadata: [String: [UInt8]]) -> ClusterView {
     let facts = Dictionary(uniqueKeysWithValues: speakers.map { ($0.name, NodeFacts()) })
     guard speakers[index].isSettled else { return ClusterView(nodes: facts) }
@@ -179,6 +197,7 @@ extension SpeakerSimulation {
   /// Returns the members that are silent in gossip but whose kernels respond.
   func absentees(of index: Int) -> Set<String> {
     Set((speakers[index].core?.verdicts ?? [:]).filter(\.value.isPresent).keys)
+      .subtracting(partitioned(from: index))
   }
 
   private mutating func look(at keys: [NamespacedName], _ index: Int) {

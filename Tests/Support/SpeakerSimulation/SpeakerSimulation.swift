@@ -33,6 +33,8 @@ package struct SpeakerSimulation {
   let peerKnowledge: PeerKnowledge
   /// Whether speakers probe the kernels of silent nodes and answer on behalf of restarting speakers.
   let isGraceful: Bool
+  /// Whether nodes have addresses on the announced link, at which their kernels are probed. Set it before they boot.
+  package var hasLinkAddresses = false
   private var agenda = Agenda<Planned>()
   var lastSetting = 0
   var version = 0
@@ -158,6 +160,11 @@ package struct SpeakerSimulation {
 
   package func isRunning(_ node: Int) -> Bool { speakers[node].power == .running }
 
+  /// Returns the nodes whose speakers count the given node as a member.
+  package func nodesThatCountAsMember(_ node: Int) -> [Int] {
+    speakers.indices.filter { speakers[$0].lastView?.members.contains(speakers[node].name) == true }
+  }
+
   /// Whether a node's process is shutting down.
   package func isTerminating(_ node: Int) -> Bool {
     speakers[node].power == .running && speakers[node].ownership.isStopped
@@ -244,7 +251,8 @@ package struct SpeakerSimulation {
       case .running, .stopped, .off: deliver(occurrence, to: index)
       }
     case .readiness(let index):
-      let isReady = isRunning(index) && !isTerminating(index)
+      let isReady =
+        isRunning(index) && !isTerminating(index) && !network.notReadyNodes.contains(index)
       guard isReady != readyNodes.contains(index) else { return }
       if isReady { readyNodes.insert(index) } else { readyNodes.remove(index) }
       publish()
@@ -298,8 +306,8 @@ package struct SpeakerSimulation {
   // MARK: The link
 
   mutating func broadcast(_ frame: [UInt8], from sender: Int?) {
-    if let sender, !network.isOnLink(sender) { return }
-    for index in speakers.indices where index != sender && network.isOnLink(index) {
+    if let sender, !network.canSend(sender) { return }
+    for index in speakers.indices where index != sender && network.canReceive(index) {
       if !isLost() { schedule(.frame(frame), at: index) }
     }
     if sender != nil, !isLost() { plan(.clientFrame(frame), after: randomDelay()) }
@@ -309,11 +317,11 @@ package struct SpeakerSimulation {
   mutating func send(_ frame: [UInt8], from sender: Int) {
     guard let header = EthernetHeader(decoding: frame.span.bytes) else { return }
     if header.destination.isGroup { return broadcast(frame, from: sender) }
-    guard network.isOnLink(sender), !isLost() else { return }
+    guard network.canSend(sender), !isLost() else { return }
     if header.destination == SimulatedClient.hardwareAddress {
       plan(.clientFrame(frame), after: randomDelay())
     } else if let target = speakers.firstIndex(where: { $0.hardwareAddress == header.destination }),
-      network.isOnLink(target)
+      network.canReceive(target)
     {
       schedule(.frame(frame), at: target)
     }

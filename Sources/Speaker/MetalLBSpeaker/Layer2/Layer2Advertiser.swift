@@ -41,6 +41,7 @@ struct Layer2Advertiser: Advertiser {
   private let owners: OwnerWatcher
   private let prober: ServingProber
   private let tenure: TenureTeller
+  private let linkPublisher: AnnouncedLinkPublisher
   private let firstPass = Gate()
 
   init(_ context: AdvertiserContext, announcer: any AddressAnnouncing) {
@@ -72,6 +73,7 @@ struct Layer2Advertiser: Advertiser {
     let owners = OwnerWatcher(announcer: announcer, metrics: metrics, time: time)
     let prober = ServingProber(context, announcer: announcer)
     let tenure = TenureTeller(gossip: gossip, time: time)
+    let linkPublisher = AnnouncedLinkPublisher(context, announcer: announcer)
     let strictARPCheck = StrictARPCheck(
       node: options.nodeName, loadBalancerClass: options.handledClass, informers: informers,
       announcer: announcer, recorder: context.recorder, time: time, logger: logger)
@@ -97,6 +99,10 @@ struct Layer2Advertiser: Advertiser {
         Controller(
           name: "tenure", queue: tenure.queue, logger: logger,
           reconcile: { _ in tenure.reconcile() }),
+        Controller(
+          name: "announcedLinks", queue: linkPublisher.queue, logger: logger,
+          ready: { try await links.waitUntilKnown() },
+          reconcile: { _ in try linkPublisher.reconcile() }),
         Controller(
           name: "owners", queue: serviceAnnouncer.ownersQueue, logger: logger,
           reconcile: { _ in
@@ -135,6 +141,7 @@ struct Layer2Advertiser: Advertiser {
     self.owners = owners
     self.prober = prober
     self.tenure = tenure
+    self.linkPublisher = linkPublisher
   }
 
   func waitUntilReady() async throws {
@@ -144,6 +151,7 @@ struct Layer2Advertiser: Advertiser {
 
   func follow(_ view: SpeakerView) {
     tenure.note(hasCompany: view.hasOtherMembers)
+    linkPublisher.schedule()
     // Settle the owners before Services are reconciled, so that each Service is reconciled only once.
     serviceAnnouncer.settleOwners(view.cluster)
     let nodes = view.addresses.filter { !view.nodesWithoutSpeaker.contains($0.key) }

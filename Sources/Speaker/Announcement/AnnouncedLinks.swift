@@ -1,0 +1,68 @@
+package import ClusterConfiguration
+package import NetworkAddresses
+
+/// A node's own addresses on the links that it announces on, if gossip uses a different link.
+///
+/// Other speakers probe these addresses when gossip cannot reach the node, and leave its Service addresses in place if
+/// all of them respond. A response on an unrelated link, such as a storage network, must not prevent a failover. The
+/// list is therefore empty unless every link that clients use is known and can be probed.
+package struct AnnouncedLinks: Sendable, Hashable {
+  /// An address of a local interface, with its subnet.
+  package struct Address: Sendable, Hashable {
+    var address: IPAddress
+    var subnet: CIDRBlock
+
+    /// Returns nil for an address that cannot be probed: a link-local address, or a host route, which may move between
+    /// hosts.
+    package init?(_ address: IPAddress, prefixLength: Int) {
+      guard !address.isLinkLocal, prefixLength < address.family.bitWidth,
+        let subnet = CIDRBlock(address, prefixLength: prefixLength)
+      else { return nil }
+      self.address = address
+      self.subnet = subnet
+    }
+  }
+
+  /// One address per link.
+  private var links: [Address] = []
+
+  package init() {}
+
+  /// Finds the links: the interfaces that an advertisement names, and otherwise those whose subnet overlaps the pool.
+  ///
+  /// - Parameters:
+  ///   - interfaces: The primary addresses of each interface that can announce, by interface name.
+  ///   - labels: The labels of the local Node.
+  package init(
+    interfaces: [String: [Address]], pools: [ConfiguredPool], labels: [String: String],
+    gossipAddress: IPAddress
+  ) {
+    var names: Set<String> = []
+    for pool in pools {
+      let advertisements = pool.l2Advertisements.filter { $0.selectsNode(labels: labels) }
+      names.formUnion(advertisements.flatMap(\.interfaces).filter { interfaces[$0] != nil })
+      guard advertisements.contains(where: \.interfaces.isEmpty) else { continue }
+      let attached = interfaces.filter { _, addresses in
+        addresses.contains { pool.ranges.contains(where: AddressRange($0.subnet).overlaps) }
+      }
+      guard !attached.isEmpty else { return }
+      names.formUnion(attached.keys)
+    }
+    let all = names.sorted().map { interfaces[$0, default: []] }
+    guard !all.contains(where: \.isEmpty),
+      !all.joined().contains(where: { $0.address == gossipAddress })
+    else { return }
+    links = all.compactMap { addresses in addresses.min { $0.address < $1.address } }
+  }
+
+  /// The addresses that this node publishes for other speakers to probe.
+  package var addresses: [IPAddress] { links.map(\.address) }
+
+  /// Returns those addresses of another node that this node reaches directly on an announced link. For any other
+  /// address, a firewall or the local kernel might respond in place of a dead node.
+  package func probeTargets(among published: [IPAddress]) -> [IPAddress] {
+    published.filter { target in
+      links.contains { $0.subnet.contains(target) && $0.address != target }
+    }
+  }
+}

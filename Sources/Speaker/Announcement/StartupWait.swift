@@ -1,0 +1,50 @@
+package import KubernetesAPI
+
+/// Keeps a speaker that starts alone from taking the addresses of speakers that are about to start.
+///
+/// When all speakers restart together, their nodes keep forwarding traffic. If the first speaker announced every
+/// address, it would reset the connections through all other nodes. It therefore counts the starting speakers as
+/// members for a few seconds, and announces only the addresses that it would own anyway.
+package struct StartupWait: Sendable {
+  /// The longest wait. Until it ends, no node answers for the addresses of a speaker that has not started yet.
+  package static let timeout = Duration.seconds(5)
+
+  private let starting: Set<String>
+  /// The time at which the wait ends.
+  package let end: ContinuousClock.Instant
+
+  /// - Parameter starting: The nodes whose speaker is starting.
+  package init(for starting: Set<String>, now: ContinuousClock.Instant) {
+    self.starting = starting
+    end = starting.isEmpty ? now : now + Self.timeout
+  }
+
+  /// Waits for the speakers on ready Nodes whose Pod is not ready or is being replaced.
+  package init(nodes: [Node], speakers: [Pod], now: ContinuousClock.Instant) {
+    var starting = Set(nodes.filter(\.isReady).map(\.metadata.name))
+    let placed = speakers.compactMap { $0.spec?.nodeName }
+    // A Pod that has not been scheduled yet may belong to any node.
+    if placed.count == speakers.count { starting.formIntersection(placed) }
+    self.init(
+      for: starting.subtracting(SpeakerMembership.members(nodes: nodes, speakers: speakers)),
+      now: now)
+  }
+
+  /// Adds the speakers that are still awaited to the members. They are assumed to have the same metadata as this one.
+  ///
+  /// Nothing is added once a member is found that was not restarted, because that member expects this speaker to answer
+  /// for the addresses of missing speakers.
+  ///
+  /// - Parameter metadata: The gossip metadata of each member, by node name.
+  package func members(
+    _ metadata: [String: [UInt8]], own: String, now: ContinuousClock.Instant
+  ) -> [String: [UInt8]] {
+    guard now < end, let assumed = metadata[own] else { return metadata }
+    let isAlone = metadata.allSatisfy { name, bytes in
+      name == own || starting.contains(name)
+        || SpeakerMetadata(decoding: bytes)?.tenure == .starting
+    }
+    guard isAlone else { return metadata }
+    return metadata.merging(starting.map { ($0, assumed) }) { actual, _ in actual }
+  }
+}

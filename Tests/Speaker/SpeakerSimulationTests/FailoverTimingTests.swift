@@ -1,0 +1,202 @@
+import Membership
+import NetworkAddresses
+import SpeakerSimulation
+import Testing
+
+/// Tests when addresses stay and when they move with the default settings.
+@Suite struct FailoverTimingTests {
+  typealias Outage = SpeakerSimulation.Outage
+
+  /// Returns a converged cluster. The seed also shifts the phase of the heartbeats.
+  private func cluster(
+    _ nodes: Int, seed: UInt64, parameters: MemberlistParameters = .lan,
+    hasLinkAddresses: Bool = false
+  ) throws -> SpeakerSimulation {
+    var simulation = try SpeakerSimulation(
+      nodes: nodes, services: max(12, nodes), parameters: parameters, isGraceful: true, seed: seed)
+    simulation.hasLinkAddresses = hasLinkAddresses
+    for node in 0..<nodes { try simulation.boot(node) }
+    simulation.run(for: .seconds(6) + .milliseconds(50) * Int(seed))
+    try #require(simulation.isAsItShouldBe, "\(simulation.picture)")
+    return simulation
+  }
+
+  private func owners(_ simulation: SpeakerSimulation) -> [IPAddress: [Int]] {
+    simulation.services.values.reduce(into: [:]) {
+      $0[$1.address] = simulation.owners(of: $1.address)
+    }
+  }
+
+  /// Returns the announcements since `time` by nodes other than the previous owner.
+  private func takeovers(
+    in simulation: SpeakerSimulation, from owners: [IPAddress: [Int]],
+    since time: ContinuousClock.Instant
+  ) -> [SpeakerSimulation.Move] {
+    simulation.moves.filter { $0.time >= time && owners[$0.address] != [$0.node] }
+  }
+
+  private func busyNode(_ simulation: SpeakerSimulation) throws -> Int {
+    let owners = owners(simulation).values.joined()
+    return try #require(owners.max())
+  }
+
+  private func expectNoMove(nodes: Int, outage: Outage, seed: UInt64) throws {
+    var simulation = try cluster(nodes, seed: seed, hasLinkAddresses: seed % 2 == 1)
+    let (before, time, node) = (owners(simulation), simulation.now, try busyNode(simulation))
+    for milliseconds in [3100, 1000, 3000] {
+      simulation.run(for: .milliseconds(milliseconds), during: outage, of: node)
+      simulation.run(for: .seconds(6))
+    }
+    #expect(
+      takeovers(in: simulation, from: before, since: time) == [], "\(nodes) nodes, seed \(seed)")
+    // The outages must not slow down the next failover.
+    expectFailover(of: node, in: &simulation, within: .milliseconds(3750))
+  }
+
+  private func expectFailover(
+    of node: Int, in simulation: inout SpeakerSimulation, within limit: Duration,
+    sourceLocation: SourceLocation = #_sourceLocation
+  ) {
+    simulation.cutPower(node)
+    simulation.run(for: limit)
+    for service in simulation.services.values {
+      #expect(
+        simulation.nodeKnownToClient(for: service.address).map { simulation.isRunning($0) } == true,
+        "\(simulation.nodeCount) nodes: \(simulation.picture)", sourceLocation: sourceLocation)
+    }
+  }
+
+  // MARK: Short outages and crashes
+
+  @Test(arguments: [2, 3, 5], Outage.allCases)
+  func `Addresses stay through an outage of three seconds (long)`(nodes: Int, outage: Outage) throws
+  {
+    for seed in 0..<6 as Range<UInt64> {
+      try expectNoMove(nodes: nodes, outage: outage, seed: seed)
+    }
+  }
+
+  /// The cluster has more members than receive a member's updates directly.
+  @Test func `Both limits hold in a large cluster (long)`() throws {
+    try expectNoMove(nodes: 40, outage: .bothDirections, seed: 0)
+  }
+
+  @Test(arguments: [2, 3])
+  func `Addresses stay through short outages and move within four seconds of a crash`(nodes: Int)
+    throws
+  {
+    try expectNoMove(nodes: nodes, outage: .bothDirections, seed: 7)
+  }
+
+  @Test(arguments: [3, 5], 0..<6 as Range<UInt64>)
+  func `A node that was isolated for four seconds takes no address from other nodes`(
+    nodes: Int, seed: UInt64
+  ) throws {
+    var simulation = try cluster(nodes, seed: seed)
+    let (before, time) = (owners(simulation), simulation.now)
+    simulation.run(for: .milliseconds(3700), during: .bothDirections, of: 0)
+    simulation.run(for: .seconds(5))
+    #expect(takeovers(in: simulation, from: before, since: time).allSatisfy { $0.node != 0 })
+    #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
+  }
+
+  @Test(arguments: [2, 3, 5])
+  func `With the fast profile, addresses move within a second`(nodes: Int) throws {
+    var simulation = try cluster(nodes, seed: 1, parameters: .fast)
+    expectFailover(of: try busyNode(simulation), in: &simulation, within: .seconds(1))
+  }
+
+  // MARK: Failures of the gossip network
+
+  @Test(arguments: [2, 3, 5])
+  func `Addresses keep their only owner while just the gossip interface is down`(nodes: Int) throws
+  {
+    var simulation = try cluster(nodes, seed: 1, hasLinkAddresses: true)
+    let (before, time, node) = (owners(simulation), simulation.now, try busyNode(simulation))
+    simulation.network.part([node], from: Set(0..<nodes))
+    // Gossip removes a dead member from its table after 30 seconds.
+    simulation.run(for: .seconds(45))
+    simulation.run(for: .seconds(3), during: .bothDirections, of: node)
+    simulation.run(for: .seconds(2))
+    #expect(owners(simulation) == before)
+    simulation.heal()
+    simulation.run(for: .seconds(5))
+    #expect(takeovers(in: simulation, from: before, since: time) == [])
+    expectFailover(of: node, in: &simulation, within: .seconds(4))
+  }
+
+  @Test(arguments: [2, 3])
+  func `A node that crashes while its gossip interface is down is replaced`(nodes: Int) throws {
+    var simulation = try cluster(nodes, seed: 2, hasLinkAddresses: true)
+    let node = try busyNode(simulation)
+    simulation.network.part([node], from: Set(0..<nodes))
+    simulation.run(for: .seconds(10))
+    expectFailover(of: node, in: &simulation, within: .seconds(4))
+  }
+
+  @Test(arguments: [2, 3])
+  func `A node that loses gossip and the API server yields its addresses once it is not ready`(
+    nodes: Int
+  ) throws {
+    var simulation = try cluster(nodes, seed: 3, hasLinkAddresses: true)
+    let node = try busyNode(simulation)
+    let others = (0..<nodes).filter { $0 != node }
+    simulation.network.part([node], from: Set(others))
+    simulation.network.cutAPI = [node]
+    simulation.run(for: .seconds(10))
+    simulation.markNotReady(node)
+    for _ in 0..<15 {
+      simulation.run(for: .seconds(1))
+      for (address, owners) in owners(simulation) {
+        #expect(owners == [simulation.leader(of: address, among: others)])
+      }
+    }
+    simulation.heal()
+    simulation.run(for: .seconds(12))
+    #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
+  }
+
+  // MARK: Restarts
+
+  @Test(arguments: [2, 3, 5])
+  func `No address moves when all speakers restart together`(nodes: Int) throws {
+    var simulation = try cluster(nodes, seed: 1)
+    let (before, time) = (owners(simulation), simulation.now)
+    for node in 0..<nodes { simulation.terminate(node, after: .milliseconds(300)) }
+    simulation.run(for: .seconds(2))
+    for node in 0..<nodes {
+      try simulation.boot(node)
+      simulation.run(for: .milliseconds(900))
+      // A speaker answers for its own addresses while it waits.
+      for (address, owners) in before where owners == [node] {
+        #expect(simulation.owners(of: address) == owners)
+      }
+    }
+    simulation.run(for: .seconds(6))
+    #expect(takeovers(in: simulation, from: before, since: time) == [])
+  }
+
+  @Test func `A speaker takes over when the speakers that it waits for do not start`() throws {
+    var simulation = try cluster(3, seed: 1)
+    for node in 0..<3 { simulation.terminate(node, after: .milliseconds(300)) }
+    simulation.run(for: .seconds(2))
+    try simulation.boot(0)
+    simulation.run(for: .milliseconds(5100))
+    #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
+  }
+
+  /// If gossip missed one member, that member would keep answering for the node's addresses for seconds.
+  @Test(arguments: 0..<3 as Range<UInt64>)
+  func `All members immediately accept a speaker that they had declared dead`(seed: UInt64) throws {
+    var simulation = try cluster(5, seed: seed)
+    let node = try busyNode(simulation)
+    simulation.cutPower(node)
+    simulation.run(for: .seconds(9))
+    try simulation.boot(node)
+    simulation.run(for: .milliseconds(20))
+    #expect(simulation.nodesThatCountAsMember(node) == Array(0..<5))
+    // A previous owner replies until it sees an announcement, and the second one is sent after 1.1 seconds.
+    simulation.run(for: .milliseconds(1200))
+    #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
+  }
+}
