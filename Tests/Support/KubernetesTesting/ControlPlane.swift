@@ -109,8 +109,12 @@ struct ControlPlane: Sendable {
     let starts = try commands.map { command in
       let words = [try Self.path(ofProgram: command[0])] + command.dropFirst()
       let text = words.map { "'\($0)'" }.joined(separator: " ")
-      return
+      let start =
         "\(text) >'\(folder)/\(command[0]).log' 2>&1 </dev/null & echo $! >'\(folder)/\(command[0]).pid'"
+      guard command[0] == "kube-controller-manager" else { return start }
+      // It exits if the API server takes more than 10 seconds to start, which happens on a busy machine.
+      return
+        "while :; do \(start); wait $!; sleep 1; done </dev/null & echo $! >'\(folder)/keeper.pid'"
     }
     return """
       \(starts.joined(separator: "\n"))
