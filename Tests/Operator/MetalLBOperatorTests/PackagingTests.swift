@@ -31,6 +31,11 @@ struct PackagingTests {
         BFDProfile(metadata: ObjectMeta(name: name, namespace: fixture.namespace))
       }
       _ = try await fixture.client.create(profile("fast"))
+      // The conversion webhook for peers is also down.
+      var peer = BGPPeer.Spec(myASN: 64_512, peerASN: 64_513, peerAddress: "192.0.2.1")
+      peer.bfdProfile = "fast"
+      _ = try await fixture.client.create(
+        BGPPeer(metadata: ObjectMeta(name: "tor", namespace: fixture.namespace), spec: peer))
       try await apply(try installation(fixture), fixture)
       // There is no event when the API server starts to call a webhook.
       let dryRun = WriteOptions(dryRun: true)
