@@ -32,7 +32,10 @@ struct Informers: Sendable {
   init(
     client: APIClient, options: ControllerOptions, time: TimeSource, logger: Logger
   ) {
-    services = Informer(client: client, time: time, logger: logger) { $0.dropUnread() }
+    let compressed = ListPolicy(isCompressed: true)
+    services = Informer(client: client, listPolicy: compressed, time: time, logger: logger) {
+      $0.dropUnread()
+    }
     var extent = ConfigurationInformers.Extent()
     extent.namespaces = true
     configuration = ConfigurationInformers(
@@ -53,7 +56,9 @@ struct Informers: Sendable {
       state.status?.conditions = nil
       state.status?.errorSummary = nil
     }
-    nodes = Informer(client: client, isOptional: true, time: time, logger: logger) { node in
+    nodes = Informer(
+      client: client, isOptional: true, listPolicy: compressed, time: time, logger: logger
+    ) { node in
       let (spec, addresses) = (node.spec, node.status?.addresses)
       node = Node(
         metadata: ObjectMeta(

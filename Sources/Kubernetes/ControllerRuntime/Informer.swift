@@ -23,6 +23,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   package let kind: ResourceKind
   private let client: APIClient
   private let selection: Reflector<R>.Selection
+  private let policy: ListPolicy
   private let resync: Duration?
   private let isOptional: Bool
   private let start: Gate?
@@ -37,6 +38,13 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     var ownWrites: OwnWrites?
     /// The error that currently prevents reading the kind.
     var unavailable: KubernetesError?
+    var filter: InformerFilter?
+    /// The length of the shortest filter that was rejected. Filters that are at least as long are ignored.
+    var rejectedLength = Int.max
+    /// Opens when the filter changes, to restart the reflector.
+    var filterChanged = Gate()
+
+    var usableFilter: InformerFilter? { filter.flatMap { $0.length < rejectedLength ? $0 : nil } }
   }
 
   /// Creates an informer.
@@ -55,7 +63,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     client: APIClient, _ type: R.Type = R.self, kind: ResourceKind = R.resource,
     namespace: String? = nil, labelSelector: String? = nil, fieldSelector: String? = nil,
     indexes: [StoreIndex<R>] = [], resync: Duration? = nil, isOptional: Bool = false,
-    startsAfter: Gate? = nil,
+    startsAfter: Gate? = nil, listPolicy: ListPolicy = ListPolicy(),
     time: TimeSource = .system, logger: Logger, transform: (@Sendable (inout R) -> Void)? = nil
   ) {
     self.client = client
@@ -63,6 +71,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     self.resync = resync
     self.isOptional = isOptional
     start = startsAfter
+    policy = listPolicy
     self.transform = transform
     self.time = time
     selection = .init(
@@ -92,6 +101,19 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     state.withLock { $0.ownWrites = OwnWrites(last: last, areMany: areMany) }
   }
 
+  /// Restricts the informer to the objects that match the filter, or removes the restriction.
+  ///
+  /// A running informer relists. The store keeps its objects until the new list is complete, and handlers see the
+  /// difference as additions and deletions, so no change is lost.
+  package func setFilter(_ filter: InformerFilter?) {
+    let changed = state.withLock { state -> Gate? in
+      let old = state.usableFilter
+      state.filter = filter
+      return state.usableFilter == old ? nil : exchange(&state.filterChanged, with: Gate())
+    }
+    changed?.open()
+  }
+
   /// Adds a key to `queue` for every change, unless `key` returns `nil`.
   package func enqueue<Key>(
     into queue: WorkQueue<Key>, _ key: @escaping @Sendable (Change<R>) -> Key?
@@ -114,28 +136,47 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
 
   /// Lists and watches until graceful shutdown or cancellation. API errors are retried and never thrown.
   package func run() async throws {
-    let reflector = Reflector(
-      client: client, selection: selection, ownWrites: state.withLock { $0.ownWrites },
-      transform: transform, store: store, time: time, logger: logger
-    ) { self.note($0) }
     do {
       try await cancelWhenGracefulShutdown {
         try await self.start?.wait()
-        try await withThrowingTaskGroup(of: Void.self) { group in
-          group.addTask(executorPreference: RequestThread.shared) { try await reflector.run() }
-          if let resync = self.resync {
-            group.addTask {
-              while true {
-                try await self.time.sleep(for: resync)
-                await reflector.resync()
-              }
-            }
-          }
-          try await group.waitForAll()
+        while true {
+          try Task.checkCancellation()
+          try await self.runUntilFilterChanges()
         }
       }
     } catch is CancellationError {
       return
+    }
+  }
+
+  private func runUntilFilterChanges() async throws {
+    let (filter, changed, ownWrites) = state.withLock {
+      ($0.usableFilter, $0.filterChanged, $0.ownWrites)
+    }
+    let reflector = Reflector(
+      client: client, selection: selection.adding(filter), policy: policy, ownWrites: ownWrites,
+      transform: transform, store: store, time: time, logger: logger
+    ) { self.note($0) }
+    do {
+      try await withThrowingTaskGroup(of: Void.self) { group in
+        group.addTask(executorPreference: RequestThread.shared) { try await reflector.run() }
+        group.addTask { try await changed.wait() }
+        if let resync {
+          group.addTask {
+            while true {
+              try await self.time.sleep(for: resync)
+              await reflector.resync()
+            }
+          }
+        }
+        try await group.next()
+        group.cancelAll()
+      }
+    } catch let rejection as Reflector<R>.FilterRejected {
+      state.withLock { $0.rejectedLength = filter?.length ?? 0 }
+      logger.info(
+        "the API server or a proxy does not accept a selector; reading all objects instead",
+        metadata: ["status": "\(rejection.cause.code ?? 0)"])
     }
   }
 

@@ -14,6 +14,27 @@ actor Reflector<R: KubernetesResource> {
     var namespace: String?
     var labelSelector: String?
     var fieldSelector: String?
+    /// Whether the selectors include an ``InformerFilter``.
+    var isFiltered = false
+
+    /// Returns the selection with the filter added to its selectors.
+    func adding(_ filter: InformerFilter?) -> Selection {
+      var selection = self
+      switch filter {
+      case .fields(let text):
+        selection.fieldSelector = fieldSelector.map { "\($0),\(text)" } ?? text
+      case .labels(let text):
+        selection.labelSelector = labelSelector.map { "\($0),\(text)" } ?? text
+      case nil: return self
+      }
+      selection.isFiltered = true
+      return selection
+    }
+  }
+
+  /// The server or a proxy has rejected a request because of the ``InformerFilter``.
+  struct FilterRejected: Error {
+    var cause: KubernetesError
   }
 
   /// A notification to the informer.
@@ -36,17 +57,26 @@ actor Reflector<R: KubernetesResource> {
   private let time: TimeSource
   private let logger: Logger
   private let report: @Sendable (Report) -> Void
-  private var machine = WatchStateMachine<R>()
+  private let policy: ListPolicy
+  private var machine: WatchStateMachine<R>
+  /// Whether the last list succeeded, so that the next one is a relist.
+  private var hasListed = false
+  /// Whether the next list is compressed. A truncated or oversized response is indistinguishable from a lost connection,
+  /// so attempts alternate after such errors.
+  private var acceptsGzip: Bool
   private var generator = SystemRandomNumberGenerator()
   private let representation = R.self == PartialObject.self ? .metadata : Representation(of: R.self)
 
   init(
-    client: APIClient, selection: Selection, ownWrites: Informer<R>.OwnWrites?,
+    client: APIClient, selection: Selection, policy: ListPolicy, ownWrites: Informer<R>.OwnWrites?,
     transform: (@Sendable (inout R) -> Void)?,
     store: Store<R>, time: TimeSource, logger: Logger, report: @escaping @Sendable (Report) -> Void
   ) {
     self.client = client
     self.selection = selection
+    self.policy = policy
+    acceptsGzip = policy.isCompressed
+    machine = WatchStateMachine(streamsLists: !policy.isCompressed)
     self.ownWrites = ownWrites
     self.transform = transform
     self.store = store
@@ -55,11 +85,16 @@ actor Reflector<R: KubernetesResource> {
     self.report = report
   }
 
-  /// Lists and watches until the task is canceled, then throws `CancellationError`.
+  /// Lists and watches until the task is canceled, then throws `CancellationError`. Also throws ``FilterRejected``.
   func run() async throws {
     var operation = perform(step(.start))
     while true {
       try Task.checkCancellation()
+      if hasListed, operation == .list || machine.isStreamingList {
+        hasListed = false
+        let jitter = policy.relistJitter()
+        if jitter > .zero { try await time.sleep(for: jitter * Double.random(in: 0...1)) }
+      }
       switch operation {
       case .list: operation = perform(step(try await list()))
       case .watch(let options, let silence):
@@ -94,6 +129,7 @@ actor Reflector<R: KubernetesResource> {
       case .replace(let snapshot):
         for change in store.replace(snapshot) { report(.changed(change)) }
         logger.debug("listed", metadata: ["objects": "\(snapshot.objects.count)"])
+        (hasListed, acceptsGzip) = (true, policy.isCompressed)
         report(.listed)
       case .upsert(let object):
         if let change = store.upsert(object) { report(.changed(change)) }
@@ -109,9 +145,10 @@ actor Reflector<R: KubernetesResource> {
 
   private func list() async throws -> WatchStateMachine<R>.Event {
     do {
-      let options = ListOptions(
+      var options = ListOptions(
         labelSelector: selection.labelSelector, fieldSelector: selection.fieldSelector,
         representation: representation)
+      options.acceptsGzip = acceptsGzip
       let list = try await client.list(
         selection.kind, namespace: selection.namespace, options: options, as: { decode($0) })
       var snapshot = WatchSnapshot<R>(version: list.metadata.resourceVersion ?? "")
@@ -125,8 +162,16 @@ actor Reflector<R: KubernetesResource> {
       }
       return .listed(snapshot)
     } catch let error as KubernetesError {
+      try checkFilter(error)
+      if policy.isCompressed, [.connection, .malformedResponse].contains(error.failure) {
+        acceptsGzip.toggle()
+      }
       return .failed(error)
     }
+  }
+
+  private func checkFilter(_ error: KubernetesError) throws(FilterRejected) {
+    if selection.isFiltered, error.failure == .badRequest { throw FilterRejected(cause: error) }
   }
 
   /// Reads a watch until the state machine requests another operation or `silence` has elapsed.
@@ -171,6 +216,8 @@ actor Reflector<R: KubernetesResource> {
       return try await readChanges(rest)
     } catch let error as KubernetesError {
       try Task.checkCancellation()
+      // A rejected streaming list is retried as a regular list, because the server may not support streaming lists.
+      if !machine.isStreamingList { try checkFilter(error) }
       return perform(step(.failed(error)))
     }
   }

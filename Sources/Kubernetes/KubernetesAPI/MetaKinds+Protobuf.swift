@@ -120,7 +120,7 @@ extension ProtobufField {
   private static let years: ClosedRange<Int64> = -62_167_219_200...253_402_300_799
 
   /// `metav1.Time` in whole seconds; nil for the zero time, which is an empty message.
-  fileprivate func timestamp() throws(ProtobufError) -> Timestamp? {
+  func timestamp() throws(ProtobufError) -> Timestamp? {
     guard let seconds = try message()[1]?.int64() else { return nil }
     guard Self.years.contains(seconds) else { throw .outOfRange(field: number) }
     return Timestamp(seconds: seconds)

@@ -1,4 +1,4 @@
-// Every speaker reads all Services and EndpointSlices in the cluster, so these kinds are read as Protobuf. When you add
+// A cluster can have many thousands of Services and EndpointSlices, so these kinds are read as Protobuf. When you add
 // a property to them, add a case here too. `ProtobufTests` compares both encodings against a real server.
 
 extension Service: ProtobufDecodable {

@@ -71,6 +71,16 @@ extension APIClient {
     return page.metadata
   }
 
+  /// Returns the number of objects of a kind in all namespaces, without transferring them. Returns `nil` if the server
+  /// does not report the number.
+  package func count(_ kind: ResourceKind) async throws -> Int? {
+    let options = ListOptions(limit: 1, representation: .metadata)
+    let (metadata, items) = try await page(
+      .list(kind, namespace: nil, options: options, token: nil))
+    return metadata.continue ?? "" == ""
+      ? items.count : metadata.remainingItemCount.map { Int($0) + items.count }
+  }
+
   private func page(_ request: APIRequest) async throws -> (
     metadata: ListMeta, items: [EncodedObject]
   ) {
@@ -154,6 +164,7 @@ extension APIRequest {
   ) -> APIRequest {
     var request = APIRequest(.get, kind.path(namespace: namespace?.percentEncoded))
     request.accept = options.representation.accept(isList: true)
+    request.acceptsGzip = options.acceptsGzip
     request.addQuery("labelSelector", options.labelSelector)
     request.addQuery("fieldSelector", options.fieldSelector)
     if options.limit > 0 { request.addQuery("limit", String(options.limit)) }

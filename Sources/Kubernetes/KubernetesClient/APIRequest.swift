@@ -32,6 +32,8 @@ package struct APIRequest: Sendable, Hashable {
   package var contentType: String?
   package var accept: String
   package var body: [UInt8]?
+  /// Whether the server may compress the response with gzip. It does so only for large responses.
+  package var acceptsGzip = false
 
   package init(
     _ method: Method, _ path: String, query: [QueryItem] = [], contentType: String? = nil,

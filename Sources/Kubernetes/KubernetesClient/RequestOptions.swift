@@ -39,6 +39,8 @@ package struct ListOptions: Sendable, Hashable {
   /// `NotOlderThan` or `Exact`. Requires `resourceVersion`.
   package var resourceVersionMatch: String?
   package var representation: Representation
+  /// Whether the server may compress pages with gzip, which saves traffic and costs CPU time on both sides.
+  package var acceptsGzip = false
 
   package init(
     labelSelector: String? = nil, fieldSelector: String? = nil, limit: Int = 500,

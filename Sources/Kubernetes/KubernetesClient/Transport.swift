@@ -3,6 +3,7 @@ internal import ErrorText
 internal import KubernetesAPI
 internal import NIOCore
 internal import NIOHTTP1
+internal import NIOHTTPCompression
 internal import NIOSSL
 internal import Synchronization
 internal import Timekeeping
@@ -42,6 +43,8 @@ final class ConnectionPool: Sendable {
 final class Transport: Sendable {
   /// The maximum response size in bytes. A page of 500 of the largest objects fits within it.
   static let bodyLimit = 512 * 1024 * 1024
+  /// The maximum size of a compressed response after decompression, in bytes. Informers read larger lists uncompressed.
+  static let decompressionLimit = 64 * 1024 * 1024
 
   let server: String
   let credentials: CredentialProvider
@@ -65,6 +68,7 @@ final class Transport: Sendable {
     // Leave connection retries to the caller, which enforces the request timeout.
     options.connectionPool.retryConnectionEstablishment = false
     options.httpVersion = .http1Only
+    options.decompression = .enabled(limit: .size(Self.decompressionLimit))
     // Nothing collects trace spans, and creating one costs as much as writing a request.
     options.tracing.tracer = nil
     options.http1_1ConnectionDebugInitializer = { channel in
@@ -171,6 +175,8 @@ final class Transport: Sendable {
       throw error
     }
     var headers: HTTPHeaders = ["Accept": request.accept, "User-Agent": userAgent]
+    // Without this header, the HTTP client would offer compression for every request.
+    headers.add(name: "Accept-Encoding", value: request.acceptsGzip ? "gzip" : "identity")
     if let hostHeader { headers.add(name: "Host", value: hostHeader) }
     if let type = request.contentType { headers.add(name: "Content-Type", value: type) }
     if let token = current.token {

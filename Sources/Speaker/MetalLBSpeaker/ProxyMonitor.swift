@@ -72,7 +72,7 @@ final class ProxyMonitor: Sendable {
   }
 
   private func checkRules() async {
-    guard let probe = informers.services.store[Self.apiService]?.clusterIPProbe else { return }
+    guard let probe = informers.apiService.store[Self.apiService]?.clusterIPProbe else { return }
     let result = await runProbe(probe)
     var direct: [ProbeResult] = []
     if result != .success, health.withLock({ $0.needsDirectProbes }) {

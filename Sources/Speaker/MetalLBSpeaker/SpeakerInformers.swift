@@ -8,6 +8,7 @@ import Logging
 import MetalLBAPI
 import NetworkAddresses
 import ServiceLifecycle
+import Synchronization
 import Timekeeping
 
 /// All objects that a speaker reads, reduced to the needed fields.
@@ -17,7 +18,15 @@ struct SpeakerInformers: Sendable {
   /// The index of Services by the addresses in their status.
   private static let addressIndex = "address"
 
+  /// The longest delay before a relist, per node in the cluster. It limits all speakers together to about 200 lists of a
+  /// kind per second.
+  private static let relistJitterPerNode = Duration.milliseconds(5)
+
+  /// The LoadBalancer Services. It contains all Services if host rules are enabled or the API server is older than 1.31.
   let services: Informer<KubernetesAPI.Service>
+  /// Only ``ProxyMonitor/apiService``.
+  let apiService: Informer<KubernetesAPI.Service>
+  /// At least the EndpointSlices of the LoadBalancer Services and of ``apiService``.
   let endpointSlices: Informer<EndpointSlice>
   let nodes: Informer<Node>
   /// The speakers' Pods, or nil if every Node is assumed to have one.
@@ -26,24 +35,47 @@ struct SpeakerInformers: Sendable {
   /// This speaker's own `ConfigurationState`.
   let states: Informer<ConfigurationState>
   private let handledClass: String?
+  private let sliceFilter: EndpointSliceFilter
+  private let isSliceFilterChosen = Gate()
 
   init(
     client: APIClient, options: SpeakerOptions, time: TimeSource, logger: Logger
   ) {
     let namespace = options.namespace
     handledClass = options.handledClass
+    let counts = ObjectCounts()
+    let streamed = ListPolicy { Self.relistJitterPerNode * counts.nodes.load(ordering: .relaxed) }
+    let compressed = ListPolicy(isCompressed: true, relistJitter: streamed.relistJitter)
     services = Informer(
-      client: client, indexes: [StoreIndex(name: Self.addressIndex) { $0.addressKeys }], time: time,
-      logger: logger
-    ) { [options] in
-      $0.dropUnread(keepsPorts: options.hasHostRules)
+      client: client, indexes: [StoreIndex(name: Self.addressIndex) { $0.addressKeys }],
+      listPolicy: streamed, time: time, logger: logger
+    ) { [options, isSliceFilterChosen] service in
+      service.dropUnread(keepsPorts: options.hasHostRules)
+      // With this many load balancers there is no filter, so the EndpointSlices need not wait for the rest of the list.
+      if service.spec?.type == "LoadBalancer",
+        counts.loadBalancers.add(1, ordering: .relaxed).newValue == EndpointSelection.nameLimit + 1
+      {
+        isSliceFilterChosen.open()
+      }
     }
+    // Host rules also cover the external IPs of other Services.
+    if !options.hasHostRules { services.setFilter(.fields("spec.type=LoadBalancer")) }
+    apiService = Informer(
+      client: client, namespace: ProxyMonitor.apiService.namespace,
+      fieldSelector: "metadata.name=\(ProxyMonitor.apiService.name)", time: time, logger: logger)
     endpointSlices = Informer(
       client: client,
       indexes: [StoreIndex(name: Self.serviceIndex) { $0.service.map { ["\($0)"] } ?? [] }],
-      time: time, logger: logger
+      startsAfter: isSliceFilterChosen, listPolicy: streamed, time: time, logger: logger
     ) { $0.dropUnread() }
-    nodes = Informer(client: client, time: time, logger: logger) { $0.dropUnread() }
+    sliceFilter = EndpointSliceFilter(
+      services: services, slices: endpointSlices, isChosen: isSliceFilterChosen, client: client,
+      time: time)
+    nodes = Informer(client: client, listPolicy: compressed, time: time, logger: logger) {
+      $0.dropUnread()
+    }
+    nodes.onChange { [store = nodes.store] _ in counts.nodes.store(store.count, ordering: .relaxed)
+    }
     // With gossip, Pods provide only the addresses to join, and are polled as often as upstream polls them. Without
     // gossip, Pods and Nodes determine which speakers are alive.
     speakers =
@@ -51,7 +83,8 @@ struct SpeakerInformers: Sendable {
       ? nil
       : SpeakerPods(
         client: client, namespace: namespace, labels: options.speakerLabels,
-        interval: options.gossip == nil ? .seconds(10) : .seconds(60), time: time, logger: logger)
+        interval: options.gossip == nil ? .seconds(10) : .seconds(60), listPolicy: compressed,
+        time: time, logger: logger)
     var extent = ConfigurationInformers.Extent()
     extent.requiresAdvertisements = true
     // The passwords of BGP sessions.
@@ -67,18 +100,27 @@ struct SpeakerInformers: Sendable {
   }
 
   var all: [any ServiceLifecycle.Service] {
-    [services, endpointSlices, nodes, states] + configuration.all
+    [services, apiService, endpointSlices, sliceFilter, nodes, states] + configuration.all
       + (speakers.map { [$0] } ?? [])
   }
 
   /// Returns once all informers that decisions need are in sync.
   func waitForSync() async throws {
     try await services.waitForSync()
+    try await apiService.waitForSync()
+    try await isSliceFilterChosen.wait()
     try await endpointSlices.waitForSync()
     try await nodes.waitForSync()
     try await speakers?.waitUntilKnown()
     try await configuration.waitForSync()
   }
+}
+
+/// Counters that the informers' closures share.
+private final class ObjectCounts: Sendable {
+  let nodes = Atomic(0)
+  /// The number of decoded LoadBalancer Services, including updates.
+  let loadBalancers = Atomic(0)
 }
 
 extension SpeakerInformers {
@@ -135,7 +177,7 @@ extension KubernetesAPI.Service {
       kept.externalIPs = spec?.externalIPs
       kept.loadBalancerSourceRanges = spec?.loadBalancerSourceRanges
     }
-    if spec?.type == "LoadBalancer" || namespacedName == ProxyMonitor.apiService {
+    if spec?.type == "LoadBalancer" {
       // Probes need these fields.
       kept.ports = spec?.ports
       kept.clusterIP = spec?.clusterIP

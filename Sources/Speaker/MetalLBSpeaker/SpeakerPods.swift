@@ -28,7 +28,8 @@ final class SpeakerPods: ServiceLifecycle.Service {
   private let state = Mutex(State())
 
   init(
-    client: APIClient, namespace: String, labels: String, interval: Duration, time: TimeSource,
+    client: APIClient, namespace: String, labels: String, interval: Duration,
+    listPolicy: ListPolicy, time: TimeSource,
     logger: Logger
   ) {
     self.client = client
@@ -38,7 +39,8 @@ final class SpeakerPods: ServiceLifecycle.Service {
     self.time = time
     backoff = Backoff(initial: .milliseconds(200), cap: interval, jitter: 0.5)
     informer = Informer(
-      client: client, namespace: namespace, labelSelector: labels, isOptional: true, time: time,
+      client: client, namespace: namespace, labelSelector: labels, isOptional: true,
+      listPolicy: listPolicy, time: time,
       logger: logger
     ) { $0.dropUnread() }
   }

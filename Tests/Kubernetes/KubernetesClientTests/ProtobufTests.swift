@@ -49,16 +49,27 @@ import Testing
     try await compare(EndpointSlice.self, Self.slices)
   }
 
+  @Test func `every property of a Node is the same in both encodings`() async throws {
+    let node = """
+      {"metadata": \(Self.metadata), "spec": {"podCIDR": "10.1.0.0/24", "podCIDRs": ["10.1.0.0/24"], "providerID": "example://1",
+       "unschedulable": true, "taints": [{"key": "k", "value": "v", "effect": "NoExecute", "timeAdded": "2026-01-01T00:00:00Z"}]},
+       "status": {"addresses": [{"type": "InternalIP", "address": "198.18.0.1"}], "images": [{"names": ["a"]}],
+       "conditions": [{"type": "Ready", "status": "True", "reason": "Fine", "message": "m",
+         "lastHeartbeatTime": "2026-01-02T00:00:00Z", "lastTransitionTime": "2026-01-01T00:00:00Z"}]}}
+      """
+    try await compare(Node.self, [node], except: ["generation", "namespace"])
+  }
+
   /// - Parameter unset: The properties that the server never sets for this kind.
   private func compare<R: KubernetesResource>(
     _ type: R.Type, _ samples: [String], except unset: Set<String> = []
   ) async throws {
-    try await withTestCluster { cluster in
-      let (client, namespace) = (cluster.client, cluster.namespace)
+    try await withTestCluster(isAlone: !R.resource.isNamespaced) { cluster in
+      let (client, namespace) = (cluster.client, R.resource.isNamespaced ? cluster.namespace : nil)
       var properties: [String: Bool] = [:]
       for text in samples {
         var sample = try JSONValue(parsing: text)
-        sample[path: ["metadata", "namespace"]] = .string(namespace)
+        sample[path: ["metadata", "namespace"]] = namespace.map { .string($0) }
         let name = try await client.create(sample, R.resource).decode(R.self).metadata.name
         if let status = sample["status"] {
           _ = try await client.patch(

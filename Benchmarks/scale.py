@@ -1,0 +1,294 @@
+#!/usr/bin/env python3
+"""Measures what the speakers and the controller cost in a large cluster in which few Services are load balancers.
+
+Usage: hack/isolate Benchmarks/scale.py NAME=PATH...
+
+PATH is a `metallb` binary, or a directory with upstream's `controller` and `speaker` binaries. The cluster has 2,000 Nodes and
+10,000 Services with 15 endpoints each, of which 100 are load balancers. To save time, the objects are written directly to etcd.
+"""
+import base64
+import contextlib
+import copy
+import http.client
+import json
+import os
+import pathlib
+import re
+import ssl
+import statistics
+import subprocess
+import sys
+import time
+import uuid
+
+ROOT = pathlib.Path(__file__).resolve().parent.parent
+BINARIES = ROOT / ".build/kubernetes/bin"
+NAMESPACE, SERVER, NODE_ADDRESS = "metallb-system", "198.51.100.1", "198.51.100.2"
+SERVICES, LOAD_BALANCERS, NODES, SPEAKERS = 10_000, 100, 2_000, 50
+ROUNDS = int(os.environ.get("METALLB_TEST_ROUNDS", 3))
+TIME = "2026-01-01T00:00:00Z"
+
+
+def shell(command):
+    return subprocess.run(["sh", "-ec", command], check=True, stdout=subprocess.PIPE, text=True).stdout
+
+
+def spawn(arguments, log, environment=None):
+    with open(log, "w") as file:
+        return subprocess.Popen(arguments, stdout=file, stderr=subprocess.STDOUT, env={"PATH": os.environ["PATH"]} | (environment or {}))
+
+
+class API:
+    """A client that reuses its connection."""
+
+    def __init__(self):
+        self.connection = http.client.HTTPSConnection(SERVER, 6443, context=ssl._create_unverified_context(), timeout=120)
+
+    def __call__(self, method, path, body=None, content_type="application/json"):
+        text = body if body is None or isinstance(body, str) else json.dumps(body)
+        self.connection.request(method, path, text, {"Authorization": "Bearer token", "Content-Type": content_type})
+        response = self.connection.getresponse()
+        data = response.read()
+        if response.status >= 300:
+            raise OSError(f"{method} {path}: {response.status} {data[:300]}")
+        return json.loads(data) if data.startswith(b"{") else data
+
+
+def start_control_plane():
+    shell(f"""ip netns add node
+        ip link add name lan up type veth peer name eth0 netns node
+        ip address add {SERVER}/24 dev lan
+        ip -n node address add {NODE_ADDRESS}/24 dev eth0
+        ip -n node link set lo up
+        ip -n node link set eth0 up
+        echo token,admin,admin,system:masters >tokens
+        openssl genrsa -out key 2048 2>/dev/null""")
+    pathlib.Path("secretkey").write_text("k" * 32)
+    pathlib.Path("kubeconfig").write_text(json.dumps({
+        "apiVersion": "v1", "kind": "Config", "current-context": "c",
+        "clusters": [{"name": "c", "cluster": {"server": f"https://{SERVER}:6443", "insecure-skip-tls-verify": True}}],
+        "users": [{"name": "u", "user": {"token": "token"}}],
+        "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}]}))
+    spawn([BINARIES / "etcd", "--data-dir=etcd", "--unsafe-no-fsync"], "etcd.log")
+    server = spawn([
+        BINARIES / "kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", "--cert-dir=certs", "--token-auth-file=tokens",
+        f"--advertise-address={SERVER}", "--disable-admission-plugins=ServiceAccount", "--service-cluster-ip-range=10.96.0.0/16",
+        "--service-account-issuer=x", "--service-account-key-file=key", "--service-account-signing-key-file=key"], "apiserver.log")
+    for _ in range(240):
+        with contextlib.suppress(OSError):
+            API()("GET", "/readyz")
+            return server
+        time.sleep(0.5)
+    sys.exit("error: the API server did not start")
+
+
+def store(objects):
+    """Writes objects to etcd. The argument maps keys below /registry to objects."""
+    etcd, entries = http.client.HTTPConnection("127.0.0.1", 2379), list(objects.items())
+    encode = lambda text: base64.b64encode(text.encode()).decode()
+    for start in range(0, len(entries), 100):
+        puts = [{"requestPut": {"key": encode(f"/registry/{key}"), "value": encode(json.dumps(value))}} for key, value in entries[start:start + 100]]
+        etcd.request("POST", "/v3/kv/txn", json.dumps({"success": puts}))
+        response = etcd.getresponse()
+        body = response.read()
+        assert response.status == 200, body
+    time.sleep(5)  # The API server fills its watch cache.
+
+
+def clone(template, name):
+    result = copy.deepcopy(template)
+    del result["metadata"]["resourceVersion"]
+    result["metadata"].update(name=name, uid=str(uuid.uuid4()))
+    return result
+
+
+def create_nodes(api):
+    conditions = [
+        {"type": kind, "status": str(kind == "Ready"), "reason": "Kubelet", "message": "kubelet reports its status",
+         "lastHeartbeatTime": TIME, "lastTransitionTime": TIME} for kind in ("MemoryPressure", "DiskPressure", "PIDPressure", "Ready")]
+    images = [{"names": [f"registry.example.org/team/app{i}@sha256:{'0' * 64}", f"registry.example.org/team/app{i}:v1"], "sizeBytes": 10**8} for i in range(25)]
+    first = api("POST", "/api/v1/nodes", {
+        "metadata": {"name": "n1", "labels": {"kubernetes.io/os": "linux", "kubernetes.io/hostname": "n1", "topology.kubernetes.io/zone": "a"}},
+        "status": {"addresses": [{"type": "InternalIP", "address": NODE_ADDRESS}], "capacity": {"cpu": "64", "memory": "256Gi", "pods": "110"},
+                   "conditions": conditions, "images": images}})
+    nodes = {}
+    for i in range(2, NODES + 1):
+        node = nodes[f"minions/n{i}"] = clone(first, f"n{i}")
+        node["status"]["addresses"][0]["address"] = f"10.1.{i // 250}.{i % 250 + 1}"
+    store(nodes)
+
+
+def create_services(api, numbers):
+    template = api("POST", "/api/v1/namespaces/default/services",
+                   {"metadata": {"name": "x", "labels": {"app": "x"}}, "spec": {"selector": {"app": "x"}, "ports": [{"port": 80}]}})
+    address_template = api("GET", f"/apis/networking.k8s.io/v1/ipaddresses/{template['spec']['clusterIP']}")
+    api("DELETE", "/api/v1/namespaces/default/services/x")
+    objects = {}
+    for i in numbers:
+        name, cluster_ip = f"s{i}", f"10.96.{16 + i // 250}.{i % 250 + 1}"
+        service = objects[f"services/specs/default/{name}"] = clone(template, name)
+        service["spec"].update(clusterIP=cluster_ip, clusterIPs=[cluster_ip])
+        if i < LOAD_BALANCERS:
+            address = f"198.51.100.{100 + i}"
+            service["spec"].update(type="LoadBalancer", externalTrafficPolicy="Cluster", allocateLoadBalancerNodePorts=False)
+            service["metadata"]["annotations"] = {"metallb.io/ip-allocated-from-pool": "pool", "metallb.io/last-addresses": f"default/{name}={address}"}
+            service["status"] = {"loadBalancer": {"ingress": [{"ip": address, "ipMode": "VIP"}]}}
+        allocation = objects[f"ipaddresses/{cluster_ip}"] = clone(address_template, cluster_ip)
+        allocation["spec"]["parentRef"]["name"] = name
+        objects[f"endpointslices/default/{name}"] = {
+            "apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice", "addressType": "IPv4", "ports": [{"name": "", "port": 80, "protocol": "TCP"}],
+            "metadata": {"name": name, "namespace": "default", "uid": str(uuid.uuid4()), "creationTimestamp": TIME,
+                         "labels": {"kubernetes.io/service-name": name, "app": "x"}},
+            "endpoints": [{
+                "addresses": [f"10.{64 + j}.{i // 250}.{i % 250 + 1}"], "nodeName": f"n{(i * 15 + j) % NODES + 1 if j else 1}", "zone": "a",
+                "conditions": {"ready": True, "serving": True, "terminating": False},
+                "targetRef": {"kind": "Pod", "namespace": "default", "name": f"{name}-7fcc9c5bdb-{j:05}", "uid": str(uuid.uuid4())}} for j in range(15)]}
+    store(objects)
+
+
+def install_metallb(api):
+    api("POST", "/api/v1/namespaces", {"metadata": {"name": NAMESPACE}})
+    for file in (ROOT / "crds").glob("*.yaml"):
+        without_conversion = re.sub(r"(?ms)^  conversion:.*?(?=^  \w|\Z)", "", file.read_text())
+        api("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", without_conversion, "application/yaml")
+    time.sleep(3)  # The API server establishes the CRDs.
+    for kind, spec in ("IPAddressPool", {"addresses": ["198.51.100.100-198.51.100.250"]}), ("L2Advertisement", {}):
+        api("POST", f"/apis/metallb.io/v1beta1/namespaces/{NAMESPACE}/{kind.lower()}s",
+            {"apiVersion": "metallb.io/v1beta1", "kind": kind, "metadata": {"name": "pool"}, "spec": spec})
+    base = f"/api/v1/namespaces/{NAMESPACE}"
+    for name in "speaker", "controller":
+        api("POST", f"{base}/pods", {"metadata": {"name": name, "labels": {"app": "metallb", "component": name}},
+                                     "spec": {"nodeName": "n1", "containers": [{"name": name, "image": "x"}]}})
+        status = {"phase": "Running", "podIP": NODE_ADDRESS, "podIPs": [{"ip": NODE_ADDRESS}], "conditions": [{"type": "Ready", "status": "True"}]}
+        api("PATCH", f"{base}/pods/{name}/status", {"status": status}, "application/merge-patch+json")
+    api("POST", f"{base}/secrets", {"metadata": {"name": "memberlist"}, "stringData": {"secretkey": "k" * 32}})
+
+
+def cpu_seconds(*processes):
+    ticks = sum(sum(map(int, pathlib.Path(f"/proc/{process.pid}/stat").read_text().rsplit(")", 1)[1].split()[11:13])) for process in processes)
+    return ticks / os.sysconf("SC_CLK_TCK")
+
+
+def private_megabytes(process):
+    return int(re.search(r"RssAnon:\s+(\d+)", pathlib.Path(f"/proc/{process.pid}/status").read_text())[1]) / 1024
+
+
+def received_megabytes():
+    return json.loads(shell("ip -n node -stats -json link show eth0"))[0]["stats64"]["rx"]["bytes"] / 1e6
+
+
+def wait_until_idle(*processes):
+    while True:
+        cpu, received = cpu_seconds(*processes), received_megabytes()
+        time.sleep(4)
+        if any(process.poll() is not None for process in processes):
+            sys.exit("error: a process has exited:\n" + shell("tail -n 5 speaker-*.log controller-*.log 2>&1 || true"))
+        if cpu_seconds(*processes) - cpu < 0.06 * len(processes) and received_megabytes() - received < 0.05:
+            return
+
+
+@contextlib.contextmanager
+def running(path, component, count=1):
+    """Runs processes in the node's namespace, and waits until they are idle. A single speaker also runs gossip."""
+    command = [f"{path}/{component}"] if os.path.isdir(path) else [path, component]
+    if component == "controller":
+        command += ["--webhook-mode", "disabled"]
+    environment = {
+        "METALLB_NAMESPACE": NAMESPACE, "METALLB_BGP_TYPE": "native", "METALLB_HOST": NODE_ADDRESS, "METALLB_POD_NAME": component,
+        "METALLB_DEPLOYMENT": "controller", "METALLB_ML_SECRET_NAME": "memberlist", "METALLB_ML_LABELS": "app=metallb,component=speaker"}
+    if count == 1:
+        environment |= {"METALLB_ML_BIND_ADDR": NODE_ADDRESS, "METALLB_ML_BIND_PORT": "7946", "METALLB_ML_SECRET_KEY_PATH": os.getcwd()}
+    processes = [
+        spawn(["ip", "netns", "exec", "node", *command, "--kubeconfig", "kubeconfig", "--port", str(7472 + i),
+               *([] if count == 1 else ["--health-probe-port", str(17472 + i)])],
+              f"{component}-{i}.log", environment | {"METALLB_NODE_NAME": f"n{i + 1}"}) for i in range(count)]
+    try:
+        time.sleep(4)
+        wait_until_idle(*processes)
+        yield processes[0]
+    finally:
+        for process in processes:
+            process.terminate()
+        for process in processes:
+            process.wait()
+
+
+def change_unrelated_objects():
+    api, uid = API(), str(uuid.uuid4())
+    replace = lambda path, field, value: api("PATCH", path, [{"op": "replace", "path": field, "value": value}], "application/json-patch+json")
+    for i in range(2_000):
+        replace(f"/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/s{LOAD_BALANCERS + i}", "/endpoints/3/targetRef/uid", uid)
+        if i % 4 == 0:
+            replace(f"/api/v1/nodes/n{i // 4 + 2}/status", "/status/conditions/3/lastHeartbeatTime", time.strftime("%FT%TZ", time.gmtime()))
+
+
+def idle_cost(speaker):
+    """Returns the speaker's private memory in MB, and its CPU time in 30 idle seconds."""
+    cpu = cpu_seconds(speaker)
+    time.sleep(30)
+    return private_megabytes(speaker), cpu_seconds(speaker) - cpu
+
+
+def measure_small(path):
+    with running(path, "speaker") as speaker:
+        memory, cpu = idle_cost(speaker)
+    return {"Speaker with a tenth of the other Services: private memory (MB)": memory,
+            "Speaker with a tenth of the other Services: CPU time in 30 idle seconds (s)": cpu}
+
+
+def measure_large(path):
+    results, start = {}, received_megabytes()
+    with running(path, "speaker") as speaker:
+        cpu, received = cpu_seconds(speaker), received_megabytes()
+        results["Speaker startup: data received (MB)"] = received - start
+        results["Speaker startup: CPU time (s)"] = cpu
+        results["Speaker: private memory (MB)"], results["Speaker: CPU time in 30 idle seconds (s)"] = idle_cost(speaker)
+        cpu, received = cpu_seconds(speaker), received_megabytes()
+        change_unrelated_objects()
+        wait_until_idle(speaker)
+        results["2,000 unrelated EndpointSlice changes and 500 node heartbeats: CPU time (s)"] = cpu_seconds(speaker) - cpu
+        results["The same changes: data received (MB)"] = received_megabytes() - received
+    start = received_megabytes()
+    with running(path, "controller"):
+        results["Controller startup: data received (MB)"] = received_megabytes() - start
+    return results
+
+
+def measure_many(path, server):
+    cpu = cpu_seconds(server)
+    with running(path, "speaker", SPEAKERS):
+        return {f"Startup of {SPEAKERS} speakers: CPU time of the API server (s)": cpu_seconds(server) - cpu}
+
+
+def main():
+    if len(sys.argv) < 2 or not all("=" in argument for argument in sys.argv[1:]):
+        sys.exit(__doc__)
+    if b"hack/isolate" not in pathlib.Path("/proc/1/cmdline").read_bytes():
+        sys.exit("error: run this script as root, with hack/isolate")
+    paths = {name: os.path.abspath(path) for name, path in (argument.split("=", 1) for argument in sys.argv[1:])}
+    os.chdir(os.environ["TMPDIR"])
+    server = start_control_plane()
+    install_metallb(API())
+    create_nodes(API())
+    rows = {}
+
+    def alternate(measure, rounds, names=paths):
+        for name in list(names) * rounds:
+            for row, value in measure(paths[name]).items():
+                print(f"{name}: {row}: {value:.2f}", file=sys.stderr, flush=True)
+                rows.setdefault(row, {}).setdefault(name, []).append(value)
+
+    tenth = LOAD_BALANCERS + (SERVICES - LOAD_BALANCERS) // 10
+    create_services(API(), range(tenth))
+    alternate(measure_small, 1)
+    create_services(API(), range(tenth, SERVICES))
+    alternate(measure_large, ROUNDS)
+    # Fifty of upstream's speakers would need about 15 GB of memory.
+    alternate(lambda path: measure_many(path, server), 1, [name for name, path in paths.items() if not os.path.isdir(path)])
+    print(f"| {SERVICES:,} Services, {LOAD_BALANCERS} load balancers, {NODES:,} Nodes | {' | '.join(paths)} |")
+    print("| --- " * (len(paths) + 1) + "|")
+    for row, values in rows.items():
+        print(f"| {row} |", " | ".join(f"{statistics.median(values[name]):.2f}" if name in values else "not run" for name in paths), "|")
+
+
+main()

@@ -1,0 +1,82 @@
+import Announcement
+import ControllerRuntime
+import KubernetesAPI
+import KubernetesClient
+import ServiceLifecycle
+import Synchronization
+import Timekeeping
+
+/// Restricts the EndpointSlice informer to the Services that the speaker needs, following ``EndpointSelection``.
+final class EndpointSliceFilter: ServiceLifecycle.Service {
+  private let services: Informer<KubernetesAPI.Service>
+  private let slices: Informer<EndpointSlice>
+  private let isChosen: Gate
+  private let client: APIClient
+  private let time: TimeSource
+  /// Nil until the first review, so that the initial list does not count as a burst.
+  private let selection = Mutex<EndpointSelection?>(nil)
+
+  /// - Parameter isChosen: The gate that starts `slices`. It opens when the first filter has been chosen.
+  init(
+    services: Informer<KubernetesAPI.Service>, slices: Informer<EndpointSlice>, isChosen: Gate,
+    client: APIClient,
+    time: TimeSource
+  ) {
+    self.services = services
+    self.slices = slices
+    self.isChosen = isChosen
+    self.client = client
+    self.time = time
+    services.onChange { [self] change in
+      guard change.new?.needsEndpoints == true else { return }
+      selection.withLock { selection in
+        if selection?.add(change.key.name, now: time.now) == true { apply(selection?.scope) }
+      }
+    }
+  }
+
+  func run() async throws {
+    do {
+      try await cancelWhenGracefulShutdown { try await self.reviewPeriodically() }
+    } catch is CancellationError {
+      return
+    }
+  }
+
+  private func reviewPeriodically() async throws {
+    var total = await countSlices() ?? 0
+    // In a small cluster, there is no need to wait for the Services.
+    if !EndpointSelection.isWorthwhile(names: 0, total: total) { isChosen.open() }
+    try await services.waitForSync()
+    while true {
+      selection.withLock { [total] selection in
+        // Reading the store under the lock ensures that a concurrent addition is not lost.
+        let names = services.store.snapshot.values.lazy.filter(\.needsEndpoints).map(
+          \.metadata.name)
+        var next = selection ?? EndpointSelection()
+        let needed = Set(names).union([ProxyMonitor.apiService.name])
+        if next.review(needed, total: total, now: time.now) { apply(next.scope) }
+        selection = next
+      }
+      isChosen.open()
+      try await time.sleep(for: EndpointSelection.reviewInterval * Double.random(in: 1...1.5))
+      total = await countSlices() ?? total
+    }
+  }
+
+  private func apply(_ scope: EndpointSelection.Scope?) {
+    guard case .names(let names) = scope else { return slices.setFilter(nil) }
+    slices.setFilter(
+      .labels("\(EndpointSlice.serviceNameLabel) in (\(names.sorted().joined(separator: ",")))"))
+  }
+
+  /// Returns the number of EndpointSlices in the cluster, or nil if the request fails.
+  private func countSlices() async -> Int? {
+    try? await client.timeout(.seconds(5)).count(EndpointSlice.resource)
+  }
+}
+
+extension KubernetesAPI.Service {
+  /// Whether a speaker can have a use for the endpoints. The store has external IPs only if host rules are enabled.
+  fileprivate var needsEndpoints: Bool { spec?.type == "LoadBalancer" || spec?.externalIPs != nil }
+}
