@@ -20,11 +20,14 @@ enum AppliedRecord {
   }
 
   /// Returns whether the live object results from applying `object`, with or without changes by admission.
-  static func isCurrent(_ live: LiveObject, _ object: RenderedObject) -> Bool {
+  ///
+  /// - Parameter wasApplied: Whether this process applied `object` last, in case a policy removes the annotations.
+  static func isCurrent(_ live: LiveObject, _ object: RenderedObject, wasApplied: Bool) -> Bool {
     let manager = FieldManager.objects
     // Objects that earlier versions applied have no annotations, and are not rewritten only to add them.
     if AppliedState.isCurrent(live.value, desired: object.value, manager: manager) { return true }
-    guard live.metadata.annotations[hashAnnotation] == hash(of: object) else { return false }
+    guard live.metadata.annotations[hashAnnotation].map({ $0 == hash(of: object) }) ?? wasApplied
+    else { return false }
     // Compare only the ownership of the fields, by substituting the applied values for the stored values.
     let applied = annotated(object)
     var unmutated = applied

@@ -86,6 +86,7 @@ final class InstallationReconciler: Sendable {
       return .done
     }
     do {
+      try await webhookServer.bringInLine()
       let running = try await speakers.daemonSet()
       let backend = BGPBackend.effective(for: metalLB, environment: environment, speaker: running)
       if let blocked = try await takeover.prepare(metalLB, backend) {
@@ -101,7 +102,6 @@ final class InstallationReconciler: Sendable {
           .init(reason: .invalidEnvironment, message: text))
         return .done
       }
-      try await webhookServer.bringInLine()
       try await frrK8sDefinitions.install(for: backend)
       try await sweep.run(
         leaving: running, for: backend,

@@ -93,7 +93,10 @@ final class OwnedObjects: Sendable {
   func apply(_ object: RenderedObject) async throws {
     let key = ObjectKey(object)
     let live = self.object(key)
-    if let live, !ManagedFields(live.value).hasPredecessor, AppliedRecord.isCurrent(live, object) {
+    let wasApplied = history.withLock { $0[key]?.applied == object }
+    if let live, !ManagedFields(live.value).hasPredecessor,
+      AppliedRecord.isCurrent(live, object, wasApplied: wasApplied)
+    {
       return
     }
     guard !postponeRepair(of: object, live) else { return }

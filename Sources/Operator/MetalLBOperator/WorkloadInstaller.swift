@@ -79,6 +79,11 @@ struct WorkloadInstaller: Sendable {
       let startup = NamespacedName(namespace: namespace, name: ObjectName.frrStartup)
       kept.insert(ObjectKey(ConfigMap.resource, startup))
     }
+    if speakersWait {
+      // Without this DaemonSet, the next reconcile would start to pull the image again.
+      let pull = NamespacedName(namespace: namespace, name: ComponentName.speakerImage)
+      kept.insert(ObjectKey(DaemonSet.resource, pull))
+    }
     if try speakersNeedFRRK8s(after: backend, areWaiting: speakersWait) {
       input.backend = .frrK8s
       kept.formUnion(try Workloads.render(input).map { ObjectKey($0) })

@@ -120,6 +120,32 @@ import Testing
     }
   }
 
+  @Test(.needsClusterOfItsOwn)
+  func `The image is pulled only once while the speakers wait for frr-k8s`() async throws {
+    try await withOperatorFixture(isAlone: true) { fixture in
+      let (client, namespace) = (fixture.client, fixture.namespace)
+      func update(_ spec: JSONValue) async throws {
+        let generation = try await client.patch(
+          MetalLB.self, "metallb", namespace: namespace, .merge(["spec": spec])
+        ).metadata.generation
+        try await fixture.cluster.eventually(MetalLB.self, "metallb", "it is reconciled") {
+          $0?.status?.conditions?.first?.observedGeneration == generation
+        }
+      }
+      try await fixture.withOperator { try await fixture.installMetalLB() }
+      try await fixture.withOperator(["SPEAKER_IMAGE": "example.org/metallb:v2"]) {
+        try await update(["bgpBackend": "frr-k8s"])
+        let pull = try await fixture.eventuallyExists(DaemonSet.self, "speaker-image")
+        for node in ["a", "b"] {
+          try await fixture.createPod("pull-\(node)", of: pull, state: ["running": [:]])
+        }
+        try await update(["logLevel": "debug"])
+        let later = try await client.find(DaemonSet.self, "speaker-image", namespace: namespace)
+        #expect(later?.metadata.uid == pull.metadata.uid)
+      }
+    }
+  }
+
   @Test func `MetalLB is not available without any speakers`() async throws {
     try await withOperatorFixture { fixture in
       try await fixture.withOperator {
