@@ -369,8 +369,9 @@ spec:
               echoInterval:
                 type: integer
                 description: >-
-                  Minimum interval between BFD echo packets, in milliseconds, from 10 to 60000. Defaults to 50. Echo
-                  packets are sent only if echoMode is true.
+                  Minimum interval between BFD echo packets, in milliseconds, from 10 to 60000. Defaults to 50. The node
+                  sends echo packets only if echoMode is true, but the interval always applies to the peer's echo
+                  packets.
                 format: int32
                 minimum: 10
                 maximum: 60000
@@ -886,7 +887,7 @@ spec:
                 description: >-
                   Whether to use BGP graceful restart (RFC 4724), which lets the router keep a node's routes while its
                   speaker restarts. Defaults to true with the native backend and to false with the FRR backends. The
-                  native backend requests a restart time of 15 seconds. The value cannot be changed after it is set.
+                  restart time is 45 seconds. The value cannot be changed after it is set.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: enableGracefulRestart cannot be changed after it is set; delete and re-create the BGPPeer
@@ -1078,127 +1079,6 @@ spec:
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
-  name: bgpsessionstates.frrk8s.metallb.io
-spec:
-  group: frrk8s.metallb.io
-  names:
-    kind: BGPSessionState
-    listKind: BGPSessionStateList
-    plural: bgpsessionstates
-    singular: bgpsessionstate
-  scope: Namespaced
-  versions:
-  - name: v1beta1
-    served: true
-    storage: true
-    subresources:
-      status: {}
-    additionalPrinterColumns:
-    - name: Node
-      type: string
-      jsonPath: .status.node
-    - name: Peer
-      type: string
-      jsonPath: .status.peer
-    - name: VRF
-      type: string
-      jsonPath: .status.vrf
-    - name: BGP
-      type: string
-      jsonPath: .status.bgpStatus
-    - name: BFD
-      type: string
-      jsonPath: .status.bfdStatus
-    - name: Since
-      type: date
-      jsonPath: .status.extensions.since
-    schema:
-      openAPIV3Schema:
-        type: object
-        description: >-
-          BGPSessionState reports the state of one BGP session between a node and a router. It is created automatically.
-          Do not edit this resource.
-        properties:
-          apiVersion:
-            type: string
-            description: API group and version of this object's schema.
-          kind:
-            type: string
-            description: Kind of this object, in CamelCase.
-          metadata:
-            type: object
-          spec:
-            type: object
-            description: Reserved for future use. This kind only reports a status.
-          status:
-            type: object
-            description: Current state of the session.
-            x-kubernetes-preserve-unknown-fields: true
-            properties:
-              bgpStatus:
-                type: string
-                description: >-
-                  State of the BGP session, such as Active, OpenSent, or Established (RFC 4271). Routes are advertised
-                  only in the Established state.
-              bfdStatus:
-                type: string
-                description: >-
-                  State of the BFD session: "up" or "down" (capitalized if reported by frr-k8s). The value is "N/A" if
-                  the session does not use BFD.
-              node:
-                type: string
-                description: Name of the node that the session belongs to. This field is immutable.
-                x-kubernetes-validations:
-                - rule: self == oldSelf
-                  message: Value is immutable
-              peer:
-                type: string
-                description: >-
-                  IP address of the router, or the interface name for an unnumbered session. This field is immutable.
-                x-kubernetes-validations:
-                - rule: self == oldSelf
-                  message: Value is immutable
-              vrf:
-                type: string
-                description: VRF of the session. Empty for the default VRF. This field is immutable.
-                x-kubernetes-validations:
-                - rule: self == oldSelf
-                  message: Value is immutable
-              extensions:
-                type: object
-                description: Status information that upstream MetalLB does not report.
-                properties:
-                  since:
-                    type: string
-                    description: >-
-                      Time when the session entered its current state. If connection attempts keep failing, this is the
-                      time of the first failure.
-                    format: date-time
-                  lastError:
-                    type: string
-                    description: >-
-                      Reason why the session last failed, or why it cannot advertise the routes of an address family.
-                  bfdError:
-                    type: string
-                    description: >-
-                      Problem on the node that prevents BFD from working, such as a port that is already in use.
-                  refusedSince:
-                    type: string
-                    description: >-
-                      Time when attempts to establish the session began to fail continuously. Omitted if the session is
-                      not failing.
-                    format: date-time
-                  pendingSettings:
-                    type: array
-                    description: >-
-                      Names of the settings, such as "password", that have changed but do not take effect until the
-                      session is reestablished.
-                    items:
-                      type: string
----
-apiVersion: apiextensions.k8s.io/v1
-kind: CustomResourceDefinition
-metadata:
   name: communities.metallb.io
 spec:
   group: metallb.io
@@ -1303,8 +1183,8 @@ spec:
                 type: string
                 description: >-
                   Validation result: "Valid" if the component applied the whole configuration, "Invalid" if it rejected
-                  at least one resource, or "Unknown" if it has not validated the configuration yet. The rest of the
-                  configuration stays in effect when a resource is rejected.
+                  at least one resource that affects it, or "Unknown" if it has not validated the configuration yet. The
+                  rest of the configuration stays in effect when a resource is rejected.
                 enum: [Valid, Invalid, Unknown]
               errorSummary:
                 type: string
@@ -1372,6 +1252,51 @@ spec:
                           type: string
                           description: Time when the quarantine ends and the address can be assigned again.
                           format: date-time
+                  contestedServices:
+                    type: array
+                    description: >-
+                      Up to ten Services whose load balancer status another controller keeps overwriting. Reported by
+                      the controller only.
+                    items:
+                      type: object
+                      required: [service]
+                      properties:
+                        service:
+                          type: string
+                          description: Namespace and name of the Service, such as "default/web".
+                        manager:
+                          type: string
+                          description: Field manager of the other controller. Omitted if it is unknown.
+                  kubeProxyFailures:
+                    type: array
+                    description: >-
+                      Nodes on which kube-proxy has failed. Reported by speakers only. A node without kube-proxy's rules
+                      usually cannot reach the API server, so one healthy speaker lists the failures of all nodes.
+                    items:
+                      type: object
+                      description: A node on which kube-proxy has failed.
+                      required: [node, reason]
+                      properties:
+                        node:
+                          type: string
+                          description: Name of the node.
+                        reason:
+                          type: string
+                          description: >-
+                            Kind of failure. "NotResponding" means that kube-proxy is down but its rules still work.
+                            "RulesOutdated" means that kube-proxy is down and a Service that has changed since then fails
+                            on the node. "RulesMissing" means that the node does not translate Service addresses. In the
+                            last two cases, other nodes take over the node's addresses.
+                          enum: [NotResponding, RulesOutdated, RulesMissing]
+                  nodeAddresses:
+                    type: array
+                    description: >-
+                      IP addresses that are configured on the network interfaces of this speaker's node, including
+                      virtual IPs of keepalived or kube-vip. The controller assigns these addresses only to Services
+                      that request them. Reported by speakers only.
+                    maxItems: 1024
+                    items:
+                      type: string
                   deadNodes:
                     type: array
                     description: >-
@@ -1379,518 +1304,6 @@ spec:
                       if spec.extensions.nodeFailure is set to "Fast" in the MetalLB resource.
                     items:
                       type: string
----
-apiVersion: apiextensions.k8s.io/v1
-kind: CustomResourceDefinition
-metadata:
-  name: frrconfigurations.frrk8s.metallb.io
-spec:
-  group: frrk8s.metallb.io
-  names:
-    kind: FRRConfiguration
-    listKind: FRRConfigurationList
-    plural: frrconfigurations
-    singular: frrconfiguration
-  scope: Namespaced
-  versions:
-  - name: v1beta1
-    served: true
-    storage: true
-    subresources:
-      status: {}
-    schema:
-      openAPIV3Schema:
-        type: object
-        description: >-
-          FRRConfiguration defines part of the FRR configuration of the selected nodes. The frr-k8s daemon on each node
-          merges all FRRConfigurations that select the node. With the frr-k8s backends, each speaker maintains an
-          FRRConfiguration for its node, and you can add your own.
-        properties:
-          apiVersion:
-            type: string
-            description: API group and version of this object's schema.
-          kind:
-            type: string
-            description: Kind of this object, in CamelCase.
-          metadata:
-            type: object
-          spec:
-            type: object
-            description: FRR settings and the nodes that they apply to.
-            x-kubernetes-preserve-unknown-fields: true
-            properties:
-              bgp:
-                type: object
-                description: BGP routers and BFD profiles to configure.
-                x-kubernetes-preserve-unknown-fields: true
-                properties:
-                  routers:
-                    type: array
-                    description: BGP router instances to run on the node, one per VRF.
-                    items:
-                      type: object
-                      required: [asn]
-                      x-kubernetes-preserve-unknown-fields: true
-                      properties:
-                        asn:
-                          type: integer
-                          description: Local autonomous system number (ASN) of the router instance.
-                          format: int64
-                          minimum: 0
-                          maximum: 4294967295
-                        id:
-                          type: string
-                          description: BGP router ID, written as an IPv4 address.
-                        vrf:
-                          type: string
-                          description: >-
-                            Name of the Linux VRF that the router instance runs in. If omitted, the default VRF is used.
-                        prefixes:
-                          type: array
-                          description: >-
-                            Prefixes that the router instance originates, in CIDR notation. A neighbor receives a prefix
-                            only if the neighbor's toAdvertise field allows it.
-                          items:
-                            type: string
-                        imports:
-                          type: array
-                          description: VRFs whose routes are imported into this router instance.
-                          items:
-                            type: object
-                            properties:
-                              vrf:
-                                type: string
-                                description: Name of the VRF to import routes from.
-                        neighbors:
-                          type: array
-                          description: BGP neighbors to establish sessions with.
-                          items:
-                            type: object
-                            x-kubernetes-preserve-unknown-fields: true
-                            properties:
-                              asn:
-                                type: integer
-                                description: >-
-                                  Autonomous system number (ASN) of the neighbor. Set either asn or dynamicASN.
-                                format: int64
-                                minimum: 0
-                                maximum: 4294967295
-                              dynamicASN:
-                                type: string
-                                description: >-
-                                  Accepts the ASN that the neighbor sends instead of requiring a specific number. If set
-                                  to "internal", the neighbor must have the local ASN. If set to "external", it must
-                                  have a different ASN. Set either asn or dynamicASN.
-                                enum: [internal, external]
-                              localASN:
-                                type: integer
-                                description: >-
-                                  ASN to present to this neighbor instead of the ASN of the router instance. Applies to
-                                  eBGP sessions only.
-                                format: int64
-                                minimum: 0
-                                maximum: 4294967295
-                              address:
-                                type: string
-                                description: IP address of the neighbor. Set either "address" or "interface".
-                              interface:
-                                type: string
-                                description: >-
-                                  Name of the node's network interface for an unnumbered BGP session. Set either
-                                  "address" or "interface".
-                              sourceaddress:
-                                type: string
-                                description: >-
-                                  Local IP address to connect from. If omitted, the kernel selects the source address.
-                              port:
-                                type: integer
-                                description: TCP port of the neighbor, up to 16384. Defaults to 179.
-                                minimum: 0
-                                maximum: 16384
-                              password:
-                                type: string
-                                description: >-
-                                  Password for TCP MD5 authentication (RFC 2385). Cannot be combined with
-                                  passwordSecret.
-                              passwordSecret:
-                                type: object
-                                description: >-
-                                  Secret whose "password" key contains the password for TCP MD5 authentication. The
-                                  Secret must have the type kubernetes.io/basic-auth and be in the namespace of frr-k8s.
-                                  Cannot be combined with the "password" field.
-                                x-kubernetes-map-type: atomic
-                                properties:
-                                  name:
-                                    type: string
-                                    description: Name of the Secret.
-                                  namespace:
-                                    type: string
-                                    description: >-
-                                      Namespace of the Secret, which must be the namespace that frr-k8s runs in.
-                              holdTime:
-                                type: string
-                                description: >-
-                                  BGP hold time to propose, as a duration such as 90s. If omitted, FRR's default
-                                  applies.
-                              keepaliveTime:
-                                type: string
-                                description: >-
-                                  Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must be shorter
-                                  than holdTime. If omitted, FRR's default applies.
-                              connectTime:
-                                type: string
-                                description: >-
-                                  Time to wait between connection attempts, as a duration in whole seconds, such as 10s.
-                                  If omitted, FRR's default applies.
-                              ebgpMultiHop:
-                                type: boolean
-                                description: >-
-                                  Set to true if the neighbor is an eBGP peer that is more than one hop away. Defaults
-                                  to false.
-                              bfdProfile:
-                                type: string
-                                description: >-
-                                  Name of the entry in spec.bgp.bfdProfiles to use for this session. If omitted, the
-                                  session does not use BFD.
-                              enableGracefulRestart:
-                                type: boolean
-                                description: >-
-                                  Whether to use BGP graceful restart (RFC 4724), which lets the neighbor keep the
-                                  node's routes while FRR restarts. Defaults to false.
-                              dualStackAddressFamily:
-                                type: boolean
-                                description: >-
-                                  Whether to exchange both IPv4 and IPv6 routes over the session. Defaults to false,
-                                  which exchanges only routes of the same address family as the neighbor's address.
-                              disableMP:
-                                type: boolean
-                                description: >-
-                                  Deprecated. Use dualStackAddressFamily to select the address families of a session.
-                              toAdvertise:
-                                type: object
-                                description: >-
-                                  Prefixes to advertise to the neighbor, and their attributes. If omitted, nothing is
-                                  advertised.
-                                x-kubernetes-preserve-unknown-fields: true
-                                properties:
-                                  allowed:
-                                    type: object
-                                    description: >-
-                                      Selects which of the router instance's prefixes are advertised to the neighbor.
-                                    x-kubernetes-preserve-unknown-fields: true
-                                    properties:
-                                      prefixes:
-                                        type: array
-                                        description: >-
-                                          Prefixes to advertise if mode is "filtered", in CIDR notation. Each prefix
-                                          must also be listed in the "prefixes" field of the router instance.
-                                        items:
-                                          type: string
-                                      mode:
-                                        type: string
-                                        description: >-
-                                          Which prefixes to advertise: "all" (every prefix of the router instance) or
-                                          "filtered" (only the listed prefixes). Defaults to "filtered".
-                                        enum: [all, filtered]
-                                  withLocalPref:
-                                    type: array
-                                    description: Local preference values to set on advertised prefixes.
-                                    items:
-                                      type: object
-                                      properties:
-                                        localPref:
-                                          type: integer
-                                          description: BGP LOCAL_PREF attribute to set. Applies to iBGP sessions only.
-                                          format: int64
-                                          minimum: 0
-                                          maximum: 4294967295
-                                        prefixes:
-                                          type: array
-                                          description: >-
-                                            Prefixes that get this local preference, in CIDR notation. Each prefix must
-                                            also be allowed by toAdvertise.allowed.
-                                          minItems: 1
-                                          items:
-                                            type: string
-                                  withCommunity:
-                                    type: array
-                                    description: BGP communities to attach to advertised prefixes.
-                                    items:
-                                      type: object
-                                      properties:
-                                        community:
-                                          type: string
-                                          description: >-
-                                            A standard community, such as 64512:7, or a large community, such as
-                                            large:64512:1:2.
-                                        prefixes:
-                                          type: array
-                                          description: >-
-                                            Prefixes that get this community, in CIDR notation. Each prefix must also be
-                                            allowed by toAdvertise.allowed.
-                                          minItems: 1
-                                          items:
-                                            type: string
-                              toReceive:
-                                type: object
-                                description: Routes to accept from the neighbor. If omitted, no routes are accepted.
-                                x-kubernetes-preserve-unknown-fields: true
-                                properties:
-                                  allowed:
-                                    type: object
-                                    description: Selects which of the neighbor's routes are accepted.
-                                    x-kubernetes-preserve-unknown-fields: true
-                                    properties:
-                                      prefixes:
-                                        type: array
-                                        description: >-
-                                          Prefix filters to apply if mode is "filtered". A route is accepted if it
-                                          matches at least one filter.
-                                        items:
-                                          type: object
-                                          properties:
-                                            prefix:
-                                              type: string
-                                              description: >-
-                                                Prefix to match, in CIDR notation. If both "le" and "ge" are omitted,
-                                                only this exact prefix matches.
-                                            le:
-                                              type: integer
-                                              description: >-
-                                                Maximum prefix length that a route within the prefix can have and still
-                                                match, from 1 to 128.
-                                              format: int32
-                                              minimum: 1
-                                              maximum: 128
-                                            ge:
-                                              type: integer
-                                              description: >-
-                                                Minimum prefix length that a route within the prefix must have to match,
-                                                from 1 to 128.
-                                              format: int32
-                                              minimum: 1
-                                              maximum: 128
-                                      mode:
-                                        type: string
-                                        description: >-
-                                          Which routes to accept: "all" (every route) or "filtered" (only routes that
-                                          match the listed prefixes). Defaults to "filtered".
-                                        enum: [all, filtered]
-                  bfdProfiles:
-                    type: array
-                    description: BFD profiles that neighbors can refer to by name.
-                    items:
-                      type: object
-                      required: [name]
-                      properties:
-                        name:
-                          type: string
-                          description: Name of the profile, for use in the bfdProfile field of a neighbor.
-                        receiveInterval:
-                          type: integer
-                          description: >-
-                            Minimum interval at which the node can receive BFD control packets, in milliseconds, from 10
-                            to 60000. Defaults to 300.
-                          format: int32
-                          minimum: 10
-                          maximum: 60000
-                        transmitInterval:
-                          type: integer
-                          description: >-
-                            Minimum interval at which the node sends BFD control packets, in milliseconds, from 10 to
-                            60000. Defaults to 300.
-                          format: int32
-                          minimum: 10
-                          maximum: 60000
-                        detectMultiplier:
-                          type: integer
-                          description: >-
-                            Number of consecutive missed control packets, from 2 to 255, after which the peer declares
-                            the session down. Defaults to 3. The peer's detection time is this number multiplied by the
-                            negotiated transmit interval.
-                          format: int32
-                          minimum: 2
-                          maximum: 255
-                        echoInterval:
-                          type: integer
-                          description: >-
-                            Minimum interval between BFD echo packets, in milliseconds, from 10 to 60000. Defaults to
-                            50. Echo packets are sent only if echoMode is true.
-                          format: int32
-                          minimum: 10
-                          maximum: 60000
-                        echoMode:
-                          type: boolean
-                          description: >-
-                            Whether the node sends BFD echo packets, which the neighbor loops back. Echo mode is not
-                            available on multihop sessions. Defaults to false.
-                        passiveMode:
-                          type: boolean
-                          description: >-
-                            Whether the node waits for the peer to send the first BFD control packet. At least one side
-                            of a session must be active. Defaults to false.
-                        minimumTtl:
-                          type: integer
-                          description: >-
-                            Lowest TTL that is accepted in incoming BFD control packets, from 1 to 254. Applies to
-                            multihop sessions only. Defaults to 254.
-                          format: int32
-                          minimum: 1
-                          maximum: 254
-              raw:
-                type: object
-                description: >-
-                  Text in FRR's own configuration syntax to append to the generated configuration. An error in this text
-                  can prevent FRR from loading the configuration.
-                properties:
-                  priority:
-                    type: integer
-                    description: >-
-                      Determines the order in which raw text is appended if several FRRConfigurations select the same
-                      node. Text with a higher priority is appended later.
-                  rawConfig:
-                    type: string
-                    description: Text to append, in the syntax of frr.conf.
-              nodeSelector:
-                type: object
-                description: >-
-                  Label selector for the nodes that this configuration applies to. If empty, it applies to all nodes.
-                x-kubernetes-map-type: atomic
-                properties:
-                  matchLabels:
-                    type: object
-                    description: >-
-                      Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
-                      match.
-                    additionalProperties:
-                      type: string
-                  matchExpressions:
-                    type: array
-                    description: Requirements on the labels of an object. All requirements must be met.
-                    x-kubernetes-list-type: atomic
-                    items:
-                      type: object
-                      required: [key, operator]
-                      properties:
-                        key:
-                          type: string
-                          description: Label key that the requirement applies to.
-                        operator:
-                          type: string
-                          description: >-
-                            How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
-                        values:
-                          type: array
-                          description: >-
-                            Label values to compare with. Required for In and NotIn, and must be empty for Exists and
-                            DoesNotExist.
-                          x-kubernetes-list-type: atomic
-                          items:
-                            type: string
-          status:
-            type: object
-            description: >-
-              Reserved for future use. See the FRRNodeState of a node for the result of applying the configuration.
----
-apiVersion: apiextensions.k8s.io/v1
-kind: CustomResourceDefinition
-metadata:
-  name: frrk8sconfigurations.frrk8s.metallb.io
-spec:
-  group: frrk8s.metallb.io
-  names:
-    kind: FRRK8sConfiguration
-    listKind: FRRK8sConfigurationList
-    plural: frrk8sconfigurations
-    singular: frrk8sconfiguration
-  scope: Namespaced
-  versions:
-  - name: v1beta1
-    served: true
-    storage: true
-    subresources:
-      status: {}
-    schema:
-      openAPIV3Schema:
-        type: object
-        description: >-
-          FRRK8sConfiguration holds settings for the frr-k8s daemons. It is used only with the frr-k8s backends.
-        properties:
-          apiVersion:
-            type: string
-            description: API group and version of this object's schema.
-          kind:
-            type: string
-            description: Kind of this object, in CamelCase.
-          metadata:
-            type: object
-          spec:
-            type: object
-            description: Settings for the frr-k8s daemons.
-            x-kubernetes-preserve-unknown-fields: true
-            properties:
-              logLevel:
-                type: string
-                description: >-
-                  Log level of the frr-k8s daemons: "all", "debug", "info", "warn", "error", or "none".
-          status:
-            type: object
-            description: Reserved for future use. MetalLB does not write a status for this kind.
----
-apiVersion: apiextensions.k8s.io/v1
-kind: CustomResourceDefinition
-metadata:
-  name: frrnodestates.frrk8s.metallb.io
-spec:
-  group: frrk8s.metallb.io
-  names:
-    kind: FRRNodeState
-    listKind: FRRNodeStateList
-    plural: frrnodestates
-    singular: frrnodestate
-  scope: Cluster
-  versions:
-  - name: v1beta1
-    served: true
-    storage: true
-    subresources:
-      status: {}
-    schema:
-      openAPIV3Schema:
-        type: object
-        description: >-
-          FRRNodeState reports the state of FRR on one node and has the same name as that node. It is created by the
-          frr-k8s daemon. Do not edit this resource.
-        properties:
-          apiVersion:
-            type: string
-            description: API group and version of this object's schema.
-          kind:
-            type: string
-            description: Kind of this object, in CamelCase.
-          metadata:
-            type: object
-          spec:
-            type: object
-            description: Reserved for future use. This kind only reports a status.
-          status:
-            type: object
-            description: Running configuration of FRR and the result of the last attempt to change it.
-            x-kubernetes-preserve-unknown-fields: true
-            properties:
-              runningConfig:
-                type: string
-                description: Configuration that FRR is currently running, in the syntax of frr.conf.
-              lastConversionResult:
-                type: string
-                description: >-
-                  Result of the last attempt to merge the node's FRRConfigurations into an FRR configuration. The value
-                  is "success" or an error message.
-              lastReloadResult:
-                type: string
-                description: >-
-                  Result of the last attempt to load the configuration into FRR. The value is "success" or an error
-                  message.
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -2059,6 +1472,40 @@ spec:
                                 x-kubernetes-list-type: atomic
                                 items:
                                   type: string
+              extensions:
+                type: object
+                description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
+                nullable: true
+                properties:
+                  retainFor:
+                    type: string
+                    description: >-
+                      How long the addresses of a deleted Service are kept for a new Service with the same namespace and
+                      name, as a duration such as 30m or 24h. An explicit request from the same namespace ends the
+                      retention early, and so does a Service that finds no other free address. If omitted, addresses are
+                      released immediately.
+                  externalIPs:
+                    type: string
+                    description: >-
+                      Whether addresses of this pool in spec.externalIPs of a LoadBalancer Service count as a request.
+                      With "Request", a Service that has no address yet and requests nothing else gets these addresses.
+                      Envoy Gateway passes the addresses of a Gateway this way. Defaults to "Ignore".
+                    enum: [Ignore, Request]
+                  announceForClasses:
+                    type: array
+                    description: >-
+                      Load balancer classes of other controllers. If such a controller writes an address of this pool
+                      into the status of a Service, the speakers announce the address, unless serviceAllocation excludes
+                      the Service or another Service has the address. MetalLB never changes the status of these Services.
+                    items:
+                      type: string
+                      minLength: 1
+                  replaces:
+                    type: string
+                    description: >-
+                      Name of an IPAddressPool that this pool takes the place of. Use it to rename a pool. The old pool is
+                      ignored, so the two may overlap, and advertisements and Services that name the old pool use this
+                      pool instead.
           status:
             type: object
             description: Number of assigned and available addresses, as reported by the controller.
@@ -3966,11 +3413,12 @@ spec:
                   gossipProfile:
                     type: string
                     description: >-
-                      How quickly speakers detect a failed node. If omitted, detection takes about 1 second when all
-                      speakers support fast detection, and about 6 seconds otherwise. With "Upstream", it always takes
-                      about 6 seconds. With "Fast", it takes about 1 second even alongside upstream MetalLB speakers, at
-                      the cost of about four times as much gossip traffic. The lowercase forms of these values are
-                      deprecated but still accepted.
+                      How quickly speakers detect a failed node. If omitted, layer 2 addresses stay on a node through 3
+                      seconds of silence and move within 4 seconds of a crash, or after about 6 seconds while upstream
+                      MetalLB speakers are running. With "Upstream", detection always takes about 6 seconds. With
+                      "Fast", it takes less than 1 second, but half a second of packet loss can then move addresses and
+                      reset their connections, and gossip traffic is about four times as high. The lowercase forms of
+                      these values are deprecated but still accepted.
                     enum: [Upstream, Fast, upstream, fast]
                   bmpCollector:
                     type: object
@@ -3988,6 +3436,54 @@ spec:
                         description: TCP port of the collector, from 1 to 65535.
                         minimum: 1
                         maximum: 65535
+                  sidecarResources:
+                    type: object
+                    description: >-
+                      CPU and memory requests and limits for each additional container of the frr and frr-k8s backends,
+                      in the same format as in a Pod. Applies to FRR, its sidecars, the init containers, and the status
+                      cleaner. Set this field if a ResourceQuota requires limits. If omitted, these containers have no
+                      limits.
+                    nullable: true
+                    properties:
+                      claims:
+                        type: array
+                        description: >-
+                          Resource claims that the container uses, for dynamic resource allocation. Each entry must
+                          refer to a resource claim of the Pod.
+                        nullable: true
+                        x-kubernetes-list-type: map
+                        x-kubernetes-list-map-keys: [name]
+                        items:
+                          type: object
+                          required: [name]
+                          properties:
+                            name:
+                              type: string
+                              description: Name of an entry in spec.resourceClaims of the Pod.
+                            request:
+                              type: string
+                              description: Name of a request within the claim. If empty, the whole claim is used.
+                      limits:
+                        type: object
+                        description: >-
+                          Maximum amount of each resource that the container can use, such as 200Mi for memory.
+                        nullable: true
+                        additionalProperties:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                      requests:
+                        type: object
+                        description: Amount of each resource to reserve for the container, such as 100m for cpu.
+                        nullable: true
+                        additionalProperties:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
                   bfdScheduling:
                     type: string
                     description: >-
@@ -4003,9 +3499,10 @@ spec:
                       If set to "Fast", the Pods of a failed node are removed from Service endpoints within about 2
                       seconds, instead of the 40 to 50 seconds that Kubernetes takes. When a majority of the speakers
                       report the node as failed, the controller sets the Ready condition of these Pods to False.
-                      Database operators that watch Pod readiness can then also fail over sooner. Requires Kubernetes
-                      1.30 or later and at least three nodes. The lowercase value "fast" is deprecated but still
-                      accepted.
+                      Database operators that watch Pod readiness can then also fail over sooner. Speakers then detect a
+                      failed node in less than 1 second, so half a second of packet loss can move layer 2 addresses and
+                      reset their connections. Requires Kubernetes 1.30 or later and at least three nodes. The lowercase
+                      value "fast" is deprecated but still accepted.
                     enum: [Fast, fast]
                   hostRules:
                     type: string
@@ -4015,16 +3512,43 @@ spec:
                       to ports that no Service uses. Each speaker then maintains the nftables table "inet metallb" and
                       has the NET_ADMIN capability. Requires kube-proxy in nftables or iptables mode.
                     enum: [Enabled, Disabled]
+                  exclusionLabelPolicy:
+                    type: string
+                    description: >-
+                      How speakers treat the node label node.kubernetes.io/exclude-from-external-load-balancers, which
+                      kubeadm and Talos add to control plane nodes. With "Honor", labeled nodes do not announce
+                      addresses. With "Ignore", the label has no effect. The default is "Honor", unless the operator
+                      runs with IGNORE_EXCLUDE_LB=true.
+                    enum: [Honor, Ignore]
+                  excludedInterfaces:
+                    type: array
+                    description: >-
+                      Regular expressions for network interfaces on which speakers never announce in layer 2 mode, such
+                      as "^wg" or "^eth1$". An expression can match any part of the name. The list is added to the
+                      default list, which covers the loopback interface and the interfaces of containers and virtual
+                      machines. Changing the list restarts the speakers.
+                    items:
+                      type: string
+                      minLength: 1
           status:
             type: object
             description: State of the installation, as reported by the operator.
+            default:
+              observedGeneration: -1
             properties:
+              observedGeneration:
+                type: integer
+                format: int64
+                description: >-
+                  The metadata.generation that the status describes, or -1 if the operator has not processed the
+                  resource yet. Helm and Flux wait until it equals the current generation.
               conditions:
                 type: array
                 description: >-
                   Conditions of the installation: Available (all components are ready), Progressing (a rollout is in
                   progress), Degraded (a problem needs attention), Upgradeable (the components are ready and not
-                  degraded), and PlatformSupported (the cluster meets MetalLB's requirements).
+                  degraded), Reconciling (the operator is still working toward the spec), Stalled (the rollout cannot
+                  finish without your intervention), and PlatformSupported (the cluster meets MetalLB's requirements).
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -4418,6 +3942,19 @@ rules:
   - delete
   - list
 - apiGroups:
+  - apiextensions.k8s.io
+  resources:
+  - customresourcedefinitions
+  resourceNames:
+  - bgpsessionstates.frrk8s.metallb.io
+  - frrconfigurations.frrk8s.metallb.io
+  - frrk8sconfigurations.frrk8s.metallb.io
+  - frrnodestates.frrk8s.metallb.io
+  verbs:
+  - create
+  - get
+  - patch
+- apiGroups:
   - rbac.authorization.k8s.io
   resources:
   - clusterroles
@@ -4559,6 +4096,8 @@ rules:
   verbs:
   - delete
   - get
+  - list
+  - watch
 - apiGroups:
   - ""
   resources:
@@ -4639,6 +4178,7 @@ rules:
   - leases
   verbs:
   - create
+  - delete
   - get
   - patch
   - update
@@ -4714,6 +4254,24 @@ rules:
   - get
   - list
   - watch
+- apiGroups:
+  - networking.k8s.io
+  resources:
+  - servicecidrs
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - discovery.k8s.io
+  resources:
+  - endpointslices
+  resourceNames:
+  - kubernetes
+  verbs:
+  - get
+  - list
+  - watch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -4755,6 +4313,15 @@ rules:
   - list
   - watch
 - apiGroups:
+  - ""
+  resources:
+  - configmaps
+  resourceNames:
+  - metallb-retained-addresses
+  verbs:
+  - create
+  - patch
+- apiGroups:
   - apps
   resources:
   - deployments
@@ -4768,6 +4335,7 @@ rules:
   - leases
   verbs:
   - create
+  - delete
   - get
   - patch
   - update
@@ -5171,6 +4739,20 @@ rules:
   verbs:
   - list
 - apiGroups:
+  - networking.k8s.io
+  resources:
+  - servicecidrs
+  verbs:
+  - list
+- apiGroups:
+  - discovery.k8s.io
+  resources:
+  - endpointslices
+  resourceNames:
+  - kubernetes
+  verbs:
+  - list
+- apiGroups:
   - authentication.k8s.io
   resources:
   - tokenreviews
@@ -5265,7 +4847,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: kube-rbac-proxy
+  name: metallb-system:kube-rbac-proxy
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -5281,7 +4863,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: frr-k8s-daemon-role
+  name: metallb-system:frr-k8s-daemon
 rules:
 - apiGroups:
   - ""
@@ -5349,11 +4931,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: frr-k8s-daemon-rolebinding
+  name: metallb-system:frr-k8s-daemon
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: frr-k8s-daemon-role
+  name: metallb-system:frr-k8s-daemon
 subjects:
 - kind: ServiceAccount
   name: frr-k8s-daemon
@@ -5438,7 +5020,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: frr-k8s-proxy-role
+  name: metallb-system:frr-k8s-proxy
 rules:
 - apiGroups:
   - authentication.k8s.io
@@ -5456,11 +5038,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: frr-k8s-proxy-rolebinding
+  name: metallb-system:frr-k8s-proxy
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: frr-k8s-proxy-role
+  name: metallb-system:frr-k8s-proxy
 subjects:
 - kind: ServiceAccount
   name: frr-k8s-daemon
@@ -5521,7 +5103,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: frr-k8s-metrics-reader
+  name: metallb-metrics-reader
 rules:
 - nonResourceURLs:
   - /metrics
@@ -5552,6 +5134,8 @@ rules:
   resourceNames:
   - config
   - kube-proxy
+  - metallb-excludel2
+  - metallb-retained-addresses
   verbs:
   - get
   - list
@@ -5577,6 +5161,7 @@ rules:
   - networking.k8s.io
   resources:
   - networkpolicies
+  - servicecidrs
   verbs:
   - get
   - list
@@ -5599,6 +5184,12 @@ rules:
   - get
   - list
   - watch
+- apiGroups:
+  - gateway.networking.k8s.io
+  resources:
+  - gateways
+  verbs:
+  - get
 - apiGroups:
   - frrk8s.metallb.io
   resources:
@@ -5683,23 +5274,13 @@ subjects:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: default-deny
-  namespace: metallb-system
-spec:
-  podSelector: {}
-  policyTypes:
-  - Egress
-  - Ingress
----
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: operator
+  name: metallb-operator
   namespace: metallb-system
 spec:
   podSelector:
     matchLabels:
-      control-plane: controller-manager
+      app: metallb
+      component: operator
   policyTypes:
   - Egress
   - Ingress
@@ -5782,7 +5363,8 @@ metadata:
   namespace: metallb-system
 spec:
   selector:
-    control-plane: controller-manager
+    app: metallb
+    component: operator
   ports:
   - protocol: TCP
     port: 443
@@ -5898,7 +5480,6 @@ webhooks:
     - v1beta1
     operations:
     - CREATE
-    - DELETE
     resources:
     - bfdprofiles
     scope: '*'
@@ -5985,6 +5566,26 @@ webhooks:
     - UPDATE
     resources:
     - l2advertisements
+    scope: '*'
+  sideEffects: None
+- name: bfdprofiledeletionwebhook.metallb.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: metallb-webhook-service
+      namespace: metallb-system
+      path: /validate-metallb-io-v1beta1-bfdprofile
+  failurePolicy: Ignore
+  rules:
+  - apiGroups:
+    - metallb.io
+    apiVersions:
+    - v1beta1
+    operations:
+    - DELETE
+    resources:
+    - bfdprofiles
     scope: '*'
   sideEffects: None
 - name: ipaddresspoolplanwebhook.metallb.io
@@ -6179,6 +5780,8 @@ metadata:
   name: metallb-operator-controller-manager
   namespace: metallb-system
   labels:
+    app: metallb
+    component: operator
     control-plane: controller-manager
 spec:
   replicas: 1
@@ -6188,6 +5791,8 @@ spec:
   template:
     metadata:
       labels:
+        app: metallb
+        component: operator
         control-plane: controller-manager
     spec:
       serviceAccountName: manager-account
@@ -6222,7 +5827,7 @@ spec:
         - name: CONTROLLER_IMAGE
           value: localhost/metallb:v1.1.0
         - name: DEPLOY_SERVICEMONITORS
-          value: "true"
+          value: auto
         - name: FRRK8S_EXTERNAL_NAMESPACE
           value: openshift-frr-k8s
         - name: FRR_METRICS_PORT

@@ -5,7 +5,7 @@ description: A load balancer for bare-metal Kubernetes clusters.
 version: 1.1.0
 appVersion: 1.1.0
 kubeVersion: '>=1.26.0-0'
-home: https://metallb.io
+home: https://example.org/metallb
 keywords:
 - metallb
 - loadbalancer

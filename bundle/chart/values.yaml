@@ -17,12 +17,49 @@ spec: {}
 # Additional environment variables for the operator, such as `METRICS_PORT`.
 environment: {}
 
-# NetworkPolicies for the Pods in the release namespace.
+# NetworkPolicies for the MetalLB Pods. They do not affect other Pods in the namespace.
 networkpolicies:
   # Create NetworkPolicies for the MetalLB Pods.
   enabled: true
-  # Deny all traffic in the namespace that no other NetworkPolicy allows.
-  defaultDeny: true
+
+# Placement and resources of the operator.
+operator:
+  # Node selector. If null, the controller's node selector is used.
+  nodeSelector: null
+  # Tolerations. If null, the controller's tolerations are used.
+  tolerations: null
+  # Affinity rules. If null, the controller's node affinity is used.
+  affinity: null
+  # Name of a PriorityClass. If null, the class that you set for the controller is used.
+  priorityClassName: null
+  # Resource requests and limits. If null, those that you set for the controller are used.
+  resources: null
+
+# Placement and resources of the webhook server.
+webhookServer:
+  # Node selector. If null, the controller's node selector is used.
+  nodeSelector: null
+  # Tolerations. If null, the controller's tolerations are used.
+  tolerations: null
+  # Affinity rules. If null, the controller's node affinity is used.
+  affinity: null
+  # Name of a PriorityClass. If null, the class that you set for the controller is used.
+  priorityClassName: null
+  # Resource requests and limits. If null, those that you set for the controller are used.
+  resources: null
+
+# Placement and resources of the Job that updates the CRDs.
+crdJob:
+  # Node selector. If null, the controller's node selector is used.
+  nodeSelector: null
+  # Tolerations. If null, the controller's tolerations are used.
+  tolerations: null
+  # Affinity rules. If null, the controller's node affinity is used.
+  affinity: null
+  # Name of a PriorityClass. If null, the class that you set for the controller is used.
+  priorityClassName: null
+  # Resource requests and limits. If null, those that you set for the controller are used.
+  resources: null
 
 # This chart also accepts the values of the upstream MetalLB chart (controller, speaker, prometheus, tls, frrk8s and others).
 # README.md lists which of them are supported. If you set a value that has no effect, the installation notes list it.

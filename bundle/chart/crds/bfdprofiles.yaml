@@ -78,8 +78,9 @@ spec:
               echoInterval:
                 type: integer
                 description: >-
-                  Minimum interval between BFD echo packets, in milliseconds, from 10 to 60000. Defaults to 50. Echo
-                  packets are sent only if echoMode is true.
+                  Minimum interval between BFD echo packets, in milliseconds, from 10 to 60000. Defaults to 50. The node
+                  sends echo packets only if echoMode is true, but the interval always applies to the peer's echo
+                  packets.
                 format: int32
                 minimum: 10
                 maximum: 60000

@@ -208,7 +208,7 @@ spec:
                 description: >-
                   Whether to use BGP graceful restart (RFC 4724), which lets the router keep a node's routes while its
                   speaker restarts. Defaults to true with the native backend and to false with the FRR backends. The
-                  native backend requests a restart time of 15 seconds. The value cannot be changed after it is set.
+                  restart time is 45 seconds. The value cannot be changed after it is set.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: enableGracefulRestart cannot be changed after it is set; delete and re-create the BGPPeer

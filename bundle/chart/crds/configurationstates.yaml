@@ -49,8 +49,8 @@ spec:
                 type: string
                 description: >-
                   Validation result: "Valid" if the component applied the whole configuration, "Invalid" if it rejected
-                  at least one resource, or "Unknown" if it has not validated the configuration yet. The rest of the
-                  configuration stays in effect when a resource is rejected.
+                  at least one resource that affects it, or "Unknown" if it has not validated the configuration yet. The
+                  rest of the configuration stays in effect when a resource is rejected.
                 enum: [Valid, Invalid, Unknown]
               errorSummary:
                 type: string
@@ -118,6 +118,51 @@ spec:
                           type: string
                           description: Time when the quarantine ends and the address can be assigned again.
                           format: date-time
+                  contestedServices:
+                    type: array
+                    description: >-
+                      Up to ten Services whose load balancer status another controller keeps overwriting. Reported by
+                      the controller only.
+                    items:
+                      type: object
+                      required: [service]
+                      properties:
+                        service:
+                          type: string
+                          description: Namespace and name of the Service, such as "default/web".
+                        manager:
+                          type: string
+                          description: Field manager of the other controller. Omitted if it is unknown.
+                  kubeProxyFailures:
+                    type: array
+                    description: >-
+                      Nodes on which kube-proxy has failed. Reported by speakers only. A node without kube-proxy's rules
+                      usually cannot reach the API server, so one healthy speaker lists the failures of all nodes.
+                    items:
+                      type: object
+                      description: A node on which kube-proxy has failed.
+                      required: [node, reason]
+                      properties:
+                        node:
+                          type: string
+                          description: Name of the node.
+                        reason:
+                          type: string
+                          description: >-
+                            Kind of failure. "NotResponding" means that kube-proxy is down but its rules still work.
+                            "RulesOutdated" means that kube-proxy is down and a Service that has changed since then fails
+                            on the node. "RulesMissing" means that the node does not translate Service addresses. In the
+                            last two cases, other nodes take over the node's addresses.
+                          enum: [NotResponding, RulesOutdated, RulesMissing]
+                  nodeAddresses:
+                    type: array
+                    description: >-
+                      IP addresses that are configured on the network interfaces of this speaker's node, including
+                      virtual IPs of keepalived or kube-vip. The controller assigns these addresses only to Services
+                      that request them. Reported by speakers only.
+                    maxItems: 1024
+                    items:
+                      type: string
                   deadNodes:
                     type: array
                     description: >-

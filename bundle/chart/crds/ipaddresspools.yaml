@@ -165,6 +165,40 @@ spec:
                                 x-kubernetes-list-type: atomic
                                 items:
                                   type: string
+              extensions:
+                type: object
+                description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
+                nullable: true
+                properties:
+                  retainFor:
+                    type: string
+                    description: >-
+                      How long the addresses of a deleted Service are kept for a new Service with the same namespace and
+                      name, as a duration such as 30m or 24h. An explicit request from the same namespace ends the
+                      retention early, and so does a Service that finds no other free address. If omitted, addresses are
+                      released immediately.
+                  externalIPs:
+                    type: string
+                    description: >-
+                      Whether addresses of this pool in spec.externalIPs of a LoadBalancer Service count as a request.
+                      With "Request", a Service that has no address yet and requests nothing else gets these addresses.
+                      Envoy Gateway passes the addresses of a Gateway this way. Defaults to "Ignore".
+                    enum: [Ignore, Request]
+                  announceForClasses:
+                    type: array
+                    description: >-
+                      Load balancer classes of other controllers. If such a controller writes an address of this pool
+                      into the status of a Service, the speakers announce the address, unless serviceAllocation excludes
+                      the Service or another Service has the address. MetalLB never changes the status of these Services.
+                    items:
+                      type: string
+                      minLength: 1
+                  replaces:
+                    type: string
+                    description: >-
+                      Name of an IPAddressPool that this pool takes the place of. Use it to rename a pool. The old pool is
+                      ignored, so the two may overlap, and advertisements and Services that name the old pool use this
+                      pool instead.
           status:
             type: object
             description: Number of assigned and available addresses, as reported by the controller.

@@ -24,6 +24,17 @@ neither repository nor tag is set, or if only a tag is set and there is no defau
 {{- .Values.image.repository }}{{ hasPrefix "sha256:" $tag | ternary "@" ":" }}{{ $tag -}}
 {{- end -}}
 
+{{/* Returns the additionalLabels of the given groups under "prometheus" as "key=value,key=value". Arguments: values, groups. */}}
+{{- define "metallb.labels" -}}
+{{- $pairs := list -}}
+{{- range index . 1 -}}
+  {{- range $key, $value := include "metallb.at" (list (index $ 0) (printf "prometheus.%s.additionalLabels" .)) | fromJson -}}
+    {{- $pairs = append $pairs (printf "%s=%v" $key $value) -}}
+  {{- end -}}
+{{- end -}}
+{{- $pairs | uniq | join "," -}}
+{{- end -}}
+
 {{/* Returns the operator's environment variables that depend on chart values. */}}
 {{- define "metallb.variables" -}}
 {{- $values := .Values -}}
@@ -40,6 +51,10 @@ neither repository nor tag is set, or if only a tag is set and there is no defau
     {{- $_ := set $variables $name $value -}}
   {{- end -}}
 {{- end -}}
+{{- $monitors := list "serviceMonitor" "serviceMonitor.controller" "serviceMonitor.speaker" -}}
+{{- if hasKey $variables "DEPLOY_PODMONITORS" -}}{{- $monitors = list "podMonitor" "podMonitor.controller" "podMonitor.speaker" -}}{{- end -}}
+{{- $_ := set $variables "MONITOR_LABELS" (include "metallb.labels" (list $values $monitors)) -}}
+{{- $_ := set $variables "PROMETHEUSRULE_LABELS" (include "metallb.labels" (list $values (list "prometheusRule"))) -}}
 {{- if not .Values.networkpolicies.enabled -}}{{- $_ := set $variables "DISABLE_NETWORK_POLICIES" "true" -}}{{- end -}}
 {{- range $name, $value := mergeOverwrite $variables (.Values.environment | default dict) }}
 {{- if $value }}
@@ -53,7 +68,7 @@ neither repository nor tag is set, or if only a tag is set and there is no defau
 {{- define "metallb.spec" -}}
 {{- $values := .Values -}}
 {{- $spec := dict -}}
-{{- range $path, $field := (dict "controller.affinity" "controllerConfig.affinity" "controller.nodeSelector" "controllerNodeSelector" "controller.podAnnotations" "controllerConfig.annotations" "controller.priorityClassName" "controllerConfig.priorityClassName" "controller.resources" "controllerConfig.resources" "controller.runtimeClassName" "controllerConfig.runtimeClassName" "controller.tolerations" "controllerTolerations" "frr-k8s.alwaysBlock" "frrk8sConfig.alwaysBlock" "frr-k8s.frrk8s.alwaysBlock" "frrk8sConfig.alwaysBlock" "frrk8s.namespace" "frrk8sConfig.namespace" "frrk8s.secretPassthrough" "frrk8sConfig.secretPassthrough" "loadBalancerClass" "loadBalancerClass" "speaker.affinity" "speakerConfig.affinity" "speaker.gratuitousARPInterval" "speakerGratuitousARPInterval" "speaker.nodeSelector" "nodeSelector" "speaker.podAnnotations" "speakerConfig.annotations" "speaker.priorityClassName" "speakerConfig.priorityClassName" "speaker.resources" "speakerConfig.resources" "speaker.runtimeClassName" "speakerConfig.runtimeClassName" "speaker.tolerations" "speakerTolerations") -}}
+{{- range $path, $field := (dict "controller.affinity" "controllerConfig.affinity" "controller.nodeSelector" "controllerNodeSelector" "controller.podAnnotations" "controllerConfig.annotations" "controller.priorityClassName" "controllerConfig.priorityClassName" "controller.resources" "controllerConfig.resources" "controller.runtimeClassName" "controllerConfig.runtimeClassName" "controller.tolerations" "controllerTolerations" "frr-k8s.alwaysBlock" "frrk8sConfig.alwaysBlock" "frr-k8s.frrk8s.alwaysBlock" "frrk8sConfig.alwaysBlock" "frrk8s.namespace" "frrk8sConfig.namespace" "frrk8s.secretPassthrough" "frrk8sConfig.secretPassthrough" "loadBalancerClass" "loadBalancerClass" "speaker.affinity" "speakerConfig.affinity" "speaker.frr.resources" "extensions.sidecarResources" "speaker.gratuitousARPInterval" "speakerGratuitousARPInterval" "speaker.nodeSelector" "nodeSelector" "speaker.podAnnotations" "speakerConfig.annotations" "speaker.priorityClassName" "speakerConfig.priorityClassName" "speaker.resources" "speakerConfig.resources" "speaker.runtimeClassName" "speakerConfig.runtimeClassName" "speaker.tolerations" "speakerTolerations") -}}
   {{- $value := (printf "{\"value\":%s}" (include "metallb.at" (list $values $path)) | fromJson).value -}}
   {{- if $value -}}
     {{- if and (hasSuffix "alwaysBlock" $field) (kindIs "string" $value) -}}{{- $value = $value | nospace | splitList "," -}}{{- end -}}
@@ -70,8 +85,48 @@ neither repository nor tag is set, or if only a tag is set and there is no defau
 {{- if $frrk8s.external -}}{{- $_ := set $spec "bgpBackend" "frr-k8s-external" -}}
 {{- else if $frrk8s.enabled -}}{{- $_ := set $spec "bgpBackend" "frr-k8s" -}}
 {{- else if eq (include "metallb.at" (list $values "speaker.frr.enabled")) "true" -}}{{- $_ := set $spec "bgpBackend" "frr" -}}
+{{- else -}}
+  {{- /* When a release of upstream's chart is upgraded to this chart, keep the backend that was that chart's default. */ -}}
+  {{- range (lookup "apps/v1" "DaemonSet" .Release.Namespace "").items -}}
+    {{- if eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" .) $.Release.Name -}}
+      {{- range .spec.template.spec.containers -}}
+        {{- range .env -}}
+          {{- if and (eq .name "METALLB_BGP_TYPE") .value -}}{{- $_ := set $spec "bgpBackend" .value -}}{{- end -}}
+        {{- end -}}
+      {{- end -}}
+    {{- end -}}
+  {{- end -}}
 {{- end -}}
 {{- mergeOverwrite $spec (.Values.spec | default dict) | toYaml -}}
+{{- end -}}
+
+{{/* Returns the placement and resources of a workload as JSON. Each setting that is null defaults to the controller's.
+Arguments: root context, name of the workload's values. */}}
+{{- define "metallb.pod" -}}
+{{- $root := index . 0 -}}
+{{- $spec := include "metallb.spec" $root | fromYaml -}}
+{{- $controller := $spec.controllerConfig | default dict -}}
+{{- $pod := dict "nodeSelector" $spec.controllerNodeSelector "tolerations" $spec.controllerTolerations
+  "affinity" (pick ($controller.affinity | default dict) "nodeAffinity")
+  "priorityClassName" $controller.priorityClassName "resources" $controller.resources -}}
+{{- range $key, $value := index $root.Values (index . 1) -}}
+  {{- if not (kindIs "invalid" $value) -}}{{- $_ := set $pod $key $value -}}{{- end -}}
+{{- end -}}
+{{- toJson $pod -}}
+{{- end -}}
+
+{{/* Returns the scheduling fields of a Pod template's spec. Takes the arguments of "metallb.pod". */}}
+{{- define "metallb.placement" -}}
+{{- range $key, $value := omit (include "metallb.pod" . | fromJson) "resources" }}
+{{- if $value }}
+      {{ $key }}: {{ toJson $value }}
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{/* Returns the resources of a container as JSON. Takes the arguments of "metallb.pod". */}}
+{{- define "metallb.resources" -}}
+{{- (include "metallb.pod" . | fromJson).resources | default (fromJson `{"requests":{"cpu":"50m","memory":"20Mi"}}`) | toJson -}}
 {{- end -}}
 
 {{/* Returns one line for each value that is unknown or has no effect. */}}

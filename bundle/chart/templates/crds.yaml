@@ -52,11 +52,13 @@ spec:
     spec:
       serviceAccountName: metallb-crds
       restartPolicy: Never
-      securityContext: {runAsNonRoot: true, runAsUser: 65534}
+      {{- include "metallb.placement" (list . "crdJob") }}
+      securityContext: {runAsNonRoot: true, runAsUser: 65534, seccompProfile: {type: RuntimeDefault}}
       containers:
       - name: crds
         image: {{ include "metallb.image" . }}
         command: [/metallb, install-crds]
+        resources: {{ include "metallb.resources" (list . "crdJob") }}
         securityContext:
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true
@@ -66,7 +68,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: crds
+  name: metallb-crds
   namespace: {{ .Release.Namespace }}
 spec:
   podSelector:

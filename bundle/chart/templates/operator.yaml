@@ -150,6 +150,19 @@ rules:
   - delete
   - list
 - apiGroups:
+  - apiextensions.k8s.io
+  resources:
+  - customresourcedefinitions
+  resourceNames:
+  - bgpsessionstates.frrk8s.metallb.io
+  - frrconfigurations.frrk8s.metallb.io
+  - frrk8sconfigurations.frrk8s.metallb.io
+  - frrnodestates.frrk8s.metallb.io
+  verbs:
+  - create
+  - get
+  - patch
+- apiGroups:
   - rbac.authorization.k8s.io
   resources:
   - clusterroles
@@ -248,6 +261,8 @@ rules:
   verbs:
   - delete
   - get
+  - list
+  - watch
 - apiGroups:
   - ""
   resources:
@@ -328,6 +343,7 @@ rules:
   - leases
   verbs:
   - create
+  - delete
   - get
   - patch
   - update
@@ -403,6 +419,24 @@ rules:
   - get
   - list
   - watch
+- apiGroups:
+  - networking.k8s.io
+  resources:
+  - servicecidrs
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - discovery.k8s.io
+  resources:
+  - endpointslices
+  resourceNames:
+  - kubernetes
+  verbs:
+  - get
+  - list
+  - watch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -444,6 +478,15 @@ rules:
   - list
   - watch
 - apiGroups:
+  - ""
+  resources:
+  - configmaps
+  resourceNames:
+  - metallb-retained-addresses
+  verbs:
+  - create
+  - patch
+- apiGroups:
   - apps
   resources:
   - deployments
@@ -457,6 +500,7 @@ rules:
   - leases
   verbs:
   - create
+  - delete
   - get
   - patch
   - update
@@ -852,6 +896,20 @@ rules:
   verbs:
   - list
 - apiGroups:
+  - networking.k8s.io
+  resources:
+  - servicecidrs
+  verbs:
+  - list
+- apiGroups:
+  - discovery.k8s.io
+  resources:
+  - endpointslices
+  resourceNames:
+  - kubernetes
+  verbs:
+  - list
+- apiGroups:
   - authentication.k8s.io
   resources:
   - tokenreviews
@@ -946,7 +1004,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: kube-rbac-proxy
+  name: {{ .Release.Namespace }}:kube-rbac-proxy
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -962,7 +1020,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: frr-k8s-daemon-role
+  name: {{ .Release.Namespace }}:frr-k8s-daemon
 rules:
 - apiGroups:
   - ""
@@ -1030,11 +1088,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: frr-k8s-daemon-rolebinding
+  name: {{ .Release.Namespace }}:frr-k8s-daemon
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: frr-k8s-daemon-role
+  name: {{ .Release.Namespace }}:frr-k8s-daemon
 subjects:
 - kind: ServiceAccount
   name: frr-k8s-daemon
@@ -1119,7 +1177,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: frr-k8s-proxy-role
+  name: {{ .Release.Namespace }}:frr-k8s-proxy
 rules:
 - apiGroups:
   - authentication.k8s.io
@@ -1137,11 +1195,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: frr-k8s-proxy-rolebinding
+  name: {{ .Release.Namespace }}:frr-k8s-proxy
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: frr-k8s-proxy-role
+  name: {{ .Release.Namespace }}:frr-k8s-proxy
 subjects:
 - kind: ServiceAccount
   name: frr-k8s-daemon
@@ -1173,7 +1231,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: frr-k8s-metrics-reader
+  name: metallb-metrics-reader
 rules:
 - nonResourceURLs:
   - /metrics
@@ -1204,6 +1262,8 @@ rules:
   resourceNames:
   - config
   - kube-proxy
+  - metallb-excludel2
+  - metallb-retained-addresses
   verbs:
   - get
   - list
@@ -1229,6 +1289,7 @@ rules:
   - networking.k8s.io
   resources:
   - networkpolicies
+  - servicecidrs
   verbs:
   - get
   - list
@@ -1251,6 +1312,12 @@ rules:
   - get
   - list
   - watch
+- apiGroups:
+  - gateway.networking.k8s.io
+  resources:
+  - gateways
+  verbs:
+  - get
 - apiGroups:
   - frrk8s.metallb.io
   resources:
@@ -1301,29 +1368,17 @@ rules:
   verbs:
   - patch
 ---
-{{- if and .Values.networkpolicies.enabled .Values.networkpolicies.defaultDeny }}
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: default-deny
-  namespace: {{ .Release.Namespace }}
-spec:
-  podSelector: {}
-  policyTypes:
-  - Egress
-  - Ingress
-{{- end }}
----
 {{- if .Values.networkpolicies.enabled }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: operator
+  name: metallb-operator
   namespace: {{ .Release.Namespace }}
 spec:
   podSelector:
     matchLabels:
-      control-plane: controller-manager
+      app: metallb
+      component: operator
   policyTypes:
   - Egress
   - Ingress
@@ -1403,7 +1458,8 @@ metadata:
   namespace: {{ .Release.Namespace }}
 spec:
   selector:
-    control-plane: controller-manager
+    app: metallb
+    component: operator
   ports:
   - protocol: TCP
     port: 443
@@ -1443,7 +1499,7 @@ webhooks:
       name: metallb-operator-webhook-service
       namespace: {{ .Release.Namespace }}
       path: /validate-metallb-io-v1beta1-addresspool
-  failurePolicy: Fail
+  failurePolicy: {{ (.Values.crds).validationFailurePolicy | default "Fail" }}
   rules:
   - apiGroups:
     - metallb.io
@@ -1490,7 +1546,7 @@ webhooks:
       name: metallb-webhook-service
       namespace: {{ .Release.Namespace }}
       path: /validate-metallb-io-v1beta2-bgppeer
-  failurePolicy: Fail
+  failurePolicy: {{ (.Values.crds).validationFailurePolicy | default "Fail" }}
   rules:
   - apiGroups:
     - metallb.io
@@ -1511,7 +1567,7 @@ webhooks:
       name: metallb-webhook-service
       namespace: {{ .Release.Namespace }}
       path: /validate-metallb-io-v1beta1-bfdprofile
-  failurePolicy: Fail
+  failurePolicy: {{ (.Values.crds).validationFailurePolicy | default "Fail" }}
   rules:
   - apiGroups:
     - metallb.io
@@ -1519,7 +1575,6 @@ webhooks:
     - v1beta1
     operations:
     - CREATE
-    - DELETE
     resources:
     - bfdprofiles
     scope: '*'
@@ -1532,7 +1587,7 @@ webhooks:
       name: metallb-webhook-service
       namespace: {{ .Release.Namespace }}
       path: /validate-metallb-io-v1beta1-bgpadvertisement
-  failurePolicy: Fail
+  failurePolicy: {{ (.Values.crds).validationFailurePolicy | default "Fail" }}
   rules:
   - apiGroups:
     - metallb.io
@@ -1553,7 +1608,7 @@ webhooks:
       name: metallb-webhook-service
       namespace: {{ .Release.Namespace }}
       path: /validate-metallb-io-v1beta1-community
-  failurePolicy: Fail
+  failurePolicy: {{ (.Values.crds).validationFailurePolicy | default "Fail" }}
   rules:
   - apiGroups:
     - metallb.io
@@ -1574,7 +1629,7 @@ webhooks:
       name: metallb-webhook-service
       namespace: {{ .Release.Namespace }}
       path: /validate-metallb-io-v1beta1-ipaddresspool
-  failurePolicy: Fail
+  failurePolicy: {{ (.Values.crds).validationFailurePolicy | default "Fail" }}
   rules:
   - apiGroups:
     - metallb.io
@@ -1595,7 +1650,7 @@ webhooks:
       name: metallb-webhook-service
       namespace: {{ .Release.Namespace }}
       path: /validate-metallb-io-v1beta1-l2advertisement
-  failurePolicy: Fail
+  failurePolicy: {{ (.Values.crds).validationFailurePolicy | default "Fail" }}
   rules:
   - apiGroups:
     - metallb.io
@@ -1606,6 +1661,26 @@ webhooks:
     - UPDATE
     resources:
     - l2advertisements
+    scope: '*'
+  sideEffects: None
+- name: bfdprofiledeletionwebhook.metallb.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: metallb-webhook-service
+      namespace: {{ .Release.Namespace }}
+      path: /validate-metallb-io-v1beta1-bfdprofile
+  failurePolicy: Ignore
+  rules:
+  - apiGroups:
+    - metallb.io
+    apiVersions:
+    - v1beta1
+    operations:
+    - DELETE
+    resources:
+    - bfdprofiles
     scope: '*'
   sideEffects: None
 - name: ipaddresspoolplanwebhook.metallb.io
@@ -1720,6 +1795,8 @@ spec:
         runAsUser: 65534
         runAsNonRoot: true
         fsGroup: 65534
+        seccompProfile:
+          type: RuntimeDefault
       containers:
       - name: webhook-server
         image: {{ include "metallb.image" . }}
@@ -1766,10 +1843,7 @@ spec:
         - name: metricshttps
           containerPort: 9120
           protocol: TCP
-        resources:
-          requests:
-            cpu: 50m
-            memory: 20Mi
+        resources: {{ include "metallb.resources" (list . "webhookServer") }}
         livenessProbe:
           httpGet:
             path: /healthz
@@ -1794,6 +1868,7 @@ spec:
             drop:
             - ALL
           readOnlyRootFilesystem: true
+      {{- include "metallb.placement" (list . "webhookServer") }}
   revisionHistoryLimit: 3
 ---
 apiVersion: apps/v1
@@ -1802,6 +1877,8 @@ metadata:
   name: metallb-operator-controller-manager
   namespace: {{ .Release.Namespace }}
   labels:
+    app: metallb
+    component: operator
     control-plane: controller-manager
 spec:
   replicas: {{ .Values.replicas }}
@@ -1811,6 +1888,8 @@ spec:
   template:
     metadata:
       labels:
+        app: metallb
+        component: operator
         control-plane: controller-manager
     spec:
       serviceAccountName: manager-account
@@ -1819,6 +1898,8 @@ spec:
         runAsUser: 65534
         runAsNonRoot: true
         fsGroup: 65534
+        seccompProfile:
+          type: RuntimeDefault
       containers:
       - name: manager
         image: {{ include "metallb.image" . }}
@@ -1855,10 +1936,7 @@ spec:
         - name: health
           containerPort: 8080
           protocol: TCP
-        resources:
-          requests:
-            cpu: 50m
-            memory: 20Mi
+        resources: {{ include "metallb.resources" (list . "operator") }}
         livenessProbe:
           httpGet:
             path: /healthz
@@ -1883,3 +1961,4 @@ spec:
             drop:
             - ALL
           readOnlyRootFilesystem: true
+      {{- include "metallb.placement" (list . "operator") }}

@@ -134,40 +134,6 @@ metadata:
               }
             ]
           }
-        },
-        {
-          "apiVersion": "frrk8s.metallb.io/v1beta1",
-          "kind": "FRRConfiguration",
-          "metadata": {
-            "name": "example",
-            "namespace": "metallb-system"
-          },
-          "spec": {
-            "bgp": {
-              "routers": [
-                {
-                  "asn": 64512,
-                  "neighbors": [
-                    {
-                      "address": "192.0.2.254",
-                      "asn": 64513
-                    }
-                  ]
-                }
-              ]
-            }
-          }
-        },
-        {
-          "apiVersion": "frrk8s.metallb.io/v1beta1",
-          "kind": "FRRK8sConfiguration",
-          "metadata": {
-            "name": "config",
-            "namespace": "metallb-system"
-          },
-          "spec": {
-            "logLevel": "info"
-          }
         }
       ]
     capabilities: Full Lifecycle
@@ -185,10 +151,10 @@ metadata:
     features.operators.openshift.io/token-auth-aws: "false"
     features.operators.openshift.io/token-auth-azure: "false"
     features.operators.openshift.io/token-auth-gcp: "false"
-    olm.skipRange: <1.1.0
+    olm.skipRange: <1.1.0 || >=4.8.0 <6.0.0
     operatorframework.io/suggested-namespace: metallb-system
     operatorframework.io/suggested-namespace-template: '{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"metallb-system","labels":{"control-plane":"controller-manager","pod-security.kubernetes.io/audit":"privileged","pod-security.kubernetes.io/enforce":"privileged","pod-security.kubernetes.io/warn":"privileged","security.openshift.io/scc.podSecurityLabelSync":"false"}}}'
-    operators.operatorframework.io/internal-objects: '["bgpsessionstates.frrk8s.metallb.io","configurationstates.metallb.io","frrnodestates.frrk8s.metallb.io","servicebgpstatuses.metallb.io","servicel2statuses.metallb.io"]'
+    operators.operatorframework.io/internal-objects: '["configurationstates.metallb.io","servicebgpstatuses.metallb.io","servicel2statuses.metallb.io"]'
     support: Community
 spec:
   displayName: MetalLB Operator
@@ -198,15 +164,16 @@ spec:
     To deploy MetalLB, create a `MetalLB` resource named `metallb` in the operator's namespace. Then create an `IPAddressPool`, and an `L2Advertisement` or a `BGPAdvertisement` that announces it. The older `AddressPool` resource is also supported.
 
     The `PlatformSupported` condition of the `MetalLB` resource reports whether MetalLB can work on this cluster. MetalLB is incompatible with IP failover (keepalived), so remove IP failover before you install MetalLB.
+
+    This operator requires Kubernetes 1.26 or later and, because it includes NetworkPolicies, Operator Lifecycle Manager (OLM) v0.32 or later. On OpenShift 4.13 to 4.19, it requires a patch release from September 2025 or later.
+
+    This is an independent implementation of MetalLB. The upstream MetalLB project does not maintain or support it.
   version: 1.1.0
   minKubeVersion: 1.26.0
   maturity: stable
   provider:
-    name: MetalLB
-    url: https://metallb.io
-  maintainers:
-  - name: The MetalLB contributors
-    email: metallb@googlegroups.com
+    name: MetalLB in Swift
+    url: https://example.org/metallb
   keywords:
   - metallb
   - loadbalancer
@@ -214,8 +181,8 @@ spec:
   - arp
   - bare-metal
   links:
-  - name: MetalLB
-    url: https://metallb.io
+  - name: Source code and documentation
+    url: https://example.org/metallb
   icon:
   - base64data: PHN2ZyB4bWxucz0iaHR0cDovL3d3dy53My5vcmcvMjAwMC9zdmciIHZpZXdCb3g9IjAgMCA2NCA2NCI+PGcgc3Ryb2tlPSIjMzI2Y2U1IiBzdHJva2Utd2lkdGg9IjQiIGZpbGw9IiMzMjZjZTUiPjxwYXRoIGQ9Ik0zMiAzMkwxMiAxNk0zMiAzMkw1MiAxNk0zMiAzMkwxMiA1Mk0zMiAzMkw1MiA1MiIvPjxjaXJjbGUgY3g9IjMyIiBjeT0iMzIiIHI9IjgiLz48Y2lyY2xlIGN4PSIxMiIgY3k9IjE2IiByPSI0Ii8+PGNpcmNsZSBjeD0iNTIiIGN5PSIxNiIgcj0iNCIvPjxjaXJjbGUgY3g9IjEyIiBjeT0iNTIiIHI9IjQiLz48Y2lyY2xlIGN4PSI1MiIgY3k9IjUyIiByPSI0Ii8+PC9nPjwvc3ZnPg==
     mediatype: image/svg+xml
@@ -416,7 +383,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: echoInterval
         displayName: Echo Interval
-        description: Minimum interval between BFD echo packets, in milliseconds, from 10 to 60000. Defaults to 50. Echo packets are sent only if echoMode is true.
+        description: Minimum interval between BFD echo packets, in milliseconds, from 10 to 60000. Defaults to 50. The node sends echo packets only if echoMode is true, but the interval always applies to the peer's echo packets.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: echoMode
@@ -673,7 +640,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: enableGracefulRestart
         displayName: Enable Graceful Restart
-        description: Whether to use BGP graceful restart (RFC 4724), which lets the router keep a node's routes while its speaker restarts. Defaults to true with the native backend and to false with the FRR backends. The native backend requests a restart time of 15 seconds. The value cannot be changed after it is set.
+        description: Whether to use BGP graceful restart (RFC 4724), which lets the router keep a node's routes while its speaker restarts. Defaults to true with the native backend and to false with the FRR backends. The restart time is 45 seconds. The value cannot be changed after it is set.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: ebgpMultiHop
@@ -792,63 +759,6 @@ spec:
         description: Set to true if the router is an eBGP peer that is more than one hop away. BFD then also uses a multihop session. Not allowed if peerASN equals myASN. Defaults to false.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
-    - name: bgpsessionstates.frrk8s.metallb.io
-      version: v1beta1
-      kind: BGPSessionState
-      displayName: BGP Session State
-      description: BGPSessionState reports the state of one BGP session between a node and a router. It is created automatically. Do not edit this resource.
-      statusDescriptors:
-      - path: bgpStatus
-        displayName: BGP Status
-        description: State of the BGP session, such as Active, OpenSent, or Established (RFC 4271). Routes are advertised only in the Established state.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: bfdStatus
-        displayName: BFD Status
-        description: 'State of the BFD session: "up" or "down" (capitalized if reported by frr-k8s). The value is "N/A" if the session does not use BFD.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: node
-        displayName: Node
-        description: Name of the node that the session belongs to. This field is immutable.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: peer
-        displayName: Peer
-        description: IP address of the router, or the interface name for an unnumbered session. This field is immutable.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: vrf
-        displayName: VRF
-        description: VRF of the session. Empty for the default VRF. This field is immutable.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: extensions
-        displayName: Extensions
-        description: Status information that upstream MetalLB does not report.
-      - path: extensions.since
-        displayName: Since
-        description: Time when the session entered its current state. If connection attempts keep failing, this is the time of the first failure.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: extensions.lastError
-        displayName: Last Error
-        description: Reason why the session last failed, or why it cannot advertise the routes of an address family.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: extensions.bfdError
-        displayName: BFD Error
-        description: Problem on the node that prevents BFD from working, such as a port that is already in use.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: extensions.refusedSince
-        displayName: Refused Since
-        description: Time when attempts to establish the session began to fail continuously. Omitted if the session is not failing.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: extensions.pendingSettings
-        displayName: Pending Settings
-        description: Names of the settings, such as "password", that have changed but do not take effect until the session is reestablished.
     - name: communities.metallb.io
       version: v1beta1
       kind: Community
@@ -876,7 +786,7 @@ spec:
       statusDescriptors:
       - path: result
         displayName: Result
-        description: 'Validation result: "Valid" if the component applied the whole configuration, "Invalid" if it rejected at least one resource, or "Unknown" if it has not validated the configuration yet. The rest of the configuration stays in effect when a resource is rejected.'
+        description: 'Validation result: "Valid" if the component applied the whole configuration, "Invalid" if it rejected at least one resource that affects it, or "Unknown" if it has not validated the configuration yet. The rest of the configuration stays in effect when a resource is rejected.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Valid
         - urn:alm:descriptor:com.tectonic.ui:select:Invalid
@@ -944,321 +854,40 @@ spec:
         description: Time when the quarantine ends and the address can be assigned again.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
+      - path: extensions.contestedServices
+        displayName: Contested Services
+        description: Up to ten Services whose load balancer status another controller keeps overwriting. Reported by the controller only.
+      - path: extensions.contestedServices[0].service
+        displayName: Service
+        description: Namespace and name of the Service, such as "default/web".
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
+      - path: extensions.contestedServices[0].manager
+        displayName: Manager
+        description: Field manager of the other controller. Omitted if it is unknown.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
+      - path: extensions.kubeProxyFailures
+        displayName: Kube Proxy Failures
+        description: Nodes on which kube-proxy has failed. Reported by speakers only. A node without kube-proxy's rules usually cannot reach the API server, so one healthy speaker lists the failures of all nodes.
+      - path: extensions.kubeProxyFailures[0].node
+        displayName: Node
+        description: Name of the node.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
+      - path: extensions.kubeProxyFailures[0].reason
+        displayName: Reason
+        description: Kind of failure. "NotResponding" means that kube-proxy is down but its rules still work. "RulesOutdated" means that kube-proxy is down and a Service that has changed since then fails on the node. "RulesMissing" means that the node does not translate Service addresses. In the last two cases, other nodes take over the node's addresses.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:select:NotResponding
+        - urn:alm:descriptor:com.tectonic.ui:select:RulesOutdated
+        - urn:alm:descriptor:com.tectonic.ui:select:RulesMissing
+      - path: extensions.nodeAddresses
+        displayName: Node Addresses
+        description: IP addresses that are configured on the network interfaces of this speaker's node, including virtual IPs of keepalived or kube-vip. The controller assigns these addresses only to Services that request them. Reported by speakers only.
       - path: extensions.deadNodes
         displayName: Dead Nodes
         description: Names of the nodes that this speaker has detected as failed. Reported by speakers only, and only if spec.extensions.nodeFailure is set to "Fast" in the MetalLB resource.
-    - name: frrconfigurations.frrk8s.metallb.io
-      version: v1beta1
-      kind: FRRConfiguration
-      displayName: FRR Configuration
-      description: FRRConfiguration defines part of the FRR configuration of the selected nodes. The frr-k8s daemon on each node merges all FRRConfigurations that select the node. With the frr-k8s backends, each speaker maintains an FRRConfiguration for its node, and you can add your own.
-      specDescriptors:
-      - path: bgp
-        displayName: BGP
-        description: BGP routers and BFD profiles to configure.
-      - path: bgp.routers
-        displayName: Routers
-        description: BGP router instances to run on the node, one per VRF.
-      - path: bgp.routers[0].asn
-        displayName: ASN
-        description: Local autonomous system number (ASN) of the router instance.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:number
-      - path: bgp.routers[0].id
-        displayName: ID
-        description: BGP router ID, written as an IPv4 address.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: bgp.routers[0].vrf
-        displayName: VRF
-        description: Name of the Linux VRF that the router instance runs in. If omitted, the default VRF is used.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: bgp.routers[0].prefixes
-        displayName: Prefixes
-        description: Prefixes that the router instance originates, in CIDR notation. A neighbor receives a prefix only if the neighbor's toAdvertise field allows it.
-      - path: bgp.routers[0].imports
-        displayName: Imports
-        description: VRFs whose routes are imported into this router instance.
-      - path: bgp.routers[0].imports[0].vrf
-        displayName: VRF
-        description: Name of the VRF to import routes from.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: bgp.routers[0].neighbors
-        displayName: Neighbors
-        description: BGP neighbors to establish sessions with.
-      - path: bgp.routers[0].neighbors[0].asn
-        displayName: ASN
-        description: Autonomous system number (ASN) of the neighbor. Set either asn or dynamicASN.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:number
-      - path: bgp.routers[0].neighbors[0].dynamicASN
-        displayName: Dynamic ASN
-        description: Accepts the ASN that the neighbor sends instead of requiring a specific number. If set to "internal", the neighbor must have the local ASN. If set to "external", it must have a different ASN. Set either asn or dynamicASN.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:select:internal
-        - urn:alm:descriptor:com.tectonic.ui:select:external
-      - path: bgp.routers[0].neighbors[0].localASN
-        displayName: Local ASN
-        description: ASN to present to this neighbor instead of the ASN of the router instance. Applies to eBGP sessions only.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:number
-      - path: bgp.routers[0].neighbors[0].address
-        displayName: Address
-        description: IP address of the neighbor. Set either "address" or "interface".
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: bgp.routers[0].neighbors[0].interface
-        displayName: Interface
-        description: Name of the node's network interface for an unnumbered BGP session. Set either "address" or "interface".
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: bgp.routers[0].neighbors[0].sourceaddress
-        displayName: Sourceaddress
-        description: Local IP address to connect from. If omitted, the kernel selects the source address.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: bgp.routers[0].neighbors[0].port
-        displayName: Port
-        description: TCP port of the neighbor, up to 16384. Defaults to 179.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:number
-      - path: bgp.routers[0].neighbors[0].password
-        displayName: Password
-        description: Password for TCP MD5 authentication (RFC 2385). Cannot be combined with passwordSecret.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: bgp.routers[0].neighbors[0].passwordSecret
-        displayName: Password Secret
-        description: Secret whose "password" key contains the password for TCP MD5 authentication. The Secret must have the type kubernetes.io/basic-auth and be in the namespace of frr-k8s. Cannot be combined with the "password" field.
-      - path: bgp.routers[0].neighbors[0].passwordSecret.name
-        displayName: Name
-        description: Name of the Secret.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: bgp.routers[0].neighbors[0].passwordSecret.namespace
-        displayName: Namespace
-        description: Namespace of the Secret, which must be the namespace that frr-k8s runs in.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: bgp.routers[0].neighbors[0].holdTime
-        displayName: Hold Time
-        description: BGP hold time to propose, as a duration such as 90s. If omitted, FRR's default applies.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: bgp.routers[0].neighbors[0].keepaliveTime
-        displayName: Keepalive Time
-        description: Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must be shorter than holdTime. If omitted, FRR's default applies.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: bgp.routers[0].neighbors[0].connectTime
-        displayName: Connect Time
-        description: Time to wait between connection attempts, as a duration in whole seconds, such as 10s. If omitted, FRR's default applies.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: bgp.routers[0].neighbors[0].ebgpMultiHop
-        displayName: EBGP Multi Hop
-        description: Set to true if the neighbor is an eBGP peer that is more than one hop away. Defaults to false.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
-      - path: bgp.routers[0].neighbors[0].bfdProfile
-        displayName: BFD Profile
-        description: Name of the entry in spec.bgp.bfdProfiles to use for this session. If omitted, the session does not use BFD.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: bgp.routers[0].neighbors[0].enableGracefulRestart
-        displayName: Enable Graceful Restart
-        description: Whether to use BGP graceful restart (RFC 4724), which lets the neighbor keep the node's routes while FRR restarts. Defaults to false.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
-      - path: bgp.routers[0].neighbors[0].dualStackAddressFamily
-        displayName: Dual Stack Address Family
-        description: Whether to exchange both IPv4 and IPv6 routes over the session. Defaults to false, which exchanges only routes of the same address family as the neighbor's address.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
-      - path: bgp.routers[0].neighbors[0].disableMP
-        displayName: Disable MP
-        description: Deprecated. Use dualStackAddressFamily to select the address families of a session.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
-      - path: bgp.routers[0].neighbors[0].toAdvertise
-        displayName: To Advertise
-        description: Prefixes to advertise to the neighbor, and their attributes. If omitted, nothing is advertised.
-      - path: bgp.routers[0].neighbors[0].toAdvertise.allowed
-        displayName: Allowed
-        description: Selects which of the router instance's prefixes are advertised to the neighbor.
-      - path: bgp.routers[0].neighbors[0].toAdvertise.allowed.prefixes
-        displayName: Prefixes
-        description: Prefixes to advertise if mode is "filtered", in CIDR notation. Each prefix must also be listed in the "prefixes" field of the router instance.
-      - path: bgp.routers[0].neighbors[0].toAdvertise.allowed.mode
-        displayName: Mode
-        description: 'Which prefixes to advertise: "all" (every prefix of the router instance) or "filtered" (only the listed prefixes). Defaults to "filtered".'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:select:all
-        - urn:alm:descriptor:com.tectonic.ui:select:filtered
-      - path: bgp.routers[0].neighbors[0].toAdvertise.withLocalPref
-        displayName: With Local Pref
-        description: Local preference values to set on advertised prefixes.
-      - path: bgp.routers[0].neighbors[0].toAdvertise.withLocalPref[0].localPref
-        displayName: Local Pref
-        description: BGP LOCAL_PREF attribute to set. Applies to iBGP sessions only.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:number
-      - path: bgp.routers[0].neighbors[0].toAdvertise.withLocalPref[0].prefixes
-        displayName: Prefixes
-        description: Prefixes that get this local preference, in CIDR notation. Each prefix must also be allowed by toAdvertise.allowed.
-      - path: bgp.routers[0].neighbors[0].toAdvertise.withCommunity
-        displayName: With Community
-        description: BGP communities to attach to advertised prefixes.
-      - path: bgp.routers[0].neighbors[0].toAdvertise.withCommunity[0].community
-        displayName: Community
-        description: A standard community, such as 64512:7, or a large community, such as large:64512:1:2.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: bgp.routers[0].neighbors[0].toAdvertise.withCommunity[0].prefixes
-        displayName: Prefixes
-        description: Prefixes that get this community, in CIDR notation. Each prefix must also be allowed by toAdvertise.allowed.
-      - path: bgp.routers[0].neighbors[0].toReceive
-        displayName: To Receive
-        description: Routes to accept from the neighbor. If omitted, no routes are accepted.
-      - path: bgp.routers[0].neighbors[0].toReceive.allowed
-        displayName: Allowed
-        description: Selects which of the neighbor's routes are accepted.
-      - path: bgp.routers[0].neighbors[0].toReceive.allowed.prefixes
-        displayName: Prefixes
-        description: Prefix filters to apply if mode is "filtered". A route is accepted if it matches at least one filter.
-      - path: bgp.routers[0].neighbors[0].toReceive.allowed.prefixes[0].prefix
-        displayName: Prefix
-        description: Prefix to match, in CIDR notation. If both "le" and "ge" are omitted, only this exact prefix matches.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: bgp.routers[0].neighbors[0].toReceive.allowed.prefixes[0].le
-        displayName: Le
-        description: Maximum prefix length that a route within the prefix can have and still match, from 1 to 128.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:number
-      - path: bgp.routers[0].neighbors[0].toReceive.allowed.prefixes[0].ge
-        displayName: Ge
-        description: Minimum prefix length that a route within the prefix must have to match, from 1 to 128.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:number
-      - path: bgp.routers[0].neighbors[0].toReceive.allowed.mode
-        displayName: Mode
-        description: 'Which routes to accept: "all" (every route) or "filtered" (only routes that match the listed prefixes). Defaults to "filtered".'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:select:all
-        - urn:alm:descriptor:com.tectonic.ui:select:filtered
-      - path: bgp.bfdProfiles
-        displayName: BFD Profiles
-        description: BFD profiles that neighbors can refer to by name.
-      - path: bgp.bfdProfiles[0].name
-        displayName: Name
-        description: Name of the profile, for use in the bfdProfile field of a neighbor.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: bgp.bfdProfiles[0].receiveInterval
-        displayName: Receive Interval
-        description: Minimum interval at which the node can receive BFD control packets, in milliseconds, from 10 to 60000. Defaults to 300.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:number
-      - path: bgp.bfdProfiles[0].transmitInterval
-        displayName: Transmit Interval
-        description: Minimum interval at which the node sends BFD control packets, in milliseconds, from 10 to 60000. Defaults to 300.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:number
-      - path: bgp.bfdProfiles[0].detectMultiplier
-        displayName: Detect Multiplier
-        description: Number of consecutive missed control packets, from 2 to 255, after which the peer declares the session down. Defaults to 3. The peer's detection time is this number multiplied by the negotiated transmit interval.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:number
-      - path: bgp.bfdProfiles[0].echoInterval
-        displayName: Echo Interval
-        description: Minimum interval between BFD echo packets, in milliseconds, from 10 to 60000. Defaults to 50. Echo packets are sent only if echoMode is true.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:number
-      - path: bgp.bfdProfiles[0].echoMode
-        displayName: Echo Mode
-        description: Whether the node sends BFD echo packets, which the neighbor loops back. Echo mode is not available on multihop sessions. Defaults to false.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
-      - path: bgp.bfdProfiles[0].passiveMode
-        displayName: Passive Mode
-        description: Whether the node waits for the peer to send the first BFD control packet. At least one side of a session must be active. Defaults to false.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
-      - path: bgp.bfdProfiles[0].minimumTtl
-        displayName: Minimum TTL
-        description: Lowest TTL that is accepted in incoming BFD control packets, from 1 to 254. Applies to multihop sessions only. Defaults to 254.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:number
-      - path: raw
-        displayName: Raw
-        description: Text in FRR's own configuration syntax to append to the generated configuration. An error in this text can prevent FRR from loading the configuration.
-      - path: raw.priority
-        displayName: Priority
-        description: Determines the order in which raw text is appended if several FRRConfigurations select the same node. Text with a higher priority is appended later.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:number
-      - path: raw.rawConfig
-        displayName: Raw Config
-        description: Text to append, in the syntax of frr.conf.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: nodeSelector
-        displayName: Node Selector
-        description: Label selector for the nodes that this configuration applies to. If empty, it applies to all nodes.
-      - path: nodeSelector.matchLabels
-        displayName: Match Labels
-        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
-      - path: nodeSelector.matchExpressions
-        displayName: Match Expressions
-        description: Requirements on the labels of an object. All requirements must be met.
-      - path: nodeSelector.matchExpressions[0].key
-        displayName: Key
-        description: Label key that the requirement applies to.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: nodeSelector.matchExpressions[0].operator
-        displayName: Operator
-        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: nodeSelector.matchExpressions[0].values
-        displayName: Values
-        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
-    - name: frrk8sconfigurations.frrk8s.metallb.io
-      version: v1beta1
-      kind: FRRK8sConfiguration
-      displayName: FRR-K8s Configuration
-      description: FRRK8sConfiguration holds settings for the frr-k8s daemons. It is used only with the frr-k8s backends.
-      specDescriptors:
-      - path: logLevel
-        displayName: Log Level
-        description: 'Log level of the frr-k8s daemons: "all", "debug", "info", "warn", "error", or "none".'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-    - name: frrnodestates.frrk8s.metallb.io
-      version: v1beta1
-      kind: FRRNodeState
-      displayName: FRR Node State
-      description: FRRNodeState reports the state of FRR on one node and has the same name as that node. It is created by the frr-k8s daemon. Do not edit this resource.
-      statusDescriptors:
-      - path: runningConfig
-        displayName: Running Config
-        description: Configuration that FRR is currently running, in the syntax of frr.conf.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: lastConversionResult
-        displayName: Last Conversion Result
-        description: Result of the last attempt to merge the node's FRRConfigurations into an FRR configuration. The value is "success" or an error message.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: lastReloadResult
-        displayName: Last Reload Result
-        description: Result of the last attempt to load the configuration into FRR. The value is "success" or an error message.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
     - name: ipaddresspools.metallb.io
       version: v1beta1
       kind: IPAddressPool
@@ -1333,6 +962,28 @@ spec:
       - path: serviceAllocation.serviceSelectors[0].matchExpressions[0].values
         displayName: Values
         description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
+      - path: extensions
+        displayName: Extensions
+        description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
+      - path: extensions.retainFor
+        displayName: Retain For
+        description: How long the addresses of a deleted Service are kept for a new Service with the same namespace and name, as a duration such as 30m or 24h. An explicit request from the same namespace ends the retention early, and so does a Service that finds no other free address. If omitted, addresses are released immediately.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
+      - path: extensions.externalIPs
+        displayName: External IPs
+        description: Whether addresses of this pool in spec.externalIPs of a LoadBalancer Service count as a request. With "Request", a Service that has no address yet and requests nothing else gets these addresses. Envoy Gateway passes the addresses of a Gateway this way. Defaults to "Ignore".
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:select:Ignore
+        - urn:alm:descriptor:com.tectonic.ui:select:Request
+      - path: extensions.announceForClasses
+        displayName: Announce For Classes
+        description: Load balancer classes of other controllers. If such a controller writes an address of this pool into the status of a Service, the speakers announce the address, unless serviceAllocation excludes the Service or another Service has the address. MetalLB never changes the status of these Services.
+      - path: extensions.replaces
+        displayName: Replaces
+        description: Name of an IPAddressPool that this pool takes the place of. Use it to rename a pool. The old pool is ignored, so the two may overlap, and advertisements and Services that name the old pool use this pool instead.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
       statusDescriptors:
       - path: assignedIPv4
         displayName: Assigned I Pv4
@@ -1485,8 +1136,6 @@ spec:
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Upstream
         - urn:alm:descriptor:com.tectonic.ui:select:Balanced
-        - urn:alm:descriptor:com.tectonic.ui:select:upstream
-        - urn:alm:descriptor:com.tectonic.ui:select:balanced
       - path: extensions.onRestart
         displayName: On Restart
         description: What happens to a node's addresses while its speaker restarts. With "Keep", the default, the addresses stay on the node and another node responds to ARP and NDP requests on its behalf, so connections stay open. With "Move", the addresses fail over to another node. Use "Move" if your switches use dynamic ARP inspection.
@@ -1572,42 +1221,14 @@ spec:
         name: ""
         version: v1
       specDescriptors:
-      - path: image
-        displayName: Image
-        description: Deprecated and ignored. The operator's environment variables determine the images.
+      - path: bgpBackend
+        displayName: BGP Backend
+        description: 'BGP implementation to use: "native" (built into the speaker), "frr" (FRR in the speaker Pod), "frr-k8s" (deployed by the operator), or "frr-k8s-external" (deployed separately). If omitted, existing speakers keep their backend. New installations use "native", or "frr-k8s-external" if the operator runs with DEPLOY_FRRK8S_FROM_CNO set to true.'
         x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: nodeSelector
-        displayName: Node Selector
-        description: Labels that a node must have to run a speaker. Only nodes that run a speaker can announce addresses. If omitted, speakers run on all Linux nodes whose taints they tolerate.
-      - path: speakerTolerations
-        displayName: Speaker Tolerations
-        description: Additional tolerations for the speaker Pods. Speakers always tolerate the NoSchedule taints of control plane nodes.
-      - path: speakerTolerations[0].key
-        displayName: Key
-        description: Taint key to tolerate. If the key is empty and the operator is "Exists", the toleration matches all taints.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerTolerations[0].operator
-        displayName: Operator
-        description: 'How the taint''s value is compared: "Equal" (the default) or "Exists", which matches any value.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerTolerations[0].value
-        displayName: Value
-        description: Taint value to tolerate. Must be empty if the operator is "Exists".
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerTolerations[0].effect
-        displayName: Effect
-        description: 'Taint effect to tolerate: NoSchedule, PreferNoSchedule, or NoExecute. If empty, all effects are tolerated.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerTolerations[0].tolerationSeconds
-        displayName: Toleration Seconds
-        description: Number of seconds that the Pod keeps running after the taint is added. Requires the NoExecute effect. If omitted, the taint is tolerated indefinitely.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:number
+        - urn:alm:descriptor:com.tectonic.ui:select:native
+        - urn:alm:descriptor:com.tectonic.ui:select:frr
+        - urn:alm:descriptor:com.tectonic.ui:select:frr-k8s
+        - urn:alm:descriptor:com.tectonic.ui:select:frr-k8s-external
       - path: logLevel
         displayName: Log Level
         description: 'Log level of the controller and the speakers: "all", "debug", "info", "warn", "error", or "none". Defaults to "info".'
@@ -1618,902 +1239,190 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:select:warn
         - urn:alm:descriptor:com.tectonic.ui:select:error
         - urn:alm:descriptor:com.tectonic.ui:select:none
+      - path: loadBalancerClass
+        displayName: Load Balancer Class
+        description: Load balancer class that MetalLB handles, such as example.com/metallb. If set, MetalLB handles only Services with this value in spec.loadBalancerClass. If omitted, it handles only Services that have no class.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
+      - path: nodeSelector
+        displayName: Node Selector
+        description: Labels that a node must have to run a speaker. Only nodes that run a speaker can announce addresses. If omitted, speakers run on all Linux nodes whose taints they tolerate.
+      - path: speakerTolerations
+        displayName: Speaker Tolerations
+        description: Additional tolerations for the speaker Pods. Speakers always tolerate the NoSchedule taints of control plane nodes.
       - path: controllerNodeSelector
         displayName: Controller Node Selector
         description: Labels that a node must have to run the controller. If omitted, the controller can run on any Linux node.
       - path: controllerTolerations
         displayName: Controller Tolerations
         description: Tolerations for the controller Pods.
-      - path: controllerTolerations[0].key
-        displayName: Key
-        description: Taint key to tolerate. If the key is empty and the operator is "Exists", the toleration matches all taints.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerTolerations[0].operator
-        displayName: Operator
-        description: 'How the taint''s value is compared: "Equal" (the default) or "Exists", which matches any value.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerTolerations[0].value
-        displayName: Value
-        description: Taint value to tolerate. Must be empty if the operator is "Exists".
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerTolerations[0].effect
-        displayName: Effect
-        description: 'Taint effect to tolerate: NoSchedule, PreferNoSchedule, or NoExecute. If empty, all effects are tolerated.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerTolerations[0].tolerationSeconds
-        displayName: Toleration Seconds
-        description: Number of seconds that the Pod keeps running after the taint is added. Requires the NoExecute effect. If omitted, the taint is tolerated indefinitely.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:number
-      - path: controllerConfig
-        displayName: Controller Config
-        description: Scheduling, resource, and annotation settings for the controller Pods.
-      - path: controllerConfig.priorityClassName
-        displayName: Priority Class Name
-        description: Name of the PriorityClass for the controller Pods. Defaults to system-cluster-critical if the namespace allows that class. To use no PriorityClass, set this field to an empty string.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.runtimeClassName
-        displayName: Runtime Class Name
-        description: Name of the RuntimeClass for the controller Pods. If omitted, the default container runtime is used.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity
-        displayName: Affinity
-        description: Affinity rules for the controller Pods, in the same format as spec.affinity of a Pod.
-      - path: controllerConfig.affinity.nodeAffinity
-        displayName: Node Affinity
-        description: Rules that select nodes by their labels or fields.
-      - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution
-        displayName: Preferred During Scheduling Ignored During Execution
-        description: Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node satisfies them.
-      - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].weight
-        displayName: Weight
-        description: Weight of this rule relative to the other preferred rules, from 1 to 100.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:number
-      - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference
-        displayName: Preference
-        description: Requirements that a node must meet to receive the weight.
-      - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchExpressions
-        displayName: Match Expressions
-        description: Requirements on the labels of an object. All requirements must be met.
-      - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchExpressions[0].key
-        displayName: Key
-        description: Label key that the requirement applies to.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchExpressions[0].operator
-        displayName: Operator
-        description: 'How the label is compared with the "values" field: In, NotIn, Exists, DoesNotExist, Gt, or Lt.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchExpressions[0].values
-        displayName: Values
-        description: Label values to compare with. Required for In and NotIn, empty for Exists and DoesNotExist, and a single integer for Gt and Lt.
-      - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchFields
-        displayName: Match Fields
-        description: Requirements on the fields of a node. All requirements must be met.
-      - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchFields[0].key
-        displayName: Key
-        description: Node field that the requirement applies to. Only metadata.name is supported.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchFields[0].operator
-        displayName: Operator
-        description: 'How the node field is compared with the "values" field: In or NotIn.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchFields[0].values
-        displayName: Values
-        description: Value to compare the field with. The list must have exactly one entry.
-      - path: controllerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution
-        displayName: Required During Scheduling Ignored During Execution
-        description: Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not evicted if the rules stop being satisfied.
-      - path: controllerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms
-        displayName: Node Selector Terms
-        description: Sets of node requirements. A node must meet all requirements of at least one set.
-      - path: controllerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions
-        displayName: Match Expressions
-        description: Requirements on the labels of an object. All requirements must be met.
-      - path: controllerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions[0].key
-        displayName: Key
-        description: Label key that the requirement applies to.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions[0].operator
-        displayName: Operator
-        description: 'How the label is compared with the "values" field: In, NotIn, Exists, DoesNotExist, Gt, or Lt.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions[0].values
-        displayName: Values
-        description: Label values to compare with. Required for In and NotIn, empty for Exists and DoesNotExist, and a single integer for Gt and Lt.
-      - path: controllerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields
-        displayName: Match Fields
-        description: Requirements on the fields of a node. All requirements must be met.
-      - path: controllerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields[0].key
-        displayName: Key
-        description: Node field that the requirement applies to. Only metadata.name is supported.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields[0].operator
-        displayName: Operator
-        description: 'How the node field is compared with the "values" field: In or NotIn.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields[0].values
-        displayName: Values
-        description: Value to compare the field with. The list must have exactly one entry.
-      - path: controllerConfig.affinity.podAffinity
-        displayName: Pod Affinity
-        description: Rules that place the Pods in the same topology domain as certain other Pods.
-      - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution
-        displayName: Preferred During Scheduling Ignored During Execution
-        description: Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node satisfies them.
-      - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].weight
-        displayName: Weight
-        description: Weight of this rule relative to the other preferred rules, from 1 to 100.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:number
-      - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm
-        displayName: Pod Affinity Term
-        description: The other Pods and the topology domain that this rule refers to.
-      - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.topologyKey
-        displayName: Topology Key
-        description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector
-        displayName: Label Selector
-        description: Label selector for the other Pods. If omitted, the rule matches no Pods.
-      - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions
-        displayName: Match Expressions
-        description: Requirements on the labels of an object. All requirements must be met.
-      - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].key
-        displayName: Key
-        description: Label key that the requirement applies to.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].operator
-        displayName: Operator
-        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].values
-        displayName: Values
-        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
-      - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchLabels
-        displayName: Match Labels
-        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
-      - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector
-        displayName: Namespace Selector
-        description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
-      - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions
-        displayName: Match Expressions
-        description: Requirements on the labels of an object. All requirements must be met.
-      - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].key
-        displayName: Key
-        description: Label key that the requirement applies to.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].operator
-        displayName: Operator
-        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].values
-        displayName: Values
-        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
-      - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchLabels
-        displayName: Match Labels
-        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
-      - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaces
-        displayName: Namespaces
-        description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
-      - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.matchLabelKeys
-        displayName: Match Label Keys
-        description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
-      - path: controllerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.mismatchLabelKeys
-        displayName: Mismatch Label Keys
-        description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
-      - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution
-        displayName: Required During Scheduling Ignored During Execution
-        description: Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not evicted if the rules stop being satisfied.
-      - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].topologyKey
-        displayName: Topology Key
-        description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector
-        displayName: Label Selector
-        description: Label selector for the other Pods. If omitted, the rule matches no Pods.
-      - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions
-        displayName: Match Expressions
-        description: Requirements on the labels of an object. All requirements must be met.
-      - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].key
-        displayName: Key
-        description: Label key that the requirement applies to.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].operator
-        displayName: Operator
-        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].values
-        displayName: Values
-        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
-      - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchLabels
-        displayName: Match Labels
-        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
-      - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector
-        displayName: Namespace Selector
-        description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
-      - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions
-        displayName: Match Expressions
-        description: Requirements on the labels of an object. All requirements must be met.
-      - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].key
-        displayName: Key
-        description: Label key that the requirement applies to.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].operator
-        displayName: Operator
-        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].values
-        displayName: Values
-        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
-      - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchLabels
-        displayName: Match Labels
-        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
-      - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaces
-        displayName: Namespaces
-        description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
-      - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].matchLabelKeys
-        displayName: Match Label Keys
-        description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
-      - path: controllerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].mismatchLabelKeys
-        displayName: Mismatch Label Keys
-        description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
-      - path: controllerConfig.affinity.podAntiAffinity
-        displayName: Pod Anti Affinity
-        description: Rules that keep the Pods out of the topology domains of certain other Pods.
-      - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution
-        displayName: Preferred During Scheduling Ignored During Execution
-        description: Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node satisfies them.
-      - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].weight
-        displayName: Weight
-        description: Weight of this rule relative to the other preferred rules, from 1 to 100.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:number
-      - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm
-        displayName: Pod Affinity Term
-        description: The other Pods and the topology domain that this rule refers to.
-      - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.topologyKey
-        displayName: Topology Key
-        description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector
-        displayName: Label Selector
-        description: Label selector for the other Pods. If omitted, the rule matches no Pods.
-      - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions
-        displayName: Match Expressions
-        description: Requirements on the labels of an object. All requirements must be met.
-      - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].key
-        displayName: Key
-        description: Label key that the requirement applies to.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].operator
-        displayName: Operator
-        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].values
-        displayName: Values
-        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
-      - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchLabels
-        displayName: Match Labels
-        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
-      - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector
-        displayName: Namespace Selector
-        description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
-      - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions
-        displayName: Match Expressions
-        description: Requirements on the labels of an object. All requirements must be met.
-      - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].key
-        displayName: Key
-        description: Label key that the requirement applies to.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].operator
-        displayName: Operator
-        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].values
-        displayName: Values
-        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
-      - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchLabels
-        displayName: Match Labels
-        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
-      - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaces
-        displayName: Namespaces
-        description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
-      - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.matchLabelKeys
-        displayName: Match Label Keys
-        description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
-      - path: controllerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.mismatchLabelKeys
-        displayName: Mismatch Label Keys
-        description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
-      - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution
-        displayName: Required During Scheduling Ignored During Execution
-        description: Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not evicted if the rules stop being satisfied.
-      - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].topologyKey
-        displayName: Topology Key
-        description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector
-        displayName: Label Selector
-        description: Label selector for the other Pods. If omitted, the rule matches no Pods.
-      - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions
-        displayName: Match Expressions
-        description: Requirements on the labels of an object. All requirements must be met.
-      - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].key
-        displayName: Key
-        description: Label key that the requirement applies to.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].operator
-        displayName: Operator
-        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].values
-        displayName: Values
-        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
-      - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchLabels
-        displayName: Match Labels
-        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
-      - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector
-        displayName: Namespace Selector
-        description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
-      - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions
-        displayName: Match Expressions
-        description: Requirements on the labels of an object. All requirements must be met.
-      - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].key
-        displayName: Key
-        description: Label key that the requirement applies to.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].operator
-        displayName: Operator
-        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].values
-        displayName: Values
-        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
-      - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchLabels
-        displayName: Match Labels
-        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
-      - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaces
-        displayName: Namespaces
-        description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
-      - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].matchLabelKeys
-        displayName: Match Label Keys
-        description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
-      - path: controllerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].mismatchLabelKeys
-        displayName: Mismatch Label Keys
-        description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
-      - path: controllerConfig.annotations
-        displayName: Annotations
-        description: Annotations to add to the controller Pods.
-      - path: controllerConfig.resources
-        displayName: Resources
-        description: CPU and memory requests and limits for the controller container, in the same format as in a Pod. If omitted, the container has no limits. In that case, it requests 100m of CPU if the Pod has a system-critical priority class.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:resourceRequirements
-      - path: controllerConfig.resources.claims
-        displayName: Claims
-        description: Resource claims that the container uses, for dynamic resource allocation. Each entry must refer to a resource claim of the Pod.
-      - path: controllerConfig.resources.claims[0].name
-        displayName: Name
-        description: Name of an entry in spec.resourceClaims of the Pod.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.resources.claims[0].request
-        displayName: Request
-        description: Name of a request within the claim. If empty, the whole claim is used.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: controllerConfig.resources.limits
-        displayName: Limits
-        description: Maximum amount of each resource that the container can use, such as 200Mi for memory.
-      - path: controllerConfig.resources.requests
-        displayName: Requests
-        description: Amount of each resource to reserve for the container, such as 100m for cpu.
       - path: speakerConfig
         displayName: Speaker Config
         description: Scheduling, resource, and annotation settings for the speaker Pods.
-      - path: speakerConfig.priorityClassName
-        displayName: Priority Class Name
-        description: Name of the PriorityClass for the speaker Pods. Defaults to system-node-critical if the namespace allows that class. To use no PriorityClass, set this field to an empty string.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.runtimeClassName
-        displayName: Runtime Class Name
-        description: Name of the RuntimeClass for the speaker Pods. If omitted, the default container runtime is used.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity
-        displayName: Affinity
-        description: Affinity rules for the speaker Pods, in the same format as spec.affinity of a Pod.
-      - path: speakerConfig.affinity.nodeAffinity
-        displayName: Node Affinity
-        description: Rules that select nodes by their labels or fields.
-      - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution
-        displayName: Preferred During Scheduling Ignored During Execution
-        description: Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node satisfies them.
-      - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].weight
-        displayName: Weight
-        description: Weight of this rule relative to the other preferred rules, from 1 to 100.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:number
-      - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference
-        displayName: Preference
-        description: Requirements that a node must meet to receive the weight.
-      - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchExpressions
-        displayName: Match Expressions
-        description: Requirements on the labels of an object. All requirements must be met.
-      - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchExpressions[0].key
-        displayName: Key
-        description: Label key that the requirement applies to.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchExpressions[0].operator
-        displayName: Operator
-        description: 'How the label is compared with the "values" field: In, NotIn, Exists, DoesNotExist, Gt, or Lt.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchExpressions[0].values
-        displayName: Values
-        description: Label values to compare with. Required for In and NotIn, empty for Exists and DoesNotExist, and a single integer for Gt and Lt.
-      - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchFields
-        displayName: Match Fields
-        description: Requirements on the fields of a node. All requirements must be met.
-      - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchFields[0].key
-        displayName: Key
-        description: Node field that the requirement applies to. Only metadata.name is supported.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchFields[0].operator
-        displayName: Operator
-        description: 'How the node field is compared with the "values" field: In or NotIn.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchFields[0].values
-        displayName: Values
-        description: Value to compare the field with. The list must have exactly one entry.
-      - path: speakerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution
-        displayName: Required During Scheduling Ignored During Execution
-        description: Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not evicted if the rules stop being satisfied.
-      - path: speakerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms
-        displayName: Node Selector Terms
-        description: Sets of node requirements. A node must meet all requirements of at least one set.
-      - path: speakerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions
-        displayName: Match Expressions
-        description: Requirements on the labels of an object. All requirements must be met.
-      - path: speakerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions[0].key
-        displayName: Key
-        description: Label key that the requirement applies to.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions[0].operator
-        displayName: Operator
-        description: 'How the label is compared with the "values" field: In, NotIn, Exists, DoesNotExist, Gt, or Lt.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions[0].values
-        displayName: Values
-        description: Label values to compare with. Required for In and NotIn, empty for Exists and DoesNotExist, and a single integer for Gt and Lt.
-      - path: speakerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields
-        displayName: Match Fields
-        description: Requirements on the fields of a node. All requirements must be met.
-      - path: speakerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields[0].key
-        displayName: Key
-        description: Node field that the requirement applies to. Only metadata.name is supported.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields[0].operator
-        displayName: Operator
-        description: 'How the node field is compared with the "values" field: In or NotIn.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields[0].values
-        displayName: Values
-        description: Value to compare the field with. The list must have exactly one entry.
-      - path: speakerConfig.affinity.podAffinity
-        displayName: Pod Affinity
-        description: Rules that place the Pods in the same topology domain as certain other Pods.
-      - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution
-        displayName: Preferred During Scheduling Ignored During Execution
-        description: Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node satisfies them.
-      - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].weight
-        displayName: Weight
-        description: Weight of this rule relative to the other preferred rules, from 1 to 100.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:number
-      - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm
-        displayName: Pod Affinity Term
-        description: The other Pods and the topology domain that this rule refers to.
-      - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.topologyKey
-        displayName: Topology Key
-        description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector
-        displayName: Label Selector
-        description: Label selector for the other Pods. If omitted, the rule matches no Pods.
-      - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions
-        displayName: Match Expressions
-        description: Requirements on the labels of an object. All requirements must be met.
-      - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].key
-        displayName: Key
-        description: Label key that the requirement applies to.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].operator
-        displayName: Operator
-        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].values
-        displayName: Values
-        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
-      - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchLabels
-        displayName: Match Labels
-        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
-      - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector
-        displayName: Namespace Selector
-        description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
-      - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions
-        displayName: Match Expressions
-        description: Requirements on the labels of an object. All requirements must be met.
-      - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].key
-        displayName: Key
-        description: Label key that the requirement applies to.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].operator
-        displayName: Operator
-        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].values
-        displayName: Values
-        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
-      - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchLabels
-        displayName: Match Labels
-        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
-      - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaces
-        displayName: Namespaces
-        description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
-      - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.matchLabelKeys
-        displayName: Match Label Keys
-        description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
-      - path: speakerConfig.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.mismatchLabelKeys
-        displayName: Mismatch Label Keys
-        description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
-      - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution
-        displayName: Required During Scheduling Ignored During Execution
-        description: Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not evicted if the rules stop being satisfied.
-      - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].topologyKey
-        displayName: Topology Key
-        description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector
-        displayName: Label Selector
-        description: Label selector for the other Pods. If omitted, the rule matches no Pods.
-      - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions
-        displayName: Match Expressions
-        description: Requirements on the labels of an object. All requirements must be met.
-      - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].key
-        displayName: Key
-        description: Label key that the requirement applies to.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].operator
-        displayName: Operator
-        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].values
-        displayName: Values
-        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
-      - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchLabels
-        displayName: Match Labels
-        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
-      - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector
-        displayName: Namespace Selector
-        description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
-      - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions
-        displayName: Match Expressions
-        description: Requirements on the labels of an object. All requirements must be met.
-      - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].key
-        displayName: Key
-        description: Label key that the requirement applies to.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].operator
-        displayName: Operator
-        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].values
-        displayName: Values
-        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
-      - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchLabels
-        displayName: Match Labels
-        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
-      - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaces
-        displayName: Namespaces
-        description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
-      - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].matchLabelKeys
-        displayName: Match Label Keys
-        description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
-      - path: speakerConfig.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].mismatchLabelKeys
-        displayName: Mismatch Label Keys
-        description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
-      - path: speakerConfig.affinity.podAntiAffinity
-        displayName: Pod Anti Affinity
-        description: Rules that keep the Pods out of the topology domains of certain other Pods.
-      - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution
-        displayName: Preferred During Scheduling Ignored During Execution
-        description: Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node satisfies them.
-      - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].weight
-        displayName: Weight
-        description: Weight of this rule relative to the other preferred rules, from 1 to 100.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:number
-      - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm
-        displayName: Pod Affinity Term
-        description: The other Pods and the topology domain that this rule refers to.
-      - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.topologyKey
-        displayName: Topology Key
-        description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector
-        displayName: Label Selector
-        description: Label selector for the other Pods. If omitted, the rule matches no Pods.
-      - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions
-        displayName: Match Expressions
-        description: Requirements on the labels of an object. All requirements must be met.
-      - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].key
-        displayName: Key
-        description: Label key that the requirement applies to.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].operator
-        displayName: Operator
-        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchExpressions[0].values
-        displayName: Values
-        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
-      - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.labelSelector.matchLabels
-        displayName: Match Labels
-        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
-      - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector
-        displayName: Namespace Selector
-        description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
-      - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions
-        displayName: Match Expressions
-        description: Requirements on the labels of an object. All requirements must be met.
-      - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].key
-        displayName: Key
-        description: Label key that the requirement applies to.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].operator
-        displayName: Operator
-        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchExpressions[0].values
-        displayName: Values
-        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
-      - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaceSelector.matchLabels
-        displayName: Match Labels
-        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
-      - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.namespaces
-        displayName: Namespaces
-        description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
-      - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.matchLabelKeys
-        displayName: Match Label Keys
-        description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
-      - path: speakerConfig.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].podAffinityTerm.mismatchLabelKeys
-        displayName: Mismatch Label Keys
-        description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
-      - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution
-        displayName: Required During Scheduling Ignored During Execution
-        description: Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not evicted if the rules stop being satisfied.
-      - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].topologyKey
-        displayName: Topology Key
-        description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector
-        displayName: Label Selector
-        description: Label selector for the other Pods. If omitted, the rule matches no Pods.
-      - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions
-        displayName: Match Expressions
-        description: Requirements on the labels of an object. All requirements must be met.
-      - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].key
-        displayName: Key
-        description: Label key that the requirement applies to.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].operator
-        displayName: Operator
-        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchExpressions[0].values
-        displayName: Values
-        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
-      - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchLabels
-        displayName: Match Labels
-        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
-      - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector
-        displayName: Namespace Selector
-        description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
-      - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions
-        displayName: Match Expressions
-        description: Requirements on the labels of an object. All requirements must be met.
-      - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].key
-        displayName: Key
-        description: Label key that the requirement applies to.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].operator
-        displayName: Operator
-        description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchExpressions[0].values
-        displayName: Values
-        description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
-      - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaceSelector.matchLabels
-        displayName: Match Labels
-        description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
-      - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].namespaces
-        displayName: Namespaces
-        description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
-      - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].matchLabelKeys
-        displayName: Match Label Keys
-        description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
-      - path: speakerConfig.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].mismatchLabelKeys
-        displayName: Mismatch Label Keys
-        description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
-      - path: speakerConfig.annotations
-        displayName: Annotations
-        description: Annotations to add to the speaker Pods.
       - path: speakerConfig.resources
         displayName: Resources
         description: CPU and memory requests and limits for the speaker container, in the same format as in a Pod. If omitted, the container has no limits. In that case, it requests 100m of CPU if the Pod has a system-critical priority class.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:resourceRequirements
-      - path: speakerConfig.resources.claims
-        displayName: Claims
-        description: Resource claims that the container uses, for dynamic resource allocation. Each entry must refer to a resource claim of the Pod.
-      - path: speakerConfig.resources.claims[0].name
-        displayName: Name
-        description: Name of an entry in spec.resourceClaims of the Pod.
+      - path: controllerConfig
+        displayName: Controller Config
+        description: Scheduling, resource, and annotation settings for the controller Pods.
+      - path: controllerConfig.resources
+        displayName: Resources
+        description: CPU and memory requests and limits for the controller container, in the same format as in a Pod. If omitted, the container has no limits. In that case, it requests 100m of CPU if the Pod has a system-critical priority class.
         x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.resources.claims[0].request
-        displayName: Request
-        description: Name of a request within the claim. If empty, the whole claim is used.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerConfig.resources.limits
-        displayName: Limits
-        description: Maximum amount of each resource that the container can use, such as 200Mi for memory.
-      - path: speakerConfig.resources.requests
-        displayName: Requests
-        description: Amount of each resource to reserve for the container, such as 100m for cpu.
-      - path: loadBalancerClass
-        displayName: Load Balancer Class
-        description: Load balancer class that MetalLB handles, such as example.com/metallb. If set, MetalLB handles only Services with this value in spec.loadBalancerClass. If omitted, it handles only Services that have no class.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: bgpBackend
-        displayName: BGP Backend
-        description: 'BGP implementation to use: "native" (built into the speaker), "frr" (FRR in the speaker Pod), "frr-k8s" (deployed by the operator), or "frr-k8s-external" (deployed separately). If omitted, existing speakers keep their backend. New installations use "native", or "frr-k8s-external" if the operator runs with DEPLOY_FRRK8S_FROM_CNO set to true.'
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: speakerGratuitousARPInterval
-        displayName: Speaker Gratuitous ARP Interval
-        description: Interval at which speakers repeat gratuitous ARP and unsolicited NDP messages for each address, as a duration such as 60s. An L2Advertisement can override it with spec.extensions.gratuitousRefreshSeconds. If omitted or 0, the messages are not repeated periodically.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: frrk8sConfig
-        displayName: FRR-K8s Config
-        description: Settings for the frr-k8s and frr-k8s-external backends.
-      - path: frrk8sConfig.alwaysBlock
-        displayName: Always Block
-        description: CIDR blocks to protect, such as the Pod and Service networks. The frr-k8s daemons never accept routes to these blocks from a peer. Applies only if bgpBackend is "frr-k8s".
-      - path: frrk8sConfig.namespace
-        displayName: Namespace
-        description: Namespace that frr-k8s runs in if bgpBackend is "frr-k8s-external". Required for that backend, unless the operator has the FRRK8S_EXTERNAL_NAMESPACE environment variable.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: frrk8sConfig.secretPassthrough
-        displayName: Secret Passthrough
-        description: Whether to pass the passwordSecret reference of a BGPPeer to frr-k8s instead of the password itself. The Secret must then exist in the namespace of frr-k8s. Applies only if bgpBackend is "frr-k8s-external". Defaults to false.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
+        - urn:alm:descriptor:com.tectonic.ui:resourceRequirements
       - path: extensions
         displayName: Extensions
         description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
       - path: extensions.gossipProfile
         displayName: Gossip Profile
-        description: How quickly speakers detect a failed node. If omitted, detection takes about 1 second when all speakers support fast detection, and about 6 seconds otherwise. With "Upstream", it always takes about 6 seconds. With "Fast", it takes about 1 second even alongside upstream MetalLB speakers, at the cost of about four times as much gossip traffic. The lowercase forms of these values are deprecated but still accepted.
+        description: How quickly speakers detect a failed node. If omitted, layer 2 addresses stay on a node through 3 seconds of silence and move within 4 seconds of a crash, or after about 6 seconds while upstream MetalLB speakers are running. With "Upstream", detection always takes about 6 seconds. With "Fast", it takes less than 1 second, but half a second of packet loss can then move addresses and reset their connections, and gossip traffic is about four times as high. The lowercase forms of these values are deprecated but still accepted.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Upstream
         - urn:alm:descriptor:com.tectonic.ui:select:Fast
-        - urn:alm:descriptor:com.tectonic.ui:select:upstream
-        - urn:alm:descriptor:com.tectonic.ui:select:fast
+      - path: image
+        displayName: Image
+        description: Deprecated and ignored. The operator's environment variables determine the images.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
+        - urn:alm:descriptor:com.tectonic.ui:hidden
+      - path: controllerConfig.priorityClassName
+        displayName: Priority Class Name
+        description: Name of the PriorityClass for the controller Pods. Defaults to system-cluster-critical if the namespace allows that class. To use no PriorityClass, set this field to an empty string.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
+        - urn:alm:descriptor:com.tectonic.ui:advanced
+      - path: controllerConfig.runtimeClassName
+        displayName: Runtime Class Name
+        description: Name of the RuntimeClass for the controller Pods. If omitted, the default container runtime is used.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
+        - urn:alm:descriptor:com.tectonic.ui:advanced
+      - path: controllerConfig.affinity
+        displayName: Affinity
+        description: Affinity rules for the controller Pods, in the same format as spec.affinity of a Pod.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:advanced
+      - path: controllerConfig.annotations
+        displayName: Annotations
+        description: Annotations to add to the controller Pods.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:advanced
+      - path: speakerConfig.priorityClassName
+        displayName: Priority Class Name
+        description: Name of the PriorityClass for the speaker Pods. Defaults to system-node-critical if the namespace allows that class. To use no PriorityClass, set this field to an empty string.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
+        - urn:alm:descriptor:com.tectonic.ui:advanced
+      - path: speakerConfig.runtimeClassName
+        displayName: Runtime Class Name
+        description: Name of the RuntimeClass for the speaker Pods. If omitted, the default container runtime is used.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
+        - urn:alm:descriptor:com.tectonic.ui:advanced
+      - path: speakerConfig.affinity
+        displayName: Affinity
+        description: Affinity rules for the speaker Pods, in the same format as spec.affinity of a Pod.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:advanced
+      - path: speakerConfig.annotations
+        displayName: Annotations
+        description: Annotations to add to the speaker Pods.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:advanced
+      - path: speakerGratuitousARPInterval
+        displayName: Speaker Gratuitous ARP Interval
+        description: Interval at which speakers repeat gratuitous ARP and unsolicited NDP messages for each address, as a duration such as 60s. An L2Advertisement can override it with spec.extensions.gratuitousRefreshSeconds. If omitted or 0, the messages are not repeated periodically.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
+        - urn:alm:descriptor:com.tectonic.ui:advanced
+      - path: frrk8sConfig
+        displayName: FRR-K8s Config
+        description: Settings for the frr-k8s and frr-k8s-external backends.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:advanced
+      - path: frrk8sConfig.alwaysBlock
+        displayName: Always Block
+        description: CIDR blocks to protect, such as the Pod and Service networks. The frr-k8s daemons never accept routes to these blocks from a peer. Applies only if bgpBackend is "frr-k8s".
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:advanced
+      - path: frrk8sConfig.namespace
+        displayName: Namespace
+        description: Namespace that frr-k8s runs in if bgpBackend is "frr-k8s-external". Required for that backend, unless the operator has the FRRK8S_EXTERNAL_NAMESPACE environment variable.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
+        - urn:alm:descriptor:com.tectonic.ui:advanced
+      - path: frrk8sConfig.secretPassthrough
+        displayName: Secret Passthrough
+        description: Whether to pass the passwordSecret reference of a BGPPeer to frr-k8s instead of the password itself. The Secret must then exist in the namespace of frr-k8s. Applies only if bgpBackend is "frr-k8s-external". Defaults to false.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
+        - urn:alm:descriptor:com.tectonic.ui:advanced
       - path: extensions.bmpCollector
         displayName: BMP Collector
         description: BGP Monitoring Protocol (BMP, RFC 7854) collector to which the speakers report their sessions and advertised routes. Supported by the native backend only.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:advanced
       - path: extensions.bmpCollector.address
         displayName: Address
         description: IPv4 or IPv6 address of the collector. Host names are not supported.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
+        - urn:alm:descriptor:com.tectonic.ui:advanced
       - path: extensions.bmpCollector.port
         displayName: Port
         description: TCP port of the collector, from 1 to 65535.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
+        - urn:alm:descriptor:com.tectonic.ui:advanced
+      - path: extensions.sidecarResources
+        displayName: Sidecar Resources
+        description: CPU and memory requests and limits for each additional container of the frr and frr-k8s backends, in the same format as in a Pod. Applies to FRR, its sidecars, the init containers, and the status cleaner. Set this field if a ResourceQuota requires limits. If omitted, these containers have no limits.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:resourceRequirements
+        - urn:alm:descriptor:com.tectonic.ui:advanced
       - path: extensions.bfdScheduling
         displayName: BFD Scheduling
         description: 'CPU scheduling policy of the speaker''s BFD thread: "Normal" (the default) or "Realtime". With "Realtime", BFD takes priority over ordinary processes, which prevents false failure detections on busy nodes with short BFD intervals. "Realtime" also adds the SYS_NICE capability to the speakers. Supported by the native backend only. The lowercase forms of these values are deprecated but still accepted.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Normal
         - urn:alm:descriptor:com.tectonic.ui:select:Realtime
-        - urn:alm:descriptor:com.tectonic.ui:select:normal
-        - urn:alm:descriptor:com.tectonic.ui:select:realtime
+        - urn:alm:descriptor:com.tectonic.ui:advanced
       - path: extensions.nodeFailure
         displayName: Node Failure
-        description: If set to "Fast", the Pods of a failed node are removed from Service endpoints within about 2 seconds, instead of the 40 to 50 seconds that Kubernetes takes. When a majority of the speakers report the node as failed, the controller sets the Ready condition of these Pods to False. Database operators that watch Pod readiness can then also fail over sooner. Requires Kubernetes 1.30 or later and at least three nodes. The lowercase value "fast" is deprecated but still accepted.
+        description: If set to "Fast", the Pods of a failed node are removed from Service endpoints within about 2 seconds, instead of the 40 to 50 seconds that Kubernetes takes. When a majority of the speakers report the node as failed, the controller sets the Ready condition of these Pods to False. Database operators that watch Pod readiness can then also fail over sooner. Speakers then detect a failed node in less than 1 second, so half a second of packet loss can move layer 2 addresses and reset their connections. Requires Kubernetes 1.30 or later and at least three nodes. The lowercase value "fast" is deprecated but still accepted.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Fast
-        - urn:alm:descriptor:com.tectonic.ui:select:fast
+        - urn:alm:descriptor:com.tectonic.ui:advanced
       - path: extensions.hostRules
         displayName: Host Rules
         description: 'Whether announced addresses behave like host addresses: "Enabled" or "Disabled" (the default). If enabled, an address responds to ping while one of its Services is working, and rejects connections to ports that no Service uses. Each speaker then maintains the nftables table "inet metallb" and has the NET_ADMIN capability. Requires kube-proxy in nftables or iptables mode.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Enabled
         - urn:alm:descriptor:com.tectonic.ui:select:Disabled
+        - urn:alm:descriptor:com.tectonic.ui:advanced
+      - path: extensions.exclusionLabelPolicy
+        displayName: Exclusion Label Policy
+        description: How speakers treat the node label node.kubernetes.io/exclude-from-external-load-balancers, which kubeadm and Talos add to control plane nodes. With "Honor", labeled nodes do not announce addresses. With "Ignore", the label has no effect. The default is "Honor", unless the operator runs with IGNORE_EXCLUDE_LB=true.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:select:Honor
+        - urn:alm:descriptor:com.tectonic.ui:select:Ignore
+        - urn:alm:descriptor:com.tectonic.ui:advanced
+      - path: extensions.excludedInterfaces
+        displayName: Excluded Interfaces
+        description: Regular expressions for network interfaces on which speakers never announce in layer 2 mode, such as "^wg" or "^eth1$". An expression can match any part of the name. The list is added to the default list, which covers the loopback interface and the interfaces of containers and virtual machines. Changing the list restarts the speakers.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:advanced
       statusDescriptors:
+      - path: observedGeneration
+        displayName: Observed Generation
+        description: The metadata.generation that the status describes, or -1 if the operator has not processed the resource yet. Helm and Flux wait until it equals the current generation.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:number
       - path: conditions
         displayName: Conditions
-        description: 'Conditions of the installation: Available (all components are ready), Progressing (a rollout is in progress), Degraded (a problem needs attention), Upgradeable (the components are ready and not degraded), and PlatformSupported (the cluster meets MetalLB''s requirements).'
+        description: 'Conditions of the installation: Available (all components are ready), Progressing (a rollout is in progress), Degraded (a problem needs attention), Upgradeable (the components are ready and not degraded), Reconciling (the operator is still working toward the spec), Stalled (the rollout cannot finish without your intervention), and PlatformSupported (the cluster meets MetalLB''s requirements).'
         x-descriptors:
         - urn:alm:descriptor:io.kubernetes.conditions
       - path: conditions[0].type
@@ -2672,6 +1581,166 @@ spec:
     strategy: deployment
     spec:
       clusterPermissions:
+      - serviceAccountName: controller
+        rules:
+        - apiGroups:
+          - ""
+          resources:
+          - namespaces
+          - nodes
+          - services
+          verbs:
+          - get
+          - list
+          - watch
+        - apiGroups:
+          - ""
+          resources:
+          - services/status
+          verbs:
+          - patch
+          - update
+        - apiGroups:
+          - ""
+          resources:
+          - events
+          verbs:
+          - create
+          - patch
+        - apiGroups:
+          - metallb.io
+          resources:
+          - configurationstates
+          verbs:
+          - create
+          - delete
+          - get
+          - list
+          - patch
+          - update
+          - watch
+        - apiGroups:
+          - metallb.io
+          resources:
+          - configurationstates/status
+          verbs:
+          - get
+          - patch
+          - update
+        - apiGroups:
+          - metallb.io
+          resources:
+          - servicel2statuses
+          verbs:
+          - get
+          - list
+          - watch
+        - apiGroups:
+          - networking.k8s.io
+          resources:
+          - servicecidrs
+          verbs:
+          - get
+          - list
+          - watch
+        - apiGroups:
+          - discovery.k8s.io
+          resources:
+          - endpointslices
+          resourceNames:
+          - kubernetes
+          verbs:
+          - get
+          - list
+          - watch
+        - apiGroups:
+          - authentication.k8s.io
+          resources:
+          - tokenreviews
+          verbs:
+          - create
+        - apiGroups:
+          - authorization.k8s.io
+          resources:
+          - subjectaccessreviews
+          verbs:
+          - create
+      - serviceAccountName: frr-k8s-daemon
+        rules:
+        - apiGroups:
+          - ""
+          resources:
+          - nodes
+          verbs:
+          - get
+          - list
+          - watch
+        - apiGroups:
+          - frrk8s.metallb.io
+          resources:
+          - bgpsessionstates
+          - frrconfigurations
+          - frrnodestates
+          verbs:
+          - create
+          - delete
+          - get
+          - list
+          - patch
+          - update
+          - watch
+        - apiGroups:
+          - frrk8s.metallb.io
+          resources:
+          - bgpsessionstates/status
+          - frrconfigurations/status
+          - frrnodestates/status
+          verbs:
+          - get
+          - patch
+          - update
+        - apiGroups:
+          - frrk8s.metallb.io
+          resources:
+          - frrconfigurations/finalizers
+          verbs:
+          - update
+        - apiGroups:
+          - frrk8s.metallb.io
+          resources:
+          - frrk8sconfigurations
+          verbs:
+          - get
+          - list
+          - watch
+        - apiGroups:
+          - admissionregistration.k8s.io
+          resources:
+          - validatingwebhookconfigurations
+          verbs:
+          - get
+          - list
+          - watch
+        - apiGroups:
+          - admissionregistration.k8s.io
+          resources:
+          - validatingwebhookconfigurations
+          resourceNames:
+          - frr-k8s-validating-webhook-configuration
+          verbs:
+          - update
+        - apiGroups:
+          - authentication.k8s.io
+          resources:
+          - tokenreviews
+          verbs:
+          - create
+        - apiGroups:
+          - authorization.k8s.io
+          resources:
+          - subjectaccessreviews
+          verbs:
+          - create
       - serviceAccountName: manager-account
         rules:
         - apiGroups:
@@ -2759,6 +1828,19 @@ spec:
           verbs:
           - delete
           - list
+        - apiGroups:
+          - apiextensions.k8s.io
+          resources:
+          - customresourcedefinitions
+          resourceNames:
+          - bgpsessionstates.frrk8s.metallb.io
+          - frrconfigurations.frrk8s.metallb.io
+          - frrk8sconfigurations.frrk8s.metallb.io
+          - frrnodestates.frrk8s.metallb.io
+          verbs:
+          - create
+          - get
+          - patch
         - apiGroups:
           - rbac.authorization.k8s.io
           resources:
@@ -2871,72 +1953,12 @@ spec:
           - list
           - update
           - watch
-      - serviceAccountName: controller
+      - serviceAccountName: metrics-reader
         rules:
-        - apiGroups:
-          - ""
-          resources:
-          - namespaces
-          - nodes
-          - services
+        - nonResourceURLs:
+          - /metrics
           verbs:
           - get
-          - list
-          - watch
-        - apiGroups:
-          - ""
-          resources:
-          - services/status
-          verbs:
-          - patch
-          - update
-        - apiGroups:
-          - ""
-          resources:
-          - events
-          verbs:
-          - create
-          - patch
-        - apiGroups:
-          - metallb.io
-          resources:
-          - configurationstates
-          verbs:
-          - create
-          - delete
-          - get
-          - list
-          - patch
-          - update
-          - watch
-        - apiGroups:
-          - metallb.io
-          resources:
-          - configurationstates/status
-          verbs:
-          - get
-          - patch
-          - update
-        - apiGroups:
-          - metallb.io
-          resources:
-          - servicel2statuses
-          verbs:
-          - get
-          - list
-          - watch
-        - apiGroups:
-          - authentication.k8s.io
-          resources:
-          - tokenreviews
-          verbs:
-          - create
-        - apiGroups:
-          - authorization.k8s.io
-          resources:
-          - subjectaccessreviews
-          verbs:
-          - create
       - serviceAccountName: speaker
         rules:
         - apiGroups:
@@ -3038,471 +2060,31 @@ spec:
           verbs:
           - list
         - apiGroups:
-          - authentication.k8s.io
-          resources:
-          - tokenreviews
-          verbs:
-          - create
-        - apiGroups:
-          - authorization.k8s.io
-          resources:
-          - subjectaccessreviews
-          verbs:
-          - create
-      - serviceAccountName: frr-k8s-daemon
-        rules:
-        - apiGroups:
-          - ""
-          resources:
-          - nodes
-          verbs:
-          - get
-          - list
-          - watch
-        - apiGroups:
-          - frrk8s.metallb.io
-          resources:
-          - bgpsessionstates
-          - frrconfigurations
-          - frrnodestates
-          verbs:
-          - create
-          - delete
-          - get
-          - list
-          - patch
-          - update
-          - watch
-        - apiGroups:
-          - frrk8s.metallb.io
-          resources:
-          - bgpsessionstates/status
-          - frrconfigurations/status
-          - frrnodestates/status
-          verbs:
-          - get
-          - patch
-          - update
-        - apiGroups:
-          - frrk8s.metallb.io
-          resources:
-          - frrconfigurations/finalizers
-          verbs:
-          - update
-        - apiGroups:
-          - frrk8s.metallb.io
-          resources:
-          - frrk8sconfigurations
-          verbs:
-          - get
-          - list
-          - watch
-        - apiGroups:
-          - admissionregistration.k8s.io
-          resources:
-          - validatingwebhookconfigurations
-          verbs:
-          - get
-          - list
-          - watch
-        - apiGroups:
-          - admissionregistration.k8s.io
-          resources:
-          - validatingwebhookconfigurations
-          resourceNames:
-          - frr-k8s-validating-webhook-configuration
-          verbs:
-          - update
-        - apiGroups:
-          - authentication.k8s.io
-          resources:
-          - tokenreviews
-          verbs:
-          - create
-        - apiGroups:
-          - authorization.k8s.io
-          resources:
-          - subjectaccessreviews
-          verbs:
-          - create
-      - serviceAccountName: metrics-reader
-        rules:
-        - nonResourceURLs:
-          - /metrics
-          verbs:
-          - get
-      permissions:
-      - serviceAccountName: manager-account
-        rules:
-        - apiGroups:
-          - ""
-          resources:
-          - configmaps
-          - secrets
-          - services
-          verbs:
-          - create
-          - delete
-          - get
-          - list
-          - patch
-          - update
-          - watch
-        - apiGroups:
-          - ""
-          resources:
-          - serviceaccounts
-          verbs:
-          - delete
-          - get
-        - apiGroups:
-          - ""
-          resources:
-          - pods
-          verbs:
-          - create
-          - delete
-          - list
-        - apiGroups:
-          - ""
-          resources:
-          - namespaces
-          verbs:
-          - get
-        - apiGroups:
-          - apps
-          resources:
-          - daemonsets
-          - deployments
-          verbs:
-          - create
-          - delete
-          - get
-          - list
-          - patch
-          - update
-          - watch
-        - apiGroups:
           - networking.k8s.io
           resources:
-          - networkpolicies
+          - servicecidrs
           verbs:
-          - create
-          - delete
-          - get
           - list
-          - patch
-          - update
-          - watch
         - apiGroups:
-          - monitoring.coreos.com
+          - discovery.k8s.io
           resources:
-          - podmonitors
-          - prometheusrules
-          - servicemonitors
-          verbs:
-          - create
-          - delete
-          - get
-          - list
-          - patch
-          - update
-          - watch
-        - apiGroups:
-          - metallb.io
-          resources:
-          - bfdprofiles
-          - bgpadvertisements
-          - bgppeers
-          - communities
-          - ipaddresspools
-          - l2advertisements
-          verbs:
-          - get
-          - list
-          - watch
-        - apiGroups:
-          - metallb.io
-          resources:
-          - configurationstates
-          verbs:
-          - get
-          - list
-          - watch
-        - apiGroups:
-          - coordination.k8s.io
-          resources:
-          - leases
-          verbs:
-          - create
-          - get
-          - patch
-          - update
-        - apiGroups:
-          - ""
-          resources:
-          - secrets
+          - endpointslices
           resourceNames:
-          - metallb-operator-webhook-server-cert
+          - kubernetes
           verbs:
-          - get
           - list
-          - update
-          - watch
         - apiGroups:
-          - ""
+          - authentication.k8s.io
           resources:
-          - secrets
-          verbs:
-          - create
-      - serviceAccountName: controller
-        rules:
-        - apiGroups:
-          - ""
-          resources:
-          - secrets
-          verbs:
-          - create
-          - delete
-          - get
-          - list
-          - patch
-          - update
-          - watch
-        - apiGroups:
-          - ""
-          resources:
-          - configmaps
-          verbs:
-          - get
-          - list
-          - watch
-        - apiGroups:
-          - apps
-          resources:
-          - deployments
-          resourceNames:
-          - controller
-          verbs:
-          - get
-        - apiGroups:
-          - coordination.k8s.io
-          resources:
-          - leases
-          verbs:
-          - create
-          - get
-          - patch
-          - update
-        - apiGroups:
-          - metallb.io
-          resources:
-          - bfdprofiles
-          - bgpadvertisements
-          - bgppeers
-          - communities
-          - ipaddresspools
-          - l2advertisements
-          verbs:
-          - get
-          - list
-          - watch
-        - apiGroups:
-          - metallb.io
-          resources:
-          - bfdprofiles/status
-          - bgpadvertisements/status
-          - bgppeers/status
-          - communities/status
-          - ipaddresspools/status
-          - l2advertisements/status
-          verbs:
-          - patch
-          - update
-        - apiGroups:
-          - ""
-          resources:
-          - pods
-          - secrets
-          - configmaps
-          verbs:
-          - get
-          - list
-          - watch
-        - apiGroups:
-          - metallb.io
-          resources:
-          - servicebgpstatuses
-          - servicebgpstatuses/status
-          verbs:
-          - '*'
-        - apiGroups:
-          - metallb.io
-          resources:
-          - bfdprofiles
-          - bgpadvertisements
-          - bgppeers
-          - communities
-          - ipaddresspools
-          - l2advertisements
-          verbs:
-          - get
-          - list
-          - watch
-      - serviceAccountName: speaker
-        rules:
-        - apiGroups:
-          - ""
-          resources:
-          - pods
-          - secrets
-          - configmaps
-          verbs:
-          - get
-          - list
-          - watch
-        - apiGroups:
-          - metallb.io
-          resources:
-          - servicebgpstatuses
-          - servicebgpstatuses/status
-          verbs:
-          - '*'
-        - apiGroups:
-          - metallb.io
-          resources:
-          - bfdprofiles
-          - bgpadvertisements
-          - bgppeers
-          - communities
-          - ipaddresspools
-          - l2advertisements
-          verbs:
-          - get
-          - list
-          - watch
-        - apiGroups:
-          - apps
-          resources:
-          - daemonsets
-          resourceNames:
-          - speaker
-          verbs:
-          - get
-        - apiGroups:
-          - frrk8s.metallb.io
-          resources:
-          - bgpsessionstates
-          verbs:
-          - create
-          - delete
-          - list
-          - update
-          - watch
-        - apiGroups:
-          - frrk8s.metallb.io
-          resources:
-          - bgpsessionstates/status
-          verbs:
-          - update
-        - apiGroups:
-          - security.openshift.io
-          resources:
-          - securitycontextconstraints
-          resourceNames:
-          - metallb-speaker
-          verbs:
-          - use
-      - serviceAccountName: webhook-server
-        rules:
-        - apiGroups:
-          - ""
-          resources:
-          - secrets
-          resourceNames:
-          - metallb-webhook-cert
-          verbs:
-          - get
-          - list
-          - update
-          - watch
-        - apiGroups:
-          - ""
-          resources:
-          - secrets
+          - tokenreviews
           verbs:
           - create
         - apiGroups:
-          - metallb.io
+          - authorization.k8s.io
           resources:
-          - addresspools
-          - bfdprofiles
-          - bgpadvertisements
-          - bgppeers
-          - communities
-          - ipaddresspools
-          - l2advertisements
-          - metallbs
+          - subjectaccessreviews
           verbs:
-          - list
-        - apiGroups:
-          - ""
-          resources:
-          - configmaps
-          verbs:
-          - list
-        - apiGroups:
-          - apps
-          resources:
-          - daemonsets
-          resourceNames:
-          - speaker
-          verbs:
-          - get
-      - serviceAccountName: frr-k8s-daemon
-        rules:
-        - apiGroups:
-          - ""
-          resources:
-          - pods
-          verbs:
-          - get
-          - list
-          - watch
-        - apiGroups:
-          - ""
-          resources:
-          - secrets
-          verbs:
-          - get
-          - list
-          - watch
-          - update
-        - apiGroups:
-          - ""
-          resources:
-          - pods
-          verbs:
-          - get
-          - list
-          - watch
-        - apiGroups:
-          - frrk8s.metallb.io
-          resources:
-          - frrnodestates
-          verbs:
-          - get
-          - list
-          - watch
-          - delete
-        - apiGroups:
-          - security.openshift.io
-          resources:
-          - securitycontextconstraints
-          resourceNames:
-          - privileged
-          verbs:
-          - use
+          - create
       deployments:
       - name: metallb-operator-webhook-server
         label:
@@ -3600,18 +2182,21 @@ spec:
                     - ALL
                   readOnlyRootFilesystem: true
           revisionHistoryLimit: 3
-      - name: metallb-operator-controller-manager
+      - name: metallb-operator
         label:
-          control-plane: controller-manager
+          app: metallb
+          component: operator
         spec:
           replicas: 1
           selector:
             matchLabels:
-              control-plane: controller-manager
+              app: metallb
+              component: operator
           template:
             metadata:
               labels:
-                control-plane: controller-manager
+                app: metallb
+                component: operator
             spec:
               serviceAccountName: manager-account
               terminationGracePeriodSeconds: 10
@@ -3646,7 +2231,7 @@ spec:
                 - name: CONTROLLER_IMAGE
                   value: localhost/metallb:v1.1.0
                 - name: DEPLOY_SERVICEMONITORS
-                  value: "true"
+                  value: auto
                 - name: FRRK8S_EXTERNAL_NAMESPACE
                   value: openshift-frr-k8s
                 - name: FRR_METRICS_PORT
@@ -3699,7 +2284,7 @@ spec:
                   readOnlyRootFilesystem: true
   webhookdefinitions:
   - generateName: metallbvalidationwebhook.metallb.io
-    deploymentName: metallb-operator-controller-manager
+    deploymentName: metallb-operator
     containerPort: 443
     targetPort: 9443
     webhookPath: /validate-metallb-io-v1beta1-metallb
@@ -3720,7 +2305,7 @@ spec:
       - metallbs
       scope: '*'
   - generateName: addresspoolvalidationwebhook.metallb.io
-    deploymentName: metallb-operator-controller-manager
+    deploymentName: metallb-operator
     containerPort: 443
     targetPort: 9443
     webhookPath: /validate-metallb-io-v1beta1-addresspool
@@ -3778,7 +2363,6 @@ spec:
       - v1beta1
       operations:
       - CREATE
-      - DELETE
       resources:
       - bfdprofiles
       scope: '*'
@@ -3865,6 +2449,26 @@ spec:
       - UPDATE
       resources:
       - l2advertisements
+      scope: '*'
+  - generateName: bfdprofiledeletionwebhook.metallb.io
+    deploymentName: metallb-operator-webhook-server
+    containerPort: 443
+    targetPort: 9443
+    webhookPath: /validate-metallb-io-v1beta1-bfdprofile
+    admissionReviewVersions:
+    - v1
+    sideEffects: None
+    type: ValidatingAdmissionWebhook
+    failurePolicy: Ignore
+    rules:
+    - apiGroups:
+      - metallb.io
+      apiVersions:
+      - v1beta1
+      operations:
+      - DELETE
+      resources:
+      - bfdprofiles
       scope: '*'
   - generateName: ipaddresspoolplanwebhook.metallb.io
     deploymentName: metallb-operator-webhook-server

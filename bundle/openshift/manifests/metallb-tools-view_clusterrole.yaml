@@ -22,6 +22,8 @@ rules:
   resourceNames:
   - config
   - kube-proxy
+  - metallb-excludel2
+  - metallb-retained-addresses
   verbs:
   - get
   - list
@@ -47,6 +49,7 @@ rules:
   - networking.k8s.io
   resources:
   - networkpolicies
+  - servicecidrs
   verbs:
   - get
   - list
@@ -69,6 +72,12 @@ rules:
   - get
   - list
   - watch
+- apiGroups:
+  - gateway.networking.k8s.io
+  resources:
+  - gateways
+  verbs:
+  - get
 - apiGroups:
   - frrk8s.metallb.io
   resources:

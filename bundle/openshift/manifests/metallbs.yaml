@@ -1527,11 +1527,12 @@ spec:
                   gossipProfile:
                     type: string
                     description: >-
-                      How quickly speakers detect a failed node. If omitted, detection takes about 1 second when all
-                      speakers support fast detection, and about 6 seconds otherwise. With "Upstream", it always takes
-                      about 6 seconds. With "Fast", it takes about 1 second even alongside upstream MetalLB speakers, at
-                      the cost of about four times as much gossip traffic. The lowercase forms of these values are
-                      deprecated but still accepted.
+                      How quickly speakers detect a failed node. If omitted, layer 2 addresses stay on a node through 3
+                      seconds of silence and move within 4 seconds of a crash, or after about 6 seconds while upstream
+                      MetalLB speakers are running. With "Upstream", detection always takes about 6 seconds. With
+                      "Fast", it takes less than 1 second, but half a second of packet loss can then move addresses and
+                      reset their connections, and gossip traffic is about four times as high. The lowercase forms of
+                      these values are deprecated but still accepted.
                     enum: [Upstream, Fast, upstream, fast]
                   bmpCollector:
                     type: object
@@ -1549,6 +1550,54 @@ spec:
                         description: TCP port of the collector, from 1 to 65535.
                         minimum: 1
                         maximum: 65535
+                  sidecarResources:
+                    type: object
+                    description: >-
+                      CPU and memory requests and limits for each additional container of the frr and frr-k8s backends,
+                      in the same format as in a Pod. Applies to FRR, its sidecars, the init containers, and the status
+                      cleaner. Set this field if a ResourceQuota requires limits. If omitted, these containers have no
+                      limits.
+                    nullable: true
+                    properties:
+                      claims:
+                        type: array
+                        description: >-
+                          Resource claims that the container uses, for dynamic resource allocation. Each entry must
+                          refer to a resource claim of the Pod.
+                        nullable: true
+                        x-kubernetes-list-type: map
+                        x-kubernetes-list-map-keys: [name]
+                        items:
+                          type: object
+                          required: [name]
+                          properties:
+                            name:
+                              type: string
+                              description: Name of an entry in spec.resourceClaims of the Pod.
+                            request:
+                              type: string
+                              description: Name of a request within the claim. If empty, the whole claim is used.
+                      limits:
+                        type: object
+                        description: >-
+                          Maximum amount of each resource that the container can use, such as 200Mi for memory.
+                        nullable: true
+                        additionalProperties:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                      requests:
+                        type: object
+                        description: Amount of each resource to reserve for the container, such as 100m for cpu.
+                        nullable: true
+                        additionalProperties:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
                   bfdScheduling:
                     type: string
                     description: >-
@@ -1564,9 +1613,10 @@ spec:
                       If set to "Fast", the Pods of a failed node are removed from Service endpoints within about 2
                       seconds, instead of the 40 to 50 seconds that Kubernetes takes. When a majority of the speakers
                       report the node as failed, the controller sets the Ready condition of these Pods to False.
-                      Database operators that watch Pod readiness can then also fail over sooner. Requires Kubernetes
-                      1.30 or later and at least three nodes. The lowercase value "fast" is deprecated but still
-                      accepted.
+                      Database operators that watch Pod readiness can then also fail over sooner. Speakers then detect a
+                      failed node in less than 1 second, so half a second of packet loss can move layer 2 addresses and
+                      reset their connections. Requires Kubernetes 1.30 or later and at least three nodes. The lowercase
+                      value "fast" is deprecated but still accepted.
                     enum: [Fast, fast]
                   hostRules:
                     type: string
@@ -1576,16 +1626,43 @@ spec:
                       to ports that no Service uses. Each speaker then maintains the nftables table "inet metallb" and
                       has the NET_ADMIN capability. Requires kube-proxy in nftables or iptables mode.
                     enum: [Enabled, Disabled]
+                  exclusionLabelPolicy:
+                    type: string
+                    description: >-
+                      How speakers treat the node label node.kubernetes.io/exclude-from-external-load-balancers, which
+                      kubeadm and Talos add to control plane nodes. With "Honor", labeled nodes do not announce
+                      addresses. With "Ignore", the label has no effect. The default is "Honor", unless the operator
+                      runs with IGNORE_EXCLUDE_LB=true.
+                    enum: [Honor, Ignore]
+                  excludedInterfaces:
+                    type: array
+                    description: >-
+                      Regular expressions for network interfaces on which speakers never announce in layer 2 mode, such
+                      as "^wg" or "^eth1$". An expression can match any part of the name. The list is added to the
+                      default list, which covers the loopback interface and the interfaces of containers and virtual
+                      machines. Changing the list restarts the speakers.
+                    items:
+                      type: string
+                      minLength: 1
           status:
             type: object
             description: State of the installation, as reported by the operator.
+            default:
+              observedGeneration: -1
             properties:
+              observedGeneration:
+                type: integer
+                format: int64
+                description: >-
+                  The metadata.generation that the status describes, or -1 if the operator has not processed the
+                  resource yet. Helm and Flux wait until it equals the current generation.
               conditions:
                 type: array
                 description: >-
                   Conditions of the installation: Available (all components are ready), Progressing (a rollout is in
                   progress), Degraded (a problem needs attention), Upgradeable (the components are ready and not
-                  degraded), and PlatformSupported (the cluster meets MetalLB's requirements).
+                  degraded), Reconciling (the operator is still working toward the spec), Stalled (the rollout cannot
+                  finish without your intervention), and PlatformSupported (the cluster meets MetalLB's requirements).
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:

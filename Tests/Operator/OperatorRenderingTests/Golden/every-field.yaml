@@ -373,6 +373,8 @@ spec:
         runAsUser: 65534
         runAsNonRoot: true
         fsGroup: 65534
+        seccompProfile:
+          type: RuntimeDefault
       containers:
       - name: controller
         image: example.org/metallb:1

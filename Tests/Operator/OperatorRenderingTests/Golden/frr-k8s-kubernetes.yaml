@@ -515,6 +515,8 @@ spec:
         runAsUser: 65534
         runAsNonRoot: true
         fsGroup: 65534
+        seccompProfile:
+          type: RuntimeDefault
       containers:
       - name: frr-k8s-statuscleaner
         image: quay.io/metallb/frr-k8s:v0.0.25
@@ -759,6 +761,8 @@ spec:
         runAsUser: 65534
         runAsNonRoot: true
         fsGroup: 65534
+        seccompProfile:
+          type: RuntimeDefault
       containers:
       - name: controller
         image: quay.io/metallb/controller:v0.16.1

@@ -662,6 +662,7 @@ spec:
         effect: NoSchedule
       priorityClassName: system-cluster-critical
       securityContext:
+        runAsUser: 65534
         runAsNonRoot: true
       containers:
       - name: frr-k8s-statuscleaner

@@ -475,6 +475,8 @@ spec:
         runAsUser: 65534
         runAsNonRoot: true
         fsGroup: 65534
+        seccompProfile:
+          type: RuntimeDefault
       containers:
       - name: controller
         image: quay.io/metallb/controller:v0.16.1
