@@ -102,6 +102,18 @@ import Testing
       $0.nodes = ShopCluster { $0.numberNodes("10.1.0") }.nodes
     },
     Scenario(
+      testDescription: "a node recently stopped serving", reason: .nodeNotServing, result: .works,
+      mentions: "worker-1"
+    ) {
+      $0.servingFailures = [("worker-1", -30), ("worker-2", -3600)].map { node, seconds in
+        var event = Event(
+          metadata: ObjectMeta(name: node), involvedObject: ObjectReference(kind: "Node", name: node))
+        event.message = "other nodes take over the addresses of \(node)"
+        event.lastTimestamp = ShopCluster.now.advanced(by: .seconds(seconds))
+        return event
+      }
+    },
+    Scenario(
       testDescription: "a kube-proxy Pod is not ready", reason: .proxyNotReady, mentions: "worker-2"
     ) {
       $0.kubeProxyPods = (1...3).map { kubeProxy(on: "worker-\($0)", isReady: $0 != 2) }

@@ -184,6 +184,8 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case webhookUnserved = "WebhookUnserved"
   /// Configuration changes do not reach the routers.
   case refusedByFRR = "RefusedByFRR"
+  /// A node recently lost its addresses because it was up but did not forward traffic.
+  case nodeNotServing = "NodeNotServing"
   case speakersApart = "SpeakersApart"
   case unevenShare = "UnevenShare"
   case platform = "Platform"

@@ -21,7 +21,7 @@ struct ProblemSearch {
     guard isInstalled else { return [notInstalled] }
     var all = conditions() + workloads() + webhooks() + configuration() + reportedByComponents()
     all += cluster.proxyProblems(commands) + fullPools() + services() + ignoredByKubeProxy()
-    all += conflicts() + peers() + apart() + platform()
+    all += conflicts() + peers() + apart() + servingFailures() + platform()
     return all.filter { $0.state == .failed } + all.filter { $0.state != .failed }
   }
 
@@ -294,6 +294,19 @@ struct ProblemSearch {
         + (pool.map { ", or remove the address from pool \($0)" } ?? ""))
   }
 
+  /// Reports the nodes that stopped serving traffic within the last ten minutes.
+  private func servingFailures() -> [Problem] {
+    let events = Dictionary(grouping: cluster.servingFailures) { $0.involvedObject.name ?? "" }
+    return events.sorted { $0.key < $1.key }.compactMap { node, events in
+      guard let last = events.max(by: { $0.time < $1.time }) else { return nil }
+      let age = cluster.now.duration(since: last.time)
+      guard age < .seconds(600) else { return nil }
+      return Problem(
+        .warning, .nodeNotServing, "node \(node)", "\(age.ageText) ago: \(last.message ?? "")",
+        advice: [commands.inspect(node: node)], nodes: [node])
+    }
+  }
+
   /// How long a speaker that has become ready may still be unknown to the other speakers.
   private static let joinTime = Duration.seconds(10)
 
@@ -331,13 +344,18 @@ struct ProblemSearch {
       pairs[node] = nil
       for other in others { pairs[other]?.remove(node) }
       let list = others.sorted()
+      // Kubernetes shows the Pods of a failed node as ready for up to a minute.
+      let suspects = ([node] + list).filter { answers[$0]?.state == nil }.prefix(1).map { name in
+        Advice.nextStep(
+          "check that \(name) is up", command: commands.kubectl("describe node \(name)"))
+      }
       problems.append(
         Problem(
           state, .speakersApart, "node \(node)",
           list.count == 1
             ? "the speakers on \(node) and \(list[0]) cannot reach each other"
             : "the speaker on \(node) is partitioned from the speakers on \(list.inWords())",
-          advice: [cluster.allowGossip], nodes: [node] + list))
+          advice: suspects + [cluster.allowGossip], nodes: [node] + list))
     }
     return problems
   }

@@ -34,6 +34,8 @@ package struct ClusterKnowledge: Sendable {
   package var kubeProxyPods: [Pod] = []
   /// The events about Pods that the API server rejected in MetalLB's namespace, if they were looked up.
   package var failedCreations: [Event] = []
+  /// The events about nodes that stopped serving traffic while their speaker was down, if they were looked up.
+  package var servingFailures: [Event] = []
   /// Whether kube-proxy makes every node reply to ARP requests for every address.
   package var isStrictARPMissing = false
   package var now: Timestamp

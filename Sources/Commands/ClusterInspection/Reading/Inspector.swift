@@ -302,6 +302,11 @@ package struct Inspector: Sendable {
     let reader = SourceReader(client: client, time: time)
     async let found = reader.loadBalancers(orIn: namespace ?? self.namespace)
     async let webhooks = reader.unservedWebhooks()
+    // Events about Nodes are stored in the default namespace.
+    async let servingFailures = reader.list(
+      Event.self, in: "default",
+      options: ListOptions(fieldSelector: "reason=\(EventReason.nodeNotServing.rawValue)"),
+      isNoted: false)
     var cluster = try await cluster(reader)
     let (services, isPartial) = try await found
     var survey: ServiceSurvey?
@@ -318,6 +323,7 @@ package struct Inspector: Sendable {
     // report is still complete.
     cluster.note(reader)
     cluster.unservedWebhooks = try await webhooks
+    cluster.servingFailures = try await servingFailures.items
     survey?.admitGaps(in: cluster, isPartial: isPartial)
     if cluster.parts?.parts.contains(where: { $0.ready < max($0.desired, 1) }) == true {
       cluster.failedCreations = try await reader.list(
