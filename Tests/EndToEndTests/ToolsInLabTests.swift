@@ -57,6 +57,7 @@ extension SharedLabTests {
         try await expectServiceFixes(shell)
         try await expectForeignHost(shell)
         try await expectFirewall(shell)
+        try await expectBlockedGossip(shell)
         try await expectNoPods(shell)
         try await expectFailover(shell)
       }
@@ -121,6 +122,22 @@ extension SharedLabTests {
       try await shell.expect("metallb explain web", 2, ["ARP/NDP     ok", "connection  failed"])
       try await shell("\(node) nft delete table inet closed")
       try await shell.expect("metallb explain web --wait 30s -o json", 0, ["\"works\""])
+    }
+
+    /// A firewall on one node drops gossip.
+    private func expectBlockedGossip(_ shell: Shell) async throws {
+      let node = "nsenter --net=${CLIENT%client}node-1"
+      try await shell(
+        """
+        \(node) nft 'table inet closed {
+          chain in { type filter hook input priority -400; th dport 7946 drop; }
+          chain out { type filter hook output priority -400; th dport 7946 drop; }
+        }'
+        until metallb status -o json >$HOME/json; grep -qF '"SpeakersApart"' $HOME/json; do sleep 3; done
+        """)
+      try await shell("\(node) nft delete table inet closed")
+      try await shell.expect("metallb status --wait 2m", 0, [])
+      try await shell.expect("metallb explain web --wait 1m -o json", 0, ["\"works\""])
     }
 
     /// The Pods are removed. They may keep serving briefly, but the first reported failure must be the right one.

@@ -107,7 +107,8 @@ import Testing
     ) {
       $0.servingFailures = [("worker-1", -30), ("worker-2", -3600)].map { node, seconds in
         var event = Event(
-          metadata: ObjectMeta(name: node), involvedObject: ObjectReference(kind: "Node", name: node))
+          metadata: ObjectMeta(name: node),
+          involvedObject: ObjectReference(kind: "Node", name: node))
         event.message = "other nodes take over the addresses of \(node)"
         event.lastTimestamp = ShopCluster.now.advanced(by: .seconds(seconds))
         return event

@@ -46,8 +46,9 @@ extension Layer2Advertiser {
         networks: networks[link.name, default: []].map(\.description))
     }
     let outcome = subject.flatMap { serviceAnnouncer.outcome(of: $0.service.facts.key) }
-    // A node whose speaker is away keeps its addresses, but gossip does not reach it.
+    // A node that is partitioned or whose speaker is away keeps its addresses, but gossip does not reach it.
     let members = view.cluster.members.subtracting(view.cluster.away.keys)
+      .subtracting(view.cluster.partitioned)
     var state = SpeakerAnswer.State(
       outcome: outcome?.word, reason: outcome?.reason?.word, links: links,
       members: members.count)
