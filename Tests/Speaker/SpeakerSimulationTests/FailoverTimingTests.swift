@@ -89,7 +89,7 @@ import Testing
   }
 
   @Test(arguments: [3, 5], 0..<6 as Range<UInt64>)
-  func `A node that was isolated for four seconds takes no address from other nodes`(
+  func `A node that was isolated for four seconds takes no address from other nodes (long)`(
     nodes: Int, seed: UInt64
   ) throws {
     var simulation = try cluster(nodes, seed: seed)
@@ -109,7 +109,8 @@ import Testing
   // MARK: Failures of the gossip network
 
   @Test(arguments: [2, 3, 5])
-  func `Addresses keep their only owner while just the gossip interface is down`(nodes: Int) throws
+  func `Addresses keep their only owner while just the gossip interface is down (long)`(nodes: Int)
+    throws
   {
     var simulation = try cluster(nodes, seed: 1, hasLinkAddresses: true)
     let (before, time, node) = (owners(simulation), simulation.now, try busyNode(simulation))

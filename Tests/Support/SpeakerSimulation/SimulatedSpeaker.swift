@@ -30,6 +30,8 @@ struct SimulatedSpeaker {
     case joinIsOver
     /// A speaker that is missing from gossip is now proven alive, or is no longer awaited.
     case proof
+    /// A restarted speaker no longer counts as starting.
+    case tenure
     /// A version of the API server's state has arrived.
     case services(version: Int)
     /// The process completes a graceful shutdown.
@@ -39,7 +41,8 @@ struct SimulatedSpeaker {
     var isGossip: Bool {
       switch self {
       case .datagram, .timer, .accept, .bytes, .closed, .answer: true
-      case .frame, .wake, .look, .joinIsOver, .proof, .services, .terminate, .serving: false
+      case .frame, .wake, .look, .joinIsOver, .proof, .tenure, .services, .terminate, .serving:
+        false
       }
     }
   }
@@ -63,6 +66,7 @@ struct SimulatedSpeaker {
   var lost = LostSpeakers(noticeTime: .seconds(6))
   /// Nil until the first join attempt has finished.
   var startup: StartupWait?
+  var tenure = SpeakerMetadata.Tenure.settled
   var ownership: Layer2Ownership
   var checks = SimulatedServingChecks()
   var services: [NamespacedName: SimulatedService] = [:]

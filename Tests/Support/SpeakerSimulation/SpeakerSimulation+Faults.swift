@@ -9,6 +9,9 @@ extension SpeakerSimulation {
 
   /// Starts the process of a node.
   package mutating func boot(_ index: Int) throws(Memberlist.ConfigurationError) {
+    // The first process of a node stands for a speaker that has been running for a long time.
+    let isRestart = isGraceful && speakers[index].process > 0
+    speakers[index].tenure = isRestart ? .starting : .settled
     let node = speakers[index]
     var configuration = Memberlist.Configuration(name: node.name, address: node.address)
     configuration.parameters = parameters
@@ -18,6 +21,7 @@ extension SpeakerSimulation {
       name: node.name, address: node.address, hardwareAddress: node.hardwareAddress)
     fresh.process = node.process + 1
     fresh.power = .running
+    fresh.tenure = node.tenure
     fresh.core = core
     fresh.version = version
     fresh.services = services
@@ -35,6 +39,7 @@ extension SpeakerSimulation {
           speakers[other].hardwareAddress, has: Self.nodeAddress(other))
       }
     }
+    if isRestart { schedule(.tenure, at: index, after: TenureClock.start) }
     schedule(.joinIsOver, at: index, after: Self.joinTimeout)
     if workloads != nil { schedule(.serving(.checkProxy), at: index, after: .zero) }
     plan(.readiness(index), after: .seconds(1))
@@ -188,6 +193,7 @@ extension SpeakerSimulation {
     metadata.links = LinkAddresses(
       network.isOnLink(index) ? ["eth0": speakers[index].hardwareAddress] : [:])
     metadata.serving = speakers[index].checks.status
+    metadata.tenure = speakers[index].tenure
     metadata.linkAddresses = announcedLinks(of: index).addresses
     return metadata.encoded
   }

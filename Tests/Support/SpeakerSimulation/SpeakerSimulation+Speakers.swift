@@ -45,6 +45,12 @@ extension SpeakerSimulation {
       speakers[index].isSettled = true
       speakers[index].hasMemberNews = true
     case .proof: speakers[index].hasMemberNews = true
+    case .tenure:
+      speakers[index].tenure = .settled
+      let metadata = metadata(of: index)
+      tell(index) { core, now, generator in
+        (try? core.setMetadata(metadata, now: now, using: &generator)) ?? []
+      }
     case .services(let version):
       guard version > speakers[index].version else { return }
       let changed = services.filter { speakers[index].services[$0.key] != $0.value }.keys.sorted()
@@ -88,6 +94,8 @@ extension SpeakerSimulation {
       updateAbsences(index, metadata: metadata)
       let members = awaitingStarts(index, metadata)
       var view = clusterView(of: index, members)
+      // As in the speaker, tenures are ignored without `ownership: Balanced`.
+      view.tenures = [:]
       view.partitioned = partitioned(from: index).intersection(view.members)
       speakers[index].lost.note(running: running, members: metadata.keys, now: now)
       view.cutOff = speakers[index].lost.proven(now: now)
