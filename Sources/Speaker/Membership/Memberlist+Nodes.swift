@@ -48,6 +48,10 @@ extension Memberlist {
         case .probeLink(let number, let address):
           step.act(.askKernel(KernelQuestion(number: number, link: address), of: address))
         case .resendSuspicion(let member): resendSuspicion(to: member, &step)
+        case .ping(let member):
+          let ping = Ping(
+            sequenceNumber: relays.nextSequenceNumber(), node: member.name, origin: origin)
+          send([Message.ping(ping).encoded], to: member.address, knownAs: member, &step)
         case .accuse(let name): accuse(name, &step)
         case .judged(let member): step.report(.judged(member, watch.verdicts[member.name]))
         }

@@ -165,5 +165,5 @@ extension Memberlist {
     send(.nack(sequenceNumber: relay.sequenceNumber), to: relay.requester, &step)
   }
 
-  private var origin: Origin { Origin(address: own.address, node: name) }
+  var origin: Origin { Origin(address: own.address, node: name) }
 }

@@ -57,6 +57,8 @@ struct NodeWatch: Sendable {
   enum Command: Hashable, Sendable {
     case sendSign(to: MemberAddress)
     case ask(UInt32, MemberAddress)
+    /// Ping a member, whose ack then counts as a heartbeat.
+    case ping(Member)
     /// Probe a node's kernel at one of its link addresses.
     case probeLink(UInt32, MemberAddress)
     /// Send a member the suspicion about it, so that it can refute it.
@@ -90,6 +92,8 @@ struct NodeWatch: Sendable {
     /// Whether its kernel accepted a connection while the member was healthy.
     var isTrusted = false
     var wasSilent = false
+    /// The number of consecutive heartbeats that were missed although its kernel accepted connections.
+    var missedHeartbeats = 0
     /// The start of the first of the consecutive probes that timed out while the silence is tolerated.
     var silentSince: ContinuousClock.Instant?
     /// The number of false alarms since the kernel last accepted a connection. In a false alarm, a probe timed out or
@@ -245,6 +249,7 @@ struct NodeWatch: Sendable {
   private mutating func noteSign(of name: String, now: ContinuousClock.Instant) {
     nodes[name]?.lastSign = now
     nodes[name]?.silentSince = nil
+    nodes[name]?.missedHeartbeats = 0
     guard let node = nodes[name] else { return }
     if node.state == .present, !node.isSuspected { nodes[name]?.nextQuestion = nil }
     guard node.wasSilent else { return }
@@ -380,7 +385,11 @@ struct NodeWatch: Sendable {
       nodes[name]?.isTrusted = true
       nodes[name]?.mistakes = 0
       if !question.isRoutine { nodes[name]?.lastSign = now }
-      if node.isSuspected { nodes[name]?.nextQuestion = now + Self.retryInterval }
+      if node.isSuspected {
+        nodes[name]?.nextQuestion = now + Self.retryInterval
+      } else if !question.isRoutine {
+        recordMissedHeartbeat(of: node)
+      }
     case (.present, .refused) where node.isTrusted:
       commands.append(.accuse(name))
       noteAbsence(of: name, isCrash: true, now: now)
@@ -398,6 +407,17 @@ struct NodeWatch: Sendable {
       change(name, to: .gone(since: now), now: now)
     case (.gone, _): break
     }
+  }
+
+  /// Handles a missed heartbeat of a member whose kernel accepts connections.
+  ///
+  /// The node may hang, and other members check whether it still serves traffic only once it is suspected. Gossip alone
+  /// can take several seconds to suspect it. A member that merely sends its heartbeats elsewhere responds to the ping.
+  private mutating func recordMissedHeartbeat(of node: Node) {
+    let count = node.missedHeartbeats + 1
+    nodes[node.member.name]?.missedHeartbeats = count
+    if count == 2 { commands.append(.ping(node.member)) }
+    if count == 3 { commands.append(.accuse(node.member.name)) }
   }
 
   private mutating func continueQuestion(_ name: String, now: ContinuousClock.Instant) {
