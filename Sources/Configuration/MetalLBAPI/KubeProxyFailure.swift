@@ -1,5 +1,5 @@
 /// A failure of kube-proxy, as detected by the speaker on the same node.
-package enum KubeProxyFailure: String, Codable, Sendable, Hashable, CaseIterable {
+package enum KubeProxyFailure: String, Sendable, Hashable, CaseIterable {
   /// kube-proxy's health port has stopped responding. Its existing rules still work.
   case notResponding = "NotResponding"
   /// kube-proxy is not responding, and a Service that has changed since then fails on the node.
@@ -24,11 +24,12 @@ extension ConfigurationState {
   /// A node on which kube-proxy has failed.
   package struct FailedKubeProxy: Codable, Sendable, Hashable {
     package var node: String
-    package var reason: KubeProxyFailure
+    /// The raw value of a ``KubeProxyFailure``. Later versions may write other values.
+    package var reason: String
 
     package init(node: String, reason: KubeProxyFailure) {
       self.node = node
-      self.reason = reason
+      self.reason = reason.rawValue
     }
   }
 
@@ -40,6 +41,9 @@ extension ConfigurationState {
     KubeProxyFailure]
   {
     let entries = states.flatMap { $0.status?.extensions?.kubeProxyFailures ?? [] }
-    return Dictionary(entries.map { ($0.node, $0.reason) }) { $0.movesAddresses ? $0 : $1 }
+    let known = entries.compactMap { entry in
+      KubeProxyFailure(rawValue: entry.reason).map { (entry.node, $0) }
+    }
+    return Dictionary(known) { $0.movesAddresses ? $0 : $1 }
   }
 }

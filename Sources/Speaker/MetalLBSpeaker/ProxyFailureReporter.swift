@@ -74,25 +74,24 @@ final class ProxyFailureReporter: Sendable {
     let reporter = summary?.reporter
     let entries = failures.filter { reporter == node || $0.key == node }
       .sorted { $0.key < $1.key }
-      .map { ConfigurationState.FailedKubeProxy(node: $0.key, reason: $0.value) }
     if reporter == node || reporter == nil {
-      for entry in entries where known[entry.node] != entry.reason { recordEvent(entry) }
+      for (name, failure) in entries where known[name] != failure { recordEvent(failure, on: name) }
     }
-    try await write(entries)
+    try await write(entries.map { .init(node: $0.key, reason: $0.value) })
     return .done
   }
 
-  private func recordEvent(_ entry: ConfigurationState.FailedKubeProxy) {
-    guard let object = informers.nodes.store[NamespacedName(namespace: "", name: entry.node)] else {
+  private func recordEvent(_ failure: KubeProxyFailure, on node: String) {
+    guard let object = informers.nodes.store[NamespacedName(namespace: "", name: node)] else {
       return
     }
     let effect =
-      entry.reason.movesAddresses
+      failure.movesAddresses
       ? "other nodes take over its addresses where possible"
       : "the node keeps its addresses until a Service fails on it"
     recorder.record(
       .warning, reason: EventReason.kubeProxyFailed.rawValue,
-      "on node \"\(entry.node)\", \(entry.reason.summary); \(effect): restart kube-proxy on the node",
+      "on node \"\(node)\", \(failure.summary); \(effect): restart kube-proxy on the node",
       on: object)
   }
 
@@ -101,7 +100,7 @@ final class ProxyFailureReporter: Sendable {
       entries != object.status?.extensions?.kubeProxyFailures ?? []
     else { return }
     let list = entries.map { entry -> JSONValue in
-      ["node": .string(entry.node), "reason": .string(entry.reason.rawValue)]
+      ["node": .string(entry.node), "reason": .string(entry.reason)]
     }
     do {
       // With upstream's schema, the API server prunes this field.
