@@ -45,6 +45,8 @@ struct PackagingTests {
       try await fixture.client.delete(Namespace.self, fixture.namespace)
       try await fixture.cluster.eventuallyGone(
         Namespace.self, fixture.namespace, within: .seconds(120))
+      // The fixture's cleanup expects the namespace to exist.
+      _ = try await fixture.client.create(Namespace(metadata: ObjectMeta(name: fixture.namespace)))
     }
   }
 
