@@ -194,15 +194,15 @@ package struct ConfigurationWarning: Sendable, Hashable {
     /// The host rules, which make addresses behave like a host, cannot or must not be installed on a node.
     case noHostRules = "NoHostRules"
 
-    /// Whether the warning is typically resolved by objects that are created next.
+    /// Whether the warning is typically resolved by the changes that follow.
     var awaitsOthers: Bool {
       switch self {
       case .unknownPool, .unknownPeer, .noPeer, .familyNotCarried, .noPoolSelected, .noNodeSelected,
-        .poolNotAdvertised:
+        .poolNotAdvertised, .poolReplaced:
         true
       case .selfAnnouncedPool, .unknownInterface, .noInterface, .saidTwice, .doubtfulAddresses,
         .occupiedAddresses, .differentOwnership, .nothingMovesAddresses, .portTaken, .noHostRules,
-        .emptyPassword, .poolReplaced:
+        .emptyPassword:
         false
       }
     }

@@ -181,6 +181,13 @@ extension ExplainedFault {
       fixes: [#"kubectl -n shop patch service web -p '{"spec":{"type":"LoadBalancer"}}'"#]),
     ExplainedFault(
       "the Service has another class", { $0.service.spec?.loadBalancerClass = "other" },
+      check: "class", reason: .otherClass, mentions: ["other"],
+      fixes: [
+        #"kubectl -n metallb-system patch ipaddresspool gold --type=merge -p '{"spec":{"extensions":{"announceForClasses":["other"]}}}'"#
+      ]),
+    ExplainedFault(
+      "the Service has another class and no address",
+      { $0.service = ShopCluster.service("web", []) { $0.spec?.loadBalancerClass = "other" } },
       check: "class", reason: .otherClass, mentions: ["other"]),
     ExplainedFault(
       "no pool has an available address",

@@ -122,7 +122,8 @@ struct PlanReportTests {
       #expect(error == .otherName("other"))
 
       let deleted = try await report([.delete(kind: "ipaddresspool", name: "gold")], cluster)
-      #expect(deleted.json["changes"]?[0]?["change"] == "Loses")
+      #expect(deleted.json["changes"]?[0]?["change"] == "NotAnnounced")
+      #expect(deleted.json["changes"]?[0]?["poolsAfter"] == [])
 
       let silent = try await report([.delete(kind: "l2advertisements", name: "all")], cluster)
       #expect(silent.json["changes"]?[0]?["change"] == "NotAnnounced")

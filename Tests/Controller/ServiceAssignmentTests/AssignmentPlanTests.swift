@@ -52,10 +52,10 @@ struct AssignmentPlanTests {
       (plan.warnings() + plan.warnings(limit: 1)).map { "\($0)\n" }.joined(), "plan-warnings.txt")
   }
 
-  @Test func `Deleting the last pool removes all addresses`() {
+  @Test func `Deleting the last pool stops all announcements`() {
     let plan = Self.plan([pool("gold", ["10.0.0.0/24"])], [])
-    #expect(plan.changes.map(\.kind) == [.loses, .loses, .loses])
-    #expect(plan.changes.allSatisfy { $0.reason.contains("no address pools") })
+    #expect(plan.changes.map(\.kind) == [.notAnnounced, .notAnnounced, .notAnnounced])
+    #expect(plan.changes.allSatisfy { $0.after == $0.before && $0.poolsAfter == [] })
   }
 
   @Test func `Changing the load balancer class changes which Services are handled`() {
@@ -70,7 +70,8 @@ struct AssignmentPlanTests {
     #expect(plan.changes.first?.reason.contains("x.example/y") == true)
     #expect(plan.changes.first?.poolsBefore == ["gold"])
     #expect(plan.changes.first?.poolsAfter == [])
-    #expect(plan.changes.last?.after == ["10.0.0.0"])
+    // Their addresses are not assigned to other Services.
+    #expect(plan.changes.last?.after == ["10.0.0.2"])
     #expect(plan.changes.last?.poolsAfter == ["gold"])
     #expect(plan.isDisruptive)
     let same = AssignmentPlan(

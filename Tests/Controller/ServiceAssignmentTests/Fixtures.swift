@@ -23,7 +23,9 @@ func service(
     name: name, namespace: "default", uid: "uid-\(name)", resourceVersion: "1",
     creationTimestamp: Timestamp(seconds: age), labels: labels, annotations: annotations)
   metadata.annotations["metallb.io/ip-allocated-from-pool"] = pool
-  if pool != nil, !addresses.isEmpty, annotations["metallb.io/last-addresses"] == nil {
+  if pool != nil, !addresses.isEmpty, addresses.allSatisfy({ IPAddress($0) != nil }),
+    annotations["metallb.io/last-addresses"] == nil
+  {
     metadata.annotations["metallb.io/last-addresses"] =
       "default/\(name)=\(addresses.joined(separator: ","))"
   }

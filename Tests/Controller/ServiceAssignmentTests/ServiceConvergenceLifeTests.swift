@@ -121,7 +121,9 @@ struct ServiceConvergenceLifeTests {
     var convergence = ServiceConvergence()
     var assembler = ConfigurationAssembler()
     let silver = pool("silver", ["198.51.100.0/29"])
-    let web = service("web", addresses: addresses, pool: "gold")
+    let web = service(
+      "web", addresses: addresses, pool: "gold",
+      annotations: ["metallb.io/last-addresses": "default/web=203.0.113.1"])
     // Only the invalid pool could show which address is ours, so all are kept and none is added.
     _ = convergence.configure(
       assembler.assemble(

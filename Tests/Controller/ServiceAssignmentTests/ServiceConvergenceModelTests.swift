@@ -120,7 +120,9 @@ private struct World {
     service.spec?.ports = [Service.Port(port: Int.random(in: 80...81, using: &random))]
     service.spec?.externalTrafficPolicy = chance(20) ? "Local" : "Cluster"
     service.metadata.labels = chance(30) ? ["tier": "d"] : [:]
-    var annotations = service.metadata.annotations.filter { $0.key.hasSuffix("from-pool") }
+    var annotations = service.metadata.annotations.filter {
+      $0.key.hasSuffix("from-pool") || $0.key.hasSuffix("last-addresses")
+    }
     if chance(40) { annotations["metallb.io/allow-shared-ip"] = chance(70) ? "k" : "l" }
     if chance(20) {
       annotations["metallb.io/address-pool"] = ["a", "b", "x"].randomElement(using: &random)
@@ -189,6 +191,8 @@ private struct World {
       let key = ServiceKey(namespace: "default", name: name)
       let addresses = service.ingressIPs
       let claim = convergence.allocator.assignment(of: key)
+      // While no pool exists, a load balancer keeps its status without a claim.
+      if pools.isEmpty, service.spec?.type == "LoadBalancer", claim == nil { continue }
       if claim?.addresses.map(\.description) ?? [] != addresses {
         faults.append("\(name) shows \(addresses) and holds \(claim?.addresses ?? [])")
       }

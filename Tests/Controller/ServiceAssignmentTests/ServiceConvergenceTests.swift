@@ -56,12 +56,12 @@ struct ServiceConvergenceTests {
     #expect(decision.reasons.contains(.addressOfNode))
   }
 
-  @Test func `All addresses are released if there are no pools`() {
+  @Test func `No address is released while there are no pools`() {
     var convergence = ServiceConvergence()
     convergence.configure([])
     let decision = convergence.converge(service(addresses: ["203.0.113.1"], pool: "gold"))
     #expect(decision.outcome == .failed(.noPools))
-    #expect(decision.update?.ingressIPs == [])
+    #expect(decision.update == nil)
     #expect(decision.reasons == [.allocationFailed])
   }
 
@@ -90,14 +90,14 @@ struct ServiceConvergenceTests {
 
   // MARK: Reading the status
 
-  @Test func `A Service whose status was cleared is allocated from scratch`() {
+  @Test func `A Service whose status was cleared gets its address back`() {
     var convergence = ServiceConvergence(pool4)
     _ = convergence.settle(service("other"))
     let web = convergence.settle(service("web")).service
     #expect(web.ingressIPs == ["203.0.113.1"])
     convergence.forget(ServiceKey(namespace: "default", name: "other"))
     let decision = convergence.converge(service("web"))
-    #expect(decision.update?.ingressIPs == ["203.0.113.0"])
+    #expect(decision.update?.ingressIPs == ["203.0.113.1"])
   }
 
   @Test func `A claim that is not written yet is kept`() {
