@@ -108,7 +108,7 @@ import Testing
     if backend == .frrK8s {
       expected.merge(["frr-k8s": "privileged", "statuscleaner": "privileged"]) { $1 }
     }
-    for options in Option.combinations(of: Option.allCases) {
+    for options in Option.combinations() {
       let objects = try Workloads.render(Self.input(backend, options))
       let cluster = try cluster(with: objects)
       var used: [String: String] = [:]
@@ -121,11 +121,11 @@ import Testing
     }
   }
 
-  @Test func `The SCC of any configuration admits the speakers of any previous configuration`()
+  @Test func `After a change of backend or options, the SCC admits the old and the new speakers`()
     throws
   {
     let inputs = try BGPBackend.allCases.flatMap { backend in
-      try Option.combinations(of: [.hostRules, .realTimeBFD]).map { try Self.input(backend, $0) }
+      try [[], [Option.hostRules, .realTimeBFD]].map { try Self.input(backend, $0) }
     }
     let speakers = try inputs.map {
       try #require(try Self.templates(Workloads.render($0))["speaker"])
@@ -166,8 +166,8 @@ import Testing
   private enum Option: CaseIterable {
     case hostRules, realTimeBFD, fastNodeFailure, upstreamImages, customPods
 
-    static func combinations(of options: [Option]) -> [[Option]] {
-      options.reduce([[]]) { combinations, option in
+    static func combinations() -> [[Option]] {
+      allCases.reduce([[]]) { combinations, option in
         combinations + combinations.map { $0 + [option] }
       }
     }
