@@ -1,6 +1,7 @@
 import Announcement
 import ClusterConfiguration
 import ControllerRuntime
+import Layer2
 import Layer2Transport
 import LinuxNetwork
 import Timekeeping
@@ -25,7 +26,8 @@ struct AnnouncedLinkPublisher: Sendable {
   func reconcile() throws -> ReconcileResult {
     guard let gossipAddress = context.options.gossip?.bindAddress, let view = context.view.current
     else { return .done }
-    let usable = Set(announcer.interfaces.filter { $0.responderInterface != nil }.map(\.name))
+    // The addresses of a VRRP interface move between hosts, so they do not show that this node is alive.
+    let usable = Set(announcer.interfaces.filter { $0.responderInterface?.requiresName == false }.map(\.name))
     var interfaces: [String: [AnnouncedLinks.Address]] = [:]
     for interface in try NetworkInterface.all() where usable.contains(interface.name) {
       interfaces[interface.name] = interface.addresses
