@@ -144,7 +144,7 @@ extension Layer2Responder {
       sender, on: interface.index, mayBePeer: !peers.peers.isComplete, now: now
     ) {
       let due = inquire(on: interface.index, now: now)
-      if isProbing { testForProxy(sender, claiming: address, on: interface, due: due, now: now) }
+      if isProbing { testForProxy(sender, claiming: address, on: interface, now: now) }
       timers.insert(.inquired(address, sender), due: due)
       return due
     }
@@ -161,7 +161,10 @@ extension Layer2Responder {
       }
     }
     entries[address] = entry
-    if isQuestionDue, let due { setTimer(address, due: due) }
+    if isQuestionDue, let due {
+      // The peer query may be postponed for a long time, but a release of a probed address must be noticed soon.
+      setTimer(address, due: isProbing ? now + Strangers.confirmationTime : due)
+    }
     return due == nil
   }
 
@@ -188,12 +191,12 @@ extension Layer2Responder {
   /// Schedules the probes of a ``ProxyDetector`` test. They are sent twice, because frames can be lost.
   private mutating func testForProxy(
     _ host: MACAddress, claiming address: IPAddress, on interface: ResponderInterface,
-    due: ContinuousClock.Instant, now: ContinuousClock.Instant
+    now: ContinuousClock.Instant
   ) {
     for tested in proxies.beginTest(of: host, claiming: address, on: interface, now: now) {
       let probe = Timer.inquiry(Target(address: tested, interface: interface.index, host: host))
-      timers.insert(probe, due: due)
-      timers.insert(probe, due: due + InquiryPace.interval)
+      timers.insert(probe, due: now)
+      timers.insert(probe, due: now + InquiryPace.interval)
     }
   }
 

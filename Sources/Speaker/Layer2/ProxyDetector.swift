@@ -24,7 +24,8 @@ struct ProxyDetector: Sendable {
   private var results: [Probe: (hasReply: Bool, expiry: ContinuousClock.Instant)] = [:]
   private var expiries = DueQueue<Probe>()
 
-  /// Starts to test a host that claims an address. Returns the addresses to probe the host for.
+  /// Starts to test a host that claims an address. Returns the addresses to probe the host for, which are none
+  /// if the same test ran recently.
   mutating func beginTest(
     of host: MACAddress, claiming address: IPAddress, on interface: ResponderInterface,
     now: ContinuousClock.Instant
@@ -33,8 +34,11 @@ struct ProxyDetector: Sendable {
       expiries.popFirst()
       if results[probe]?.expiry == due { results[probe] = nil }
     }
-    guard results.count < Self.limit else { return [] }
     let addresses = Self.testAddresses(for: address, on: interface)
+    let isRecent = addresses.allSatisfy {
+      (results[Probe(host: host, address: $0)]?.expiry ?? now) - now > Self.lifetime / 2
+    }
+    guard !isRecent, results.count < Self.limit else { return [] }
     let expiry = now + Self.lifetime
     for probe in addresses.map({ Probe(host: host, address: $0) }) {
       results[probe, default: (false, expiry)].expiry = expiry

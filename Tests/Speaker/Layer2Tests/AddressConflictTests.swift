@@ -328,6 +328,29 @@ import Testing
     #expect(try probe([text], &responder) { _ in true } == [text])
   }
 
+  /// Each new claim postpones the next peer query further.
+  @Test func `Addresses are announced soon after a release, however many claims came before`()
+    throws
+  {
+    var responder = try responder()
+    let held = (150..<170).map { "10.98.0.\($0)" }
+    let release = Duration.seconds(held.count)
+    for tick in 0...(held.count + 2) * 10 {
+      let time = Duration.milliseconds(tick * 100)
+      if tick % 10 == 0, time < release {
+        responder.announce(
+          try address(held[tick / 10]), on: .all, options: .init(probesFirst: true),
+          now: start + time)
+      }
+      for target in responder.takeProbes(now: start + time)
+      where time <= release && held.contains("\(target.address)") {
+        _ = hear(try claim("\(target.address)", by: Self.stranger), &responder, at: time)
+      }
+      if time == release { #expect(responder.addresses.isEmpty) }
+    }
+    #expect(responder.addresses.count == held.count)
+  }
+
   /// This is the default behavior of many routers.
   @Test(arguments: [nil, "10.98.0.0/24"])
   func `A router that proxies for other networks keeps its own address`(subnet: String?) throws {

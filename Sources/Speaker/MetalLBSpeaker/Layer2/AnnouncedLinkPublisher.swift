@@ -27,7 +27,8 @@ struct AnnouncedLinkPublisher: Sendable {
     guard let gossipAddress = context.options.gossip?.bindAddress, let view = context.view.current
     else { return .done }
     // The addresses of a VRRP interface move between hosts, so they do not show that this node is alive.
-    let usable = Set(announcer.interfaces.filter { $0.responderInterface?.requiresName == false }.map(\.name))
+    let usable = Set(
+      announcer.interfaces.filter { $0.responderInterface?.requiresName == false }.map(\.name))
     var interfaces: [String: [AnnouncedLinks.Address]] = [:]
     for interface in try NetworkInterface.all() where usable.contains(interface.name) {
       interfaces[interface.name] = interface.addresses
