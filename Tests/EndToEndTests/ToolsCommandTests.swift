@@ -157,14 +157,20 @@ struct ToolsCommandTests {
       let kubectl = "kubectl -n \(cluster.namespace)"
       let web = ["explain", "\(cluster.namespace)/web"]
 
-      func repair(_ reason: String, _ words: [String], after fault: String) async throws {
+      /// - Parameter subject: A word that distinguishes the problem from others with the same reason.
+      func repair(
+        _ reason: String, about subject: String = "", _ words: [String], after fault: String
+      ) async throws {
         try await shell(fault)
         func finding() async throws -> JSONValue? {
           let outcome = try await Program.run(
             arguments(words + ["--no-probe", "-o", "json"], cluster, kubeconfig))
           let report = try JSONValue(parsing: outcome.output)
           return (report["checks"] ?? report["problems"])?.arrayValue?
-            .first { $0["reason"] == .string(reason) && $0["state"] == "failed" }
+            .first { finding in
+              finding["reason"] == .string(reason) && finding["state"] == "failed"
+                && (subject.isEmpty || finding["message"]?.stringValue?.contains(subject) == true)
+            }
         }
         let fix = try #require(await finding()?["fix"]?[0]?.stringValue, "\(reason)")
         try await shell(fix)
@@ -206,6 +212,19 @@ struct ToolsCommandTests {
         "NoPoolFits", second,
         after:
           #"\#(kubectl) patch ipaddresspool gold --type=merge -p '{"spec":{"autoAssign":false}}'"#)
+      let (name, markReady) = (
+        "metallb-operator-controller-manager", #"{"status":{"replicas":1,"readyReplicas":1}}"#
+      )
+      try await repair(
+        "PartNotReady", about: "scaled", ["status"],
+        after: """
+          \(kubectl) create deployment \(name) --image=operator --replicas=0 &&
+          \(kubectl) label deployment \(name) control-plane=controller-manager
+          """)
+      try await repair(
+        "PartNotReady", about: "waiting", ["status"],
+        after:
+          "\(kubectl) patch deployment \(name) --subresource=status --type=merge -p '\(markReady)'")
       try await cluster.client.delete(Node.self, "node")
     }
   }

@@ -74,6 +74,10 @@ import Testing
       testDescription: "the router accepts no routes", cause: .routeNotAccepted, cluster: routed,
       wire: WireProof(silence: .nobody), outcomes: [.unreachable("no route to host")]),
     Scenario(
+      testDescription: "this machine is the router and has no route", cause: .routeNotAccepted,
+      cluster: routed, wire: WireProof(silence: .nobody),
+      outcomes: [.unreachable("network is unreachable")], source: nil),
+    Scenario(
       testDescription: "a routed pool is on the clients' subnet", cause: .notAdvertised,
       cluster: routed, wire: WireProof(silence: .nobody), source: "192.0.2.100"),
     Scenario(

@@ -386,7 +386,7 @@ import Testing
       _ = try await client.create(event)
       let report = try await scene.inspector(probes: false).status()
       #expect(report.result == .broken)
-      #expect(report.problems.map(\.object) == ["DaemonSet speaker"])
+      #expect(report.problems.filter { $0.state == .failed }.map(\.object) == ["DaemonSet speaker"])
       #expect(report.problems.first?.message.contains("exceeded quota: pods") == true)
 
       let manifest = "metallb-operator-openshift.yaml"

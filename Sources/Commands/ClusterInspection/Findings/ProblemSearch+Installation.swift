@@ -131,7 +131,7 @@ extension ProblemSearch {
       }
       return Problem(
         .failed, .partNotReady, "Pod \(pod.metadata.name)",
-        "\(pod.partName)\(node.map { " on \($0)" } ?? "") \(state ?? "is not ready"): \(pod.trouble)"
+        "\(pod.partName)\(node.map { " on \($0)" } ?? "") \(state ?? "is not ready")\(pod.troubleSuffix)"
           + (pod.terminationMessage.map { "; last error: \($0)" } ?? ""),
         advice: [commands.inspect(pod)], nodes: node.map { [$0] } ?? [])
     }

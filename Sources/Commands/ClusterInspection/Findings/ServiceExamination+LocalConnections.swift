@@ -21,7 +21,7 @@ extension ServiceExamination {
       guard !earlier.contains(where: { $0.state == .failed || $0.isInconclusive }) else {
         return Check(.fromHere, .unknown, .notFromHere, text)
       }
-      let cause = likelyCause(of: failure, isOnlyPort: failures.count < attempts.count, earlier)
+      let cause = likelyCause(of: failure, hasOpenPort: failures.count < attempts.count, earlier)
       return Check(
         .fromHere, .warning, cause.reason, text, advice: cause.advice,
         headline: "this machine cannot connect; \(cause.text)")
@@ -38,16 +38,16 @@ extension ServiceExamination {
       "connected to \(ports), but connections from a node or Pod do not use the announcement")
   }
 
-  /// - Parameter isOnlyPort: Whether another port of the same address accepted a connection.
+  /// - Parameter hasOpenPort: Whether another port of the same address accepted a connection.
   private func likelyCause(
-    of attempt: WireProof.Attempt, isOnlyPort: Bool, _ earlier: [Check]
+    of attempt: WireProof.Attempt, hasOpenPort: Bool, _ earlier: [Check]
   ) -> (reason: FindingReason, text: String, advice: [Advice]) {
     let (target, port) = (attempt.address, attempt.port)
     let isConfirmed = earlier.contains { $0.link == .connection && $0.state == .ok }
     let podAdvice = self.target(of: port).advice + policyAdvice + [testPods(port)]
     let firewall = Advice.nextStep(
       "check the routes and firewalls between this machine and the nodes")
-    guard !isOnlyPort else {
+    guard !hasOpenPort else {
       return (
         .notFromHere, "only some ports respond", isConfirmed ? policyAdvice + [firewall] : podAdvice
       )
@@ -56,14 +56,11 @@ extension ServiceExamination {
     if cluster.isExample(AddressRange(CIDRBlock(target))) {
       return (.documentationAddress, "\(target) is reserved for documentation", changePool)
     }
-    guard let source = attempt.source else {
-      return (
-        .notFromHere, "it has no route to \(target)",
-        [.nextStep("run this command on a machine that has a route to \(target)")]
-      )
-    }
+    let isOnLink = attempt.source?.probablySharesSubnet(with: target) ?? false
     let ranges = sourceRanges.compactMap { CIDRBlock($0) }
-    if !ranges.isEmpty, !ranges.contains(where: { $0.contains(source) }) {
+    if let source = attempt.source, !ranges.isEmpty,
+      !ranges.contains(where: { $0.contains(source) })
+    {
       let edit = commands.kubectl("edit service \(service.name.name)", in: namespace)
       return (
         .outsideSourceRanges,
@@ -83,20 +80,30 @@ extension ServiceExamination {
       return (.refused, "the Pods may not be listening\(doubt(about: port))", podAdvice)
     }
     if earlier.contains(where: \.isSession), !earlier.contains(where: { $0.link == .owner }) {
-      guard !source.probablySharesSubnet(with: target) else {
+      guard !isOnLink else {
         return (
           .notAdvertised,
           "it appears to be on the subnet of \(target), where clients use ARP or NDP instead of routes",
           [.nextStep("use a pool outside the clients' subnet, or add an L2Advertisement")]
         )
       }
+      let text =
+        attempt.source == nil
+        ? "it has no route to \(target): either it is outside the clients' network, or the router has not accepted the route"
+        : "the router may not have accepted the route to \(target)"
       return (
-        .routeNotAccepted, "the router may not have accepted the route to \(target)",
+        .routeNotAccepted, text,
         [
           .nextStep(
             "check the router's import policy; for example, FRR rejects all eBGP routes until a policy is configured"
           )
-        ] + podAdvice
+        ] + (attempt.source == nil ? [] : podAdvice)
+      )
+    }
+    guard attempt.source != nil else {
+      return (
+        .notFromHere, "it has no route to \(target)",
+        [.nextStep("run this command on a machine that has a route to \(target)")]
       )
     }
     guard isConfirmed else {
@@ -107,7 +114,7 @@ extension ServiceExamination {
       command: "ip neigh flush to \(target)")
     return (
       .notFromHere, "the nodes can connect, so the cause is probably on the path to this machine",
-      (source.probablySharesSubnet(with: target) ? [flush] : []) + policyAdvice + [firewall]
+      (isOnLink ? [flush] : []) + policyAdvice + [firewall]
     )
   }
 }

@@ -61,7 +61,7 @@ extension ServiceExamination {
 
   private func speakerTrouble(_ node: String) -> String {
     guard let pod = cluster.speaker(on: node) else { return NodeRefusal.noSpeaker.row.sentence }
-    guard pod.isReady else { return "the speaker is not ready: \(pod.trouble)" }
+    guard pod.isReady else { return "the speaker is not ready\(pod.troubleSuffix)" }
     return "the node is not ready"
   }
 

@@ -27,7 +27,7 @@ extension ServiceExamination {
     let ready = Set(found.filter(\.pod.isReady).map(\.name))
     if let (pod, name) = found.first(where: { !ready.contains($0.name) }) {
       return Check(
-        .dataPlane, .failed, .proxyNotReady, "\(name) is not ready on \(owner): \(pod.trouble)",
+        .dataPlane, .failed, .proxyNotReady, "\(name) is not ready on \(owner)\(pod.troubleSuffix)",
         advice: [commands.inspect(pod)], headline: "\(name) is not ready on \(owner)")
     }
     if let failure = proxyChecks(on: owners.nodes.map(\.name)).first { return failure }
@@ -87,7 +87,7 @@ extension ClusterKnowledge {
       }
       let ready = pods[node]?.first(where: \.isReady)
       if ready == nil, let pod = pods[node]?.first {
-        return problem("kube-proxy is not ready: \(pod.trouble)", commands.inspect(pod))
+        return problem("kube-proxy is not ready\(pod.troubleSuffix)", commands.inspect(pod))
       }
       if let failure = reported[node] {
         guard let ready else {

@@ -257,6 +257,9 @@ extension Pod {
     return status?.phase == "Running" ? "not ready" : (status?.phase ?? "not started").lowercased()
   }
 
+  /// The text that follows "is not ready" in a message. Empty if the Pod's status gives no reason.
+  var troubleSuffix: String { trouble == "not ready" ? "" : ": \(trouble)" }
+
   /// The last line of the termination message of a container that is not ready, without control characters.
   var terminationMessage: String? {
     for status in status?.containerStatuses ?? [] where !status.ready {

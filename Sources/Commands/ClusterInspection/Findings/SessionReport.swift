@@ -54,7 +54,7 @@ package struct SessionReport: Sendable {
         if !node.isReady {
           "the node is not ready"
         } else if let pod = cluster.speaker(on: name), !pod.isReady {
-          "the speaker is not ready: \(pod.trouble)"
+          "the speaker is not ready\(pod.troubleSuffix)"
         } else {
           silences[name].map { "cannot query the speaker: \($0.text)" }
         }

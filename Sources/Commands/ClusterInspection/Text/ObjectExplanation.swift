@@ -127,8 +127,8 @@ extension StatusReport {
     var found = node.refusals.map { (reason: $0, text: $0.row.sentence) }
     if node.speaker == "none" {
       found.insert((.noSpeaker, NodeRefusal.noSpeaker.row.sentence), at: 0)
-    } else if cluster.speakers != nil, node.speaker != "ready" {
-      found.insert((.noSpeaker, "the speaker is not ready: \(node.speaker)"), at: 0)
+    } else if let pod = cluster.speaker(on: node.name), !pod.isReady {
+      found.insert((.noSpeaker, "the speaker is not ready\(pod.troubleSuffix)"), at: 0)
     }
     let facts = cluster.view.nodes[node.name] ?? NodeFacts()
     for pool in cluster.configuration.pools {
