@@ -156,7 +156,7 @@ import Testing
     "metallb_layer2_responses_sent":
       "Number of ARP and NDP replies sent for an address that this node announces.",
     "metallb_layer2_gratuitous_sent":
-      "Number of gratuitous ARP and unsolicited NDP packets sent for an address.",
+      "Number of ARP and NDP packets sent to announce an address without a request.",
     "metallb_bgp_total_sent": "Number of BGP messages of all types sent.",
     "metallb_bgp_total_received": "Number of BGP messages of all types received.",
   ]

@@ -91,7 +91,7 @@ enum ReasonDescriptions {
     case .addressInUse:
       (
         .service, "Warning",
-        "Another host on the network already uses the newly assigned address, so the speaker does not announce it. The controller quarantines the address. Remove the address from the pool, or reconfigure the other host."
+        "Another host on the network already uses the newly assigned address, so the speaker does not announce it. The controller quarantines the address and assigns another. If the Service requested the address, the speaker announces it as soon as the other host releases it. Remove the address from the pool, or reconfigure the other host."
       )
     case .addressConflict:
       (
