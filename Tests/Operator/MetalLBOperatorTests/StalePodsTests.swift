@@ -33,7 +33,7 @@ import Testing
     let cases: [(pods: [Pod], now: Int64, next: [String], isAdvancing: Bool)] = [
       ([b, a], 1010, ["a"], true),
       ([Self.pod("a", created: 1000), Self.pod("b", created: 1001)], 1010, [], false),
-      ([bare, b], 1010, ["b"], true),
+      ([bare, b, Self.pod("c", created: 1001)], 1010, ["b"], true),
       ([Self.pod("a", created: 1, deleted: 1020), b], 1010, [], true),
       // The replacement has not been created yet, and then it never is.
       ([b], 1010, [], true), ([b], 2000, [], false),
