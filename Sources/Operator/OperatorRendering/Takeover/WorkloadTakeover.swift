@@ -314,7 +314,7 @@ package struct WorkloadTakeover: Sendable {
     {
       lostSettings.append(
         LostSetting(
-          object: object, name: "additional interfaces", value: added.joined(separator: ","),
+          object: object, name: "entries for \(added.joined(separator: ", "))",
           remedy: remedy))
     }
     // Upstream added the expression for lxc in 0.15.
