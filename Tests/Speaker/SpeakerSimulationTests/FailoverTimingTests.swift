@@ -186,6 +186,10 @@ import Testing
     #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
   }
 
+  @Test func `Overlapping restarts and power failures leave no address with two owners`() throws {
+    try RestartLife.run(seed: 109_100)
+  }
+
   /// If gossip missed one member, that member would keep answering for the node's addresses for seconds.
   @Test(arguments: 0..<3 as Range<UInt64>)
   func `All members immediately accept a speaker that they had declared dead`(seed: UInt64) throws {
