@@ -2,9 +2,14 @@ import NetworkAddresses
 
 extension Allocator {
   /// Chooses the addresses for a Service. The result can be claimed without further checks.
-  func choose(for request: ServiceRequest) throws(AllocationError) -> Placement {
-    if !request.requestedAddresses.isEmpty { return try requestedPlacement(request) }
-    if let preferred = preferredPlacement(request) { return preferred }
+  ///
+  /// - Parameter held: The addresses that the Service has had until now. It can keep them even if they are retained for
+  ///   another Service or listed in the external IPs of another Service.
+  func choose(
+    for request: ServiceRequest, held: [IPAddress] = []
+  ) throws(AllocationError) -> Placement {
+    if !request.requestedAddresses.isEmpty { return try requestedPlacement(request, held: held) }
+    if let preferred = preferredPlacement(request, held: held) { return preferred }
     do throws(AllocationError) {
       guard let name = request.requestedPool else { return try automaticPlacement(request) }
       guard let pool = table.index(ofPool: name) else { throw .unknownPool(name) }
@@ -17,14 +22,15 @@ extension Allocator {
 
   /// Places the Service at its retained addresses, or otherwise at its preferred addresses, as far as they are
   /// available. A missing IP family is added from the same pool.
-  func preferredPlacement(_ request: ServiceRequest) -> Placement? {
+  func preferredPlacement(_ request: ServiceRequest, held: [IPAddress] = []) -> Placement? {
     let candidates = (retentions[request.service]?.addresses ?? []) + request.preferredAddresses
     var places: [Place] = []
     var counts = PerFamily(ipv4: 0, ipv6: 0)
     for address in candidates where counts[address.family] < request.count {
       guard let place = selectablePlace(of: address, for: request), !places.contains(place),
         table.pool(of: place) == table.pool(of: places.first ?? place),
-        (try? checkUnclaimed(address, for: request.service, isRequested: false)) != nil
+        held.contains(address)
+          || (try? checkUnclaimed(address, for: request.service, isRequested: false)) != nil
       else { continue }
       places.append(place)
       counts[address.family] += 1
@@ -69,7 +75,7 @@ extension Allocator {
   }
 
   private func requestedPlacement(
-    _ request: ServiceRequest
+    _ request: ServiceRequest, held: [IPAddress]
   ) throws(AllocationError) -> Placement {
     let wanted = request.families.families
     let addresses = request.requestedAddresses
@@ -82,7 +88,9 @@ extension Allocator {
     let ordered = wanted.compactMap { family in addresses.first { $0.family == family } }
     let placement = try placement(of: ordered, requestedPool: request.requestedPool)
     try verify(request, placement)
-    for address in ordered { try checkUnclaimed(address, for: request.service, isRequested: true) }
+    for address in ordered where !held.contains(address) {
+      try checkUnclaimed(address, for: request.service, isRequested: true)
+    }
     return placement
   }
 

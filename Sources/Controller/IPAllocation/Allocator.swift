@@ -146,12 +146,30 @@ package struct Allocator: Sendable {
   ) throws(AllocationError) -> Assignment {
     for address in request.requestedAddresses { endQuarantine(of: address) }
     let previous = forget(request.service)
+    let held = previous?.addresses ?? []
+    // The Service's own external IPs are withheld only from other Services.
+    let ownExternal = externalUses[request.service]?.addresses.filter {
+      externalUsers[$0] == [request.service]
+    }
+    let availabilityBefore = availability
+    for address in ownExternal ?? [] {
+      externalUsers.remove(request.service, at: address)
+      unblock(address)
+    }
+    availability = availabilityBefore
+    defer {
+      for address in ownExternal ?? [] {
+        externalUsers.insert(request.service, at: address)
+        block(address)
+      }
+    }
     do {
-      let placement = try choose(for: request)
+      let placement = try choose(for: request, held: held)
       let claim = Claim(
         addresses: table.addresses(at: placement), ports: request.ports, sharing: request.sharing)
       if previous != nil { availability += 1 }
-      let ended = retentions(displacedBy: request.service, taking: claim.addresses)
+      let ended = retentions(
+        displacedBy: request.service, taking: claim.addresses.filter { !held.contains($0) })
       let assignment = commit(request.service, claim, at: placement)
       for retention in ended { endRetention(of: retention.service) }
       if !ended.isEmpty { displaced[request.service] = ended }

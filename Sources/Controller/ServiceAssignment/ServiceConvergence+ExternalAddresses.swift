@@ -6,6 +6,9 @@ import NetworkAddresses
 
 /// The rules for addresses that users or other controllers write into a Service, as Gateway implementations do.
 extension ServiceConvergence {
+  /// The maximum number of addresses of one Service that get a warning. Kubernetes does not limit their number.
+  private static let warningLimit = 8
+
   /// Keeps the Service's `externalIPs`, and the status addresses of a Service of another class, from being allocated to
   /// other Services.
   mutating func recordExternalUse(of service: Service) {
@@ -45,7 +48,7 @@ extension ServiceConvergence {
   func externalIPWarnings(for service: Service, assigned: [IPAddress]) -> [ServiceEvent] {
     let unassigned = (service.spec?.externalIPs ?? []).compactMap { IPAddress($0) }
       .filter { !assigned.contains($0) }
-    return unassigned.compactMap { address in
+    return unassigned.prefix(Self.warningLimit).compactMap { address in
       let cause: String
       if let pool = configuration.pool(containing: address) {
         cause =
@@ -72,7 +75,8 @@ extension ServiceConvergence {
     guard let name = service.spec?.loadBalancerClass,
       configuration.pools.contains(where: { $0.extensions.announceForClasses.contains(name) })
     else { return [] }
-    return service.ingressIPs.compactMap { IPAddress($0) }.compactMap { address in
+    let addresses = service.ingressIPs.compactMap { IPAddress($0) }
+    return addresses.prefix(Self.warningLimit).compactMap { address in
       let cause: String
       if let pool = configuration.pool(containing: address) {
         if !pool.extensions.announceForClasses.contains(name) {

@@ -55,6 +55,16 @@ extension ServiceConvergence {
     allocator.retain(Retention(service: key, addresses: addresses, since: sinceEpoch))
   }
 
+  /// Retains the addresses of a deleted pool that set `retainFor`, because tools may delete the pool before its Services.
+  /// The retention ends as soon as the Service gets any address.
+  mutating func retain(_ losses: [Allocator.Loss], from before: Allocator) {
+    for loss in losses where before.retentionPeriod(of: loss.addresses) != nil {
+      guard case .notInAnyPool = loss.cause else { continue }
+      allocator.retain(
+        Retention(service: loss.service, addresses: loss.addresses, since: sinceEpoch))
+    }
+  }
+
   /// Returns an event for each retention that ended because the Service received its addresses.
   func displacementEvents(for request: ServiceRequest) -> [ServiceEvent] {
     let cause =

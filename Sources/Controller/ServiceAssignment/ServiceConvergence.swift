@@ -98,7 +98,10 @@ package struct ServiceConvergence: Sendable {
     }
     configuration = assessment.configuration
     _ = setOccupied(assessment.occupied)
-    return allocator.setPools(assessment.configuration.pools.map(\.allocationPool))
+    let before = allocator
+    let losses = allocator.setPools(assessment.configuration.pools.map(\.allocationPool))
+    retain(losses, from: before)
+    return losses
   }
 
   /// Claims the current addresses of Services, oldest first. ``converge(_:)`` handles addresses that cannot be claimed.
@@ -115,17 +118,18 @@ package struct ServiceConvergence: Sendable {
     for (age, index) in order {
       let service = holders[index]
       records[age.key, default: Record(age: age)].age = age
-      guard service.status?.loadBalancer?.ingress != nil else {
-        if allocator.assignment(of: age.key) == nil, let request = request(of: service) {
-          pending.append(request)
+      // The status may have only the entries of another load balancer, which do not count as an address.
+      if service.status?.loadBalancer?.ingress != nil {
+        let intent = intent(of: service)
+        let current = view(of: service, intent).addresses
+        if case .held(let addresses) = current, case .success(let families) = intent.families {
+          _ = try? allocator.assign(intent.request(families), to: addresses)
         }
-        continue
+        guard current == .none else { continue }
       }
-      let intent = intent(of: service)
-      guard case .held(let addresses) = view(of: service, intent).addresses,
-        case .success(let families) = intent.families
-      else { continue }
-      _ = try? allocator.assign(intent.request(families), to: addresses)
+      if allocator.assignment(of: age.key) == nil, let request = request(of: service) {
+        pending.append(request)
+      }
     }
     _ = expireRetentions()
     _ = allocateSpecificAddresses(pending)

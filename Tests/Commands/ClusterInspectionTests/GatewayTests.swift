@@ -39,6 +39,16 @@ import Testing
     #expect(shop.explain().cause?.reason == .addressHeld)
   }
 
+  @Test func `A request by a Service of another class does not occupy an address`() {
+    var shop = ShopCluster { $0.service = ShopCluster.service("web", []) }
+    shop.service.spec?.loadBalancerIP = "192.0.2.7"
+    var other = ShopCluster.service("other", [], age: .seconds(900))
+    other.spec?.loadBalancerClass = Self.nginx
+    other.spec?.loadBalancerIP = "192.0.2.7"
+    shop.rivals = [other]
+    #expect(shop.explain().cause?.reason == .controllerSilent)
+  }
+
   @Test func `A second IP family needs the annotation, and an address outside all pools is named`()
   {
     let shop = ShopCluster {
@@ -49,6 +59,14 @@ import Testing
     #expect(dual.map(\.state) == [.ok, .failed])
     #expect(dual[1].advice.first?.command?.contains("192.0.2.8,2001:db8::8") == true)
     #expect(checks(shop, requesting: "198.51.100.1").map(\.reason) == [.gatewayAddressMissing])
+  }
+
+  @Test func `A Service that kept its address without any pool is reported as failing`() {
+    let shop = ShopCluster {
+      $0.pools = []
+      $0.service.metadata.annotations["metallb.io/ip-allocated-from-pool"] = "gold"
+    }
+    #expect(shop.explain().cause?.reason == .noPool)
   }
 
   @Test func `Retained addresses are shown and are not available`() throws {

@@ -44,12 +44,14 @@ struct MetalLBControllerServiceTests {
 
       try await harness.running {
         let served = try await harness.service("web", has: ["203.0.113.1"])
+        let remembered = wish.merging(
+          ["metallb.io/last-addresses": "\(served.namespacedName)=203.0.113.1"]) { $1 }
         #expect(
           served.metadata.annotations
-            == wish.merging(["metallb.io/ip-allocated-from-pool": "gold"]) { $1 })
+            == remembered.merging(["metallb.io/ip-allocated-from-pool": "gold"]) { $1 })
         try await harness.createPool("silver", ["198.51.100.1"])
         try await harness.client.delete(pool)
-        #expect(try await harness.service("web", has: []).metadata.annotations == wish)
+        #expect(try await harness.service("web", has: []).metadata.annotations == remembered)
       }
     }
   }

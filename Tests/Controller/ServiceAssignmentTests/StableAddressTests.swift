@@ -104,6 +104,16 @@ extension ServiceConvergence {
     #expect(assigned == ["203.0.113.3", "203.0.113.4", "203.0.113.2", "203.0.113.1"])
   }
 
+  @Test func `An explicit request comes first even if another load balancer left a status`() {
+    let migrated = service("migrated", created: 9, addresses: ["10.0.0.7"]) {
+      $0.spec?.loadBalancerIP = "203.0.113.1"
+    }
+    var convergence = ServiceConvergence(gold)
+    convergence.adopt([service(), migrated])
+    #expect(convergence.addresses(service()) == ["203.0.113.2"])
+    #expect(convergence.addresses(migrated) == ["203.0.113.1"])
+  }
+
   @Test func `Services keep their addresses while pools are deleted and restored one at a time`() {
     var convergence = ServiceConvergence(gold, silver)
     convergence.now = Timestamp(seconds: 100)
@@ -192,6 +202,17 @@ extension ServiceConvergence {
     #expect(convergence.addresses(service("d")) == ["203.0.113.2"])
   }
 
+  @Test func `Addresses are retained if the pool is deleted before its Services`() {
+    var convergence = ServiceConvergence(retaining)
+    let services = ["a", "b"].map { convergence.settle(service($0)).service }
+    convergence.configure([])
+    for service in services { _ = convergence.settle(service) }
+    for name in ["a", "b"] { convergence.delete(name) }
+    convergence.configure([retaining])
+    #expect(convergence.addresses(service("b")) == ["203.0.113.2"])
+    #expect(convergence.addresses(service("a")) == ["203.0.113.1"])
+  }
+
   @Test func `Services that shared an address both get it back`() {
     var convergence = ServiceConvergence(retaining)
     _ = convergence.settle(service("first"))
@@ -255,6 +276,31 @@ extension ServiceConvergence {
     #expect(convergence.settle(web).decision.update == nil)
     #expect(
       convergence.addresses(service("app") { $0.metadata.namespace = "team" }) == ["192.0.2.1"])
+  }
+
+  @Test(arguments: [false, true])
+  func `External IPs do not revoke the address of a Service that is allocated again`(
+    isRequested: Bool
+  ) {
+    var convergence = ServiceConvergence(gold)
+    var web = convergence.settle(isRequested ? requesting("web", "203.0.113.1") : service()).service
+    _ = convergence.settle(withExternalIP("203.0.113.1", type: "ClusterIP"))
+    web.status = nil
+    #expect(convergence.addresses(web) == ["203.0.113.1"])
+  }
+
+  @Test func `A Service's own external IP is withheld only from other Services`() {
+    var convergence = ServiceConvergence(pool("gold", ["203.0.113.1"]))
+    let gateway = withExternalIP("203.0.113.1")
+    convergence.adopt([gateway])
+    #expect(convergence.addresses(service()) == [])
+    #expect(convergence.addresses(gateway) == ["203.0.113.1"])
+  }
+
+  @Test func `A long list of external IPs causes only a few events`() {
+    var convergence = ServiceConvergence(onRequest)
+    let tenant = service { $0.spec?.externalIPs = (1...200).map { "192.0.2.\($0)" } }
+    #expect(convergence.settle(tenant).decision.events.count < 10)
   }
 
   @Test func `External IPs count as a request only if the pool allows it`() {

@@ -29,13 +29,7 @@ package struct AddressExamination: Sendable {
     _ = convergence.configure(cluster.assessment)
     for (address, _) in cluster.quarantines { _ = convergence.quarantine(address) }
     let others = (rivals ?? []).filter { $0.namespacedName != service.namespacedName }
-    convergence.adopt(
-      others.map { other in
-        var other = other
-        other.spec?.loadBalancerClass = service.spec?.loadBalancerClass
-        return other
-      })
-    convergence.adopt([service])
+    convergence.adopt(others + [service])
     view = convergence.view(of: service)
     request = convergence.request(of: service)
     // The Service's own addresses count as available to it.
@@ -93,6 +87,12 @@ package struct AddressExamination: Sendable {
     guard cluster.knowsPools else {
       let name = ServiceAnnotations(service.metadata).allocatedFromPool
       return Check(.address, .ok, list + (name.map { " from pool \($0)" } ?? ""))
+    }
+    if case .failed(.noPools) = decision.outcome {
+      return Check(
+        .address, .failed, .noPool,
+        "no pool exists; the Service keeps \(list), but no node announces it until a pool contains it",
+        advice: advice(for: .noPools, commands), headline: "no pool exists")
     }
     guard let pool else {
       return Check(
