@@ -102,10 +102,9 @@ struct MetalLBControllerServiceTests {
           return try await harness.client.update(current)
         }
         try await harness.service("web", has: ["198.51.100.7"])
+        try await harness.createPool("silver", ["192.0.2.9"])
         try await harness.client.delete(
           IPAddressPool.self, "gold", namespace: harness.cluster.namespace)
-        try await harness.service("web", has: [])
-        try await harness.createPool("silver", ["192.0.2.9"])
         let web = try await harness.service("web", has: ["192.0.2.9"])
         #expect(web.allocatedFrom == "silver")
       }

@@ -123,7 +123,7 @@ struct ServiceConvergenceLifeTests {
     let silver = pool("silver", ["198.51.100.0/29"])
     let web = service(
       "web", addresses: addresses, pool: "gold",
-      annotations: ["metallb.io/last-addresses": "default/web=203.0.113.1"])
+      annotations: ["metallb.io/last-addresses": "default/web=203.0.113.3"])
     // Only the invalid pool could show which address is ours, so all are kept and none is added.
     _ = convergence.configure(
       assembler.assemble(
