@@ -879,9 +879,7 @@ spec:
         displayName: Reason
         description: Kind of failure. "NotResponding" means that kube-proxy is down but its rules still work. "RulesOutdated" means that kube-proxy is down and a Service that has changed since then fails on the node. "RulesMissing" means that the node does not translate Service addresses. In the last two cases, other nodes take over the node's addresses.
         x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:select:NotResponding
-        - urn:alm:descriptor:com.tectonic.ui:select:RulesOutdated
-        - urn:alm:descriptor:com.tectonic.ui:select:RulesMissing
+        - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.nodeAddresses
         displayName: Node Addresses
         description: IP addresses that are configured on the network interfaces of this speaker's node, including virtual IPs of keepalived or kube-vip. The controller assigns these addresses only to Services that request them. Reported by speakers only.

@@ -153,7 +153,6 @@ spec:
                             "RulesOutdated" means that kube-proxy is down and a Service that has changed since then fails
                             on the node. "RulesMissing" means that the node does not translate Service addresses. In the
                             last two cases, other nodes take over the node's addresses.
-                          enum: [NotResponding, RulesOutdated, RulesMissing]
                   nodeAddresses:
                     type: array
                     description: >-
