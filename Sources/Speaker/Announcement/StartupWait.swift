@@ -1,10 +1,14 @@
 package import KubernetesAPI
+import Layer2
 
-/// Keeps a speaker that starts alone from taking the addresses of speakers that are about to start.
+/// Keeps a new speaker from taking the addresses of speakers that are about to start.
 ///
 /// When all speakers restart together, their nodes keep forwarding traffic. If the first speaker announced every
 /// address, it would reset the connections through all other nodes. It therefore counts the starting speakers as
 /// members for a few seconds, and announces only the addresses that it would own anyway.
+///
+/// When only some speakers restart, the remaining members still have the metadata of those that left. The new speaker
+/// then answers on their behalf, as the other members do.
 package struct StartupWait: Sendable {
   /// The longest wait. Until it ends, no node answers for the addresses of a speaker that has not started yet.
   package static let timeout = Duration.seconds(5)
@@ -28,6 +32,22 @@ package struct StartupWait: Sendable {
     self.init(
       for: starting.subtracting(SpeakerMembership.members(nodes: nodes, speakers: speakers)),
       now: now)
+  }
+
+  /// Returns the metadata of the awaited speakers that left gracefully and are expected back. The caller treats them as
+  /// members whose speaker is temporarily down.
+  ///
+  /// - Parameters:
+  ///   - departures: The last metadata of the speakers that left before this speaker joined, by node name.
+  ///   - members: The gossip metadata of each member, by node name.
+  package func restarting(
+    among departures: [String: [UInt8]], members: [String: [UInt8]], now: ContinuousClock.Instant
+  ) -> [String: [UInt8]] {
+    guard now < end else { return [:] }
+    return departures.filter { name, bytes in
+      starting.contains(name) && members[name] == nil
+        && SpeakerMetadata(decoding: bytes)?.links.interfaces.isEmpty == false
+    }
   }
 
   /// Adds the speakers that are still awaited to the members. They are assumed to have the same metadata as this one.

@@ -172,7 +172,7 @@ extension Layer2Responder {
   ///
   /// Upstream speakers do not publish their MAC addresses, and gossip about a new interface may not have arrived yet. A
   /// peer's kernel replies for its node's addresses on all links, unless `arp_ignore` prevents it.
-  private mutating func inquire(
+  mutating func inquire(
     on interface: Int32, now: ContinuousClock.Instant
   ) -> ContinuousClock.Instant {
     let (due, isNew) = inquiries[interface, default: InquiryPace()].next(now: now)

@@ -230,6 +230,13 @@ package struct Layer2Responder: Sendable {
         startBurst(address, entry, on: interface, now: now)
       }
     }
+    // Linux flushes its neighbor cache when the carrier drops, and retries only once per second. Until then, this node
+    // cannot respond to the probes of its peers. Their replies to a query refill the cache immediately.
+    if old?.hasCarrier == false, interface.hasCarrier,
+      entries.values.contains(where: { $0.isAnswered && interface.isSelected(by: $0.selection) })
+    {
+      _ = inquire(on: interface.index, now: now)
+    }
   }
 
   /// Removes an interface that is gone or no longer usable.

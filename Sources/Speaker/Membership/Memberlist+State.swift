@@ -309,6 +309,10 @@ extension Memberlist {
     _ rows: [PushPull.Row], from source: MemberAddress? = nil,
     _ step: inout Step<some RandomNumberGenerator>
   ) {
+    let departed = rows.filter { $0.state == .left && table[$0.name] == nil }
+    if !departed.isEmpty {
+      earlierDepartures = Dictionary(departed.map { ($0.name, $0.metadata ?? []) }) { $1 }
+    }
     for row in rows {
       switch row.state {
       case .alive:

@@ -84,6 +84,8 @@ package struct Memberlist: Sendable {
   var streams = OpenStreams()
   var peers = WantedPeers()
   var watch: NodeWatch
+  /// The last metadata of members that left before this member joined, by name, as reported by another member.
+  package internal(set) var earlierDepartures: [String: [UInt8]] = [:]
   private var lastEvent: ContinuousClock.Instant?
 
   package init(_ configuration: Configuration) throws(ConfigurationError) {

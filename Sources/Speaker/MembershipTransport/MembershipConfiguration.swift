@@ -77,6 +77,8 @@ package struct MembershipView: Sendable, Hashable {
   /// The configured peers that gossip cannot reach because they have no address in this member's IP family. Their
   /// liveness has to come from another source.
   package var outOfReach: Set<MemberAddress> = []
+  /// The last metadata of members that left before this member joined, by name.
+  package var earlierDepartures: [String: [UInt8]] = [:]
   /// Whether the initial join has finished. A peer that is still missing at that point was not running.
   package var isSettled = false
   /// 0 when this member is healthy, higher when its own probes fail.

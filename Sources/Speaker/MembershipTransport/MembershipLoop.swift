@@ -330,6 +330,7 @@ actor MembershipLoop {
     var view = MembershipView()
     view.members = core.members.sorted { $0.name < $1.name }
     view.verdicts = core.verdicts
+    view.earlierDepartures = core.earlierDepartures
     view.lastSigns = signs.last(of: view.members).merging(view.deadNodes) { max($0, $1) }
     view.outOfReach = peersOutOfReach
     view.isSettled = firstJoin.isSettled

@@ -124,6 +124,9 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   /// The members that have missed a probe and have not refuted the suspicion yet.
   var suspects: Set<String> { state.withLock { $0.view }?.suspects ?? [] }
 
+  /// The last metadata of the speakers that left before this speaker joined, by node name.
+  var earlierDepartures: [String: [UInt8]] { state.withLock { $0.view }?.earlierDepartures ?? [:] }
+
   /// What the members report about nodes that do not serve traffic, or nil without gossip.
   var servingSummary: ServingSummary? {
     guard let view = state.withLock({ $0.view }) else { return nil }

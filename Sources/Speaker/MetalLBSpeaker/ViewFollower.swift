@@ -172,7 +172,7 @@ final class ViewFollower: Sendable {
     let facts = Dictionary(nodes.map { ($0.metadata.name, NodeFacts($0)) }) { first, _ in first }
     let knowledge = gossip.knowledge
     if case .joining = knowledge { return false }
-    let suspects = gossip.suspects
+    let (suspects, departures) = (gossip.suspects, gossip.earlierDepartures)
     let speakers = informers.speakers?.all
     let addresses = Dictionary(
       nodes.map { node in
@@ -206,10 +206,11 @@ final class ViewFollower: Sendable {
         state.lost.note(running: speakers == nil ? [] : running, members: metadata.keys, now: now)
         let startup = state.startup ?? StartupWait(nodes: nodes, speakers: speakers ?? [], now: now)
         state.startup = startup
-        metadata = startup.members(metadata, own: node, now: now)
+        let restarting = startup.restarting(among: departures, members: metadata, now: now)
+        metadata = startup.members(metadata, own: node, now: now).merging(restarting) { $1 }
         view = ClusterView(
-          nodes: facts, metadata: metadata, memory: state.memory, absentees: absentees,
-          suspects: suspects)
+          nodes: facts, metadata: metadata, memory: state.memory,
+          absentees: absentees.union(restarting.keys), suspects: suspects)
         view.cutOff = state.lost.proven(now: now).subtracting([node])
         view.partitioned = partitioned.intersection(view.members)
       }

@@ -66,6 +66,24 @@ import Testing
     }
   }
 
+  @Test(arguments: [true, false])
+  func `A node that announces addresses resolves its peers when the carrier returns`(
+    isAnnouncing: Bool
+  ) throws {
+    var responder = try responder()
+    if isAnnouncing {
+      responder.announce(try address("10.98.0.150"), on: .all, options: .init(), now: start)
+    }
+    var interface = try #require(responder.interfaces[1])
+    interface.hasCarrier = false
+    responder.update(interface, now: start)
+    #expect(responder.takeProbes(now: start).isEmpty)
+    interface.hasCarrier = true
+    responder.update(interface, now: start)
+    let peer = try address("10.98.0.12")
+    #expect(responder.takeProbes(now: start).map(\.address) == (isAnnouncing ? [peer] : []))
+  }
+
   // MARK: Probing
 
   @Test(arguments: ["10.98.0.150", "fd98::1000"])

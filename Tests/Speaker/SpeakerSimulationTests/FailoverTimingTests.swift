@@ -177,6 +177,22 @@ import Testing
     #expect(takeovers(in: simulation, from: before, since: time) == [])
   }
 
+  @Test(arguments: [(0, 1), (1, 2), (2, 0)])
+  func `No address moves when two of three speakers restart together`(first: Int, second: Int)
+    throws
+  {
+    var simulation = try cluster(3, seed: 1)
+    let (before, time) = (owners(simulation), simulation.now)
+    for node in [first, second] { simulation.terminate(node, after: .milliseconds(300)) }
+    simulation.run(for: .seconds(2))
+    for node in [first, second] {
+      try simulation.boot(node)
+      simulation.run(for: .seconds(4))
+    }
+    #expect(takeovers(in: simulation, from: before, since: time) == [])
+    #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
+  }
+
   @Test func `A speaker takes over when the speakers that it waits for do not start`() throws {
     var simulation = try cluster(3, seed: 1)
     for node in 0..<3 { simulation.terminate(node, after: .milliseconds(300)) }

@@ -197,9 +197,13 @@ extension SpeakerSimulation {
   private func clusterView(of index: Int, _ metadata: [String: [UInt8]]) -> ClusterView {
     let facts = Dictionary(uniqueKeysWithValues: speakers.map { ($0.name, NodeFacts()) })
     guard speakers[index].isSettled else { return ClusterView(nodes: facts) }
+    let restarting =
+      speakers[index].startup?.restarting(
+        among: speakers[index].core?.earlierDepartures ?? [:], members: presentMetadata(index),
+        now: now) ?? [:]
     return ClusterView(
-      nodes: facts, metadata: metadata, memory: speakers[index].memory,
-      absentees: absentees(of: index), suspects: speakers[index].checks.suspects)
+      nodes: facts, metadata: metadata.merging(restarting) { $1 }, memory: speakers[index].memory,
+      absentees: absentees(of: index).union(restarting.keys), suspects: speakers[index].checks.suspects)
   }
 
   /// Returns the members that are silent in gossip but whose kernels respond.

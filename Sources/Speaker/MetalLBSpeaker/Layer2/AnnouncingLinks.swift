@@ -6,7 +6,8 @@ import Timekeeping
 struct AnnouncingLinks: ServiceLifecycle.Service {
   let announcer: any AddressAnnouncing
   let serviceAnnouncer: ServiceAnnouncer
-  let gossip: SpeakerGossip
+  let publisher: InterfacePublisher
+  let time: TimeSource
   let check: ConfigurationCheck
   let view: ViewFollower
   let reporter: NodeAddressReporter
@@ -24,7 +25,7 @@ struct AnnouncingLinks: ServiceLifecycle.Service {
             view.update(kernel)
             reporter.report(kernel.configured)
             known.open()
-            gossip.tell { $0.tell(announcer.interfaces) }
+            publisher.publish(now: time.now)
             check.schedule()
             serviceAnnouncer.noteInterfaceChange()
           }

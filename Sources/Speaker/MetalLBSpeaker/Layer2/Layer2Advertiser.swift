@@ -67,8 +67,11 @@ struct Layer2Advertiser: Advertiser {
     let writer = NodeStatusWriter(
       statuses, source: serviceAnnouncer, after: firstPass, context)
     let reporter = NodeAddressReporter(context)
+    let publisher = InterfacePublisher(
+      announcer: announcer, gossipAddress: options.gossip?.bindAddress, time: time,
+      send: { interfaces in gossip.tell { $0.tell(interfaces) } })
     let links = AnnouncingLinks(
-      announcer: announcer, serviceAnnouncer: serviceAnnouncer, gossip: gossip,
+      announcer: announcer, serviceAnnouncer: serviceAnnouncer, publisher: publisher, time: time,
       check: context.check, view: view, reporter: reporter)
     let owners = OwnerWatcher(announcer: announcer, metrics: metrics, time: time)
     let prober = ServingProber(context, announcer: announcer)
@@ -96,6 +99,12 @@ struct Layer2Advertiser: Advertiser {
       writer.services + [
         reporter,
         links,
+        Controller(
+          name: "interfacePublisher", queue: publisher.queue, logger: logger,
+          reconcile: { _ in
+            publisher.publish(now: time.now)
+            return .done
+          }),
         Controller(
           name: "tenure", queue: tenure.queue, logger: logger,
           reconcile: { _ in tenure.reconcile() }),
