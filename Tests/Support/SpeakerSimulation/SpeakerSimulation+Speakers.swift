@@ -203,7 +203,8 @@ extension SpeakerSimulation {
         now: now) ?? [:]
     return ClusterView(
       nodes: facts, metadata: metadata.merging(restarting) { $1 }, memory: speakers[index].memory,
-      absentees: absentees(of: index).union(restarting.keys), suspects: speakers[index].checks.suspects)
+      absentees: absentees(of: index).union(restarting.keys),
+      suspects: speakers[index].checks.suspects)
   }
 
   /// Returns the members that are silent in gossip but whose kernels respond.
