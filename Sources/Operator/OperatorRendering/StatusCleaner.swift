@@ -28,14 +28,17 @@ enum StatusCleaner {
 
     let labels = ObjectLabel.statusCleanerPod
     let annotations = ["kubectl.kubernetes.io/default-container": containerName]
+    var spec = Deployment.Spec(
+      selector: LabelSelector(matchLabels: labels),
+      template: PodTemplateSpec(
+        metadata: ObjectMeta(labels: labels, annotations: annotations), spec: pod))
+    // On a single node, the new Pod cannot be scheduled until the old Pod has released its host port.
+    spec.strategy = ["type": "RollingUpdate", "rollingUpdate": ["maxUnavailable": 1]]
     return Deployment(
       metadata: ObjectMeta(
         name: ComponentName.statusCleaner, namespace: input.namespace,
         labels: ObjectLabel.frrK8sObject.merging(labels) { $1 }, annotations: priority.annotations),
-      spec: .init(
-        selector: LabelSelector(matchLabels: labels),
-        template: PodTemplateSpec(
-          metadata: ObjectMeta(labels: labels, annotations: annotations), spec: pod)))
+      spec: spec)
   }
 
   private static let containerName = "frr-k8s-statuscleaner"

@@ -40,6 +40,17 @@ import Testing
     }
   }
 
+  @Test(arguments: Platform.allCases)
+  func `A Deployment with host ports can be updated on a single node`(platform: Platform) throws {
+    var input = try WorkloadsTests.input(platform)
+    input.backend = .frrK8s
+    let specs = try (Self.installation(platform).objects() + Workloads.render(input))
+      .filter { $0.resource == Deployment.resource }
+      .compactMap { try $0.value.decode(Deployment.self).spec }
+      .filter { $0.template.spec.hostNetwork == true }
+    #expect(specs.map { $0.strategy?[path: ["rollingUpdate", "maxUnavailable"]] } == [1])
+  }
+
   /// Selectors are immutable, so these must equal the selectors of version 1.0.0 and of upstream's operator.
   @Test func `The manifest's Deployments can be applied over those of other versions`() throws {
     let selectors = try Self.installation().objects().filter { $0.resource == Deployment.resource }
