@@ -11,7 +11,7 @@ struct ClusterFacts: Sendable, Hashable {
   /// `nil` when unknown.
   var version: KubernetesVersion?
   var apiServerPorts: [Int]
-  /// The owner of cluster-scoped objects.
+  /// The owner of cluster-scoped objects when the operator started.
   var clusterOwner: OwnerReference?
   /// The operator's Deployment, which owns the operator's own objects. Nil when the operator runs without one.
   var deployment: OwnerReference?
@@ -54,7 +54,7 @@ struct ClusterFacts: Sendable, Hashable {
   ///
   /// This is the namespace if it is part of the manifest, because uninstalling deletes it. Helm and manifests without a
   /// Namespace keep the namespace. The owner is then the operator's webhook configuration, which is also cluster-scoped.
-  private static func clusterOwner(
+  static func clusterOwner(
     _ client: APIClient, _ environment: OperatorEnvironment
   ) async throws -> OwnerReference? {
     let target = InjectionTarget.validatingWebhooks(

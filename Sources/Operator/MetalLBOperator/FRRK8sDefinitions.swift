@@ -31,7 +31,8 @@ final class FRRK8sDefinitions: Sendable {
           name, try JSONValue(yaml: text), force: Self.needsSchema(of: plural, backend))
       } catch let error as KubernetesError where error.isConflict {
         // Another installation has taken over the CRD.
-      } catch let error as KubernetesError where error.isForbidden || error.isInvalid {
+      } catch let error as KubernetesError where !error.isTransient {
+        // Policy engines reject requests with various status codes. The other objects must still be installed.
         logger.warning(
           "cannot install frr-k8s CRD",
           metadata: ["object": "\(name)", "error": "\(error.plainText)"])

@@ -76,6 +76,8 @@ struct OperatorParts: Sendable {
         settings: settings, facts: facts, objects: objects,
         predecessor: PredecessorObjects(client: client, platform: facts.platform, logger: logger),
         priorities: priorities,
+        clusterOwner: ClusterOwner(
+          facts.clusterOwner, client: client, environment: options.environment),
         floatingIPPorts: { currentObjects.l2Advertisements.store.values.floatingIPPorts }),
       imagePull: ImagePull(
         settings: settings, objects: objects, client: client, time: time,

@@ -11,6 +11,7 @@ struct WorkloadInstaller: Sendable {
   let objects: OwnedObjects
   let predecessor: PredecessorObjects
   let priorities: PriorityClasses
+  let clusterOwner: ClusterOwner
   /// Ports of the endpoints that move floating IPs.
   let floatingIPPorts: @Sendable () -> [Int]
 
@@ -29,7 +30,13 @@ struct WorkloadInstaller: Sendable {
     try await priorities.settle(&input, over: running)
     input.capabilitiesInUse = capabilitiesInUse(by: running)
     input.pullsSpeakerImage = isAwaitingImage
-    let rendered = try Workloads.render(input)
+    var rendered = try Workloads.render(input)
+    if rendered.contains(where: { !$0.resource.isNamespaced && objects.object(ObjectKey($0)) == nil }) {
+      // The object may have been deleted together with its owner.
+      try await clusterOwner.refresh()
+      input.clusterOwner = clusterOwner.reference
+      rendered = try Workloads.render(input)
+    }
     let speaker = ObjectKey(
       DaemonSet.resource, NamespacedName(namespace: namespace, name: ComponentName.speaker))
     var speakersWait =
@@ -101,7 +108,7 @@ struct WorkloadInstaller: Sendable {
     var input = RenderingInput(
       metalLB: metalLB, environment: settings.environment, platform: facts.platform,
       backend: backend, apiServerPorts: facts.apiServerPorts,
-      clusterOwner: facts.clusterOwner)
+      clusterOwner: clusterOwner.reference)
     input.floatingIPPorts = floatingIPPorts()
     input.hasAdmissionPolicies =
       objects.isServed(NodeFailure.policy) && objects.isServed(NodeFailure.policyBinding)

@@ -83,6 +83,67 @@ struct PackagingTests {
     }
   }
 
+  @Test func `Cluster-scoped objects are restored after their owner has been recreated`()
+    async throws
+  {
+    try await withOperatorFixture(isAlone: true) { fixture in
+      var installation = try installation(fixture)
+      installation.createsNamespace = false
+      try await apply(installation, fixture)
+      let account = try await ShippedInstallationTests().client(of: "manager-account", fixture)
+      try await fixture.withOperator(isElected: true, as: account) {
+        try await fixture.createMetalLB { $0.extensions = .init(nodeFailure: "Fast") }
+        let name = "metallb-node-failure"
+        let binding = try await fixture.eventuallyExists(ClusterRoleBinding.self, name)
+        let owner = try #require(binding.metadata.ownerReferences.first)
+        let webhooks = ResourceKind(
+          group: "admissionregistration.k8s.io", version: "v1", kind: owner.kind,
+          plural: "validatingwebhookconfigurations", isNamespaced: false)
+        try await fixture.client.delete(webhooks, owner.name)
+        try await apply(installation, fixture)
+        try await fixture.cluster.eventually(ClusterRoleBinding.self, name, "it has a new owner") {
+          guard let current = $0?.metadata.ownerReferences.first else { return false }
+          return current.kind == owner.kind && current.uid != owner.uid
+        }
+      }
+    }
+  }
+
+  @Test func `A policy that rejects the CRDs of frr-k8s does not block the installation`()
+    async throws
+  {
+    try await withOperatorFixture(without: "frrnodestates", isAlone: true) { fixture in
+      let resource = CustomResourceDefinitions.resource
+      let rule: JSONValue = [
+        "apiGroups": [.string(resource.group)], "apiVersions": ["*"], "operations": ["CREATE"],
+        "resources": [.string(resource.plural)],
+      ]
+      // Kyverno responds with 400. The client treats 413 in the same way.
+      let policy: JSONValue = [
+        "matchConstraints": ["resourceRules": [rule]],
+        "validations": [["expression": "false", "reason": "RequestEntityTooLarge"]],
+      ]
+      let binding: JSONValue = ["policyName": "no-crds", "validationActions": ["Deny"]]
+      let objects = [(NodeFailure.policy, policy), (NodeFailure.policyBinding, binding)]
+      for (kind, spec) in objects {
+        _ = try await fixture.client.create(
+          [
+            "apiVersion": .string(kind.apiVersion), "kind": .string(kind.kind),
+            "metadata": ["name": "no-crds"], "spec": spec,
+          ], kind)
+      }
+      let text = try #require(
+        CustomResourceDefinitions.frrK8s.first { $0.plural == "frrnodestates" }?.text)
+      let (definition, dryRun) = (try JSONValue(yaml: text), WriteOptions(dryRun: true))
+      // There is no event when the API server starts to enforce a policy.
+      while (try? await fixture.client.create(definition, resource, options: dryRun)) != nil {
+        try await Task.sleep(for: .milliseconds(20))
+      }
+      try await fixture.withOperator { try await fixture.installMetalLB() }
+      for (kind, _) in objects { try await fixture.client.delete(kind, "no-crds") }
+    }
+  }
+
   @Test func `The bundle's files work in any namespace and before OLM has configured conversion`()
     async throws
   {

@@ -1,0 +1,30 @@
+import KubernetesAPI
+import KubernetesClient
+import OperatorRendering
+import Synchronization
+
+/// The owner of the cluster-scoped objects that the operator creates.
+///
+/// If the owner is a webhook configuration, a user can recreate it while the operator runs. The garbage
+/// collector then deletes every object that still refers to the previous UID.
+final class ClusterOwner: Sendable {
+  private let client: APIClient
+  private let environment: OperatorEnvironment
+  private let current: Mutex<OwnerReference?>
+
+  init(_ reference: OwnerReference?, client: APIClient, environment: OperatorEnvironment) {
+    current = Mutex(reference)
+    self.client = client
+    self.environment = environment
+  }
+
+  var reference: OwnerReference? { current.withLock { $0 } }
+
+  /// Reads the owner again, unless it is the namespace, which outlives the operator.
+  func refresh() async throws {
+    guard let previous = reference, previous.kind != Namespace.resource.kind else { return }
+    let owner = try await ClusterFacts.clusterOwner(client, environment)
+    // During an uninstallation, the owner is deleted first. With the namespace as their owner, objects would be left behind.
+    if owner?.kind == previous.kind { current.withLock { $0 = owner } }
+  }
+}
