@@ -31,7 +31,9 @@ struct WorkloadInstaller: Sendable {
     input.capabilitiesInUse = capabilitiesInUse(by: running)
     input.pullsSpeakerImage = isAwaitingImage
     var rendered = try Workloads.render(input)
-    if rendered.contains(where: { !$0.resource.isNamespaced && objects.object(ObjectKey($0)) == nil }) {
+    if rendered.contains(where: {
+      !$0.resource.isNamespaced && objects.object(ObjectKey($0)) == nil
+    }) {
       // The object may have been deleted together with its owner.
       try await clusterOwner.refresh()
       input.clusterOwner = clusterOwner.reference
