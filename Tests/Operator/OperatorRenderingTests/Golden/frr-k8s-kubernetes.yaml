@@ -575,6 +575,10 @@ spec:
         secret:
           secretName: frr-k8s-webhook-server-cert
           defaultMode: 420
+  strategy:
+    type: RollingUpdate
+    rollingUpdate:
+      maxUnavailable: 1
 ---
 apiVersion: apps/v1
 kind: DaemonSet
