@@ -140,7 +140,11 @@ struct PackagingTests {
         try await Task.sleep(for: .milliseconds(20))
       }
       try await fixture.withOperator { try await fixture.installMetalLB() }
+      // The next test reuses the API server.
       for (kind, _) in objects { try await fixture.client.delete(kind, "no-crds") }
+      while (try? await fixture.client.create(definition, resource, options: dryRun)) == nil {
+        try await Task.sleep(for: .milliseconds(20))
+      }
     }
   }
 
