@@ -1,6 +1,7 @@
 import Testing
 
-/// The traffic that everyday events cost with default settings. `disruptions.py` causes and measures the events.
+/// The traffic loss that routine events cause with the default settings. `disruptions.py` causes and measures the
+/// events.
 extension SharedLabTests {
   @Suite(.enabled(if: Benchmark.isRunning)) struct DisruptionBenchmarks {
     /// The scenario without a health port comes first, because it applies only shortly after the nodes have booted.

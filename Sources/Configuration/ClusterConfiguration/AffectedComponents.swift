@@ -17,7 +17,7 @@ package enum ConfigurationConsumer: Sendable, Hashable {
 /// | an L2Advertisement | if it has a `floatingIPHook` | all, because every speaker computes the same election |
 /// | a BFD profile or a community | no | all |
 ///
-/// Both the invalid version of an object and the version that is still in effect count.
+/// The result covers both the invalid version of an object and the version that is still in effect.
 struct AffectedComponents: Sendable, Hashable {
   var includesController: Bool
   /// The node selectors of each version of the object, or nil if all speakers are affected.
@@ -58,7 +58,7 @@ struct AffectedComponents: Sendable, Hashable {
 }
 
 extension ConfigurationAssessment {
-  /// Returns the assessment without the problems that do not affect a component.
+  /// Returns the assessment with only the problems that affect a component.
   package func affecting(_ consumer: ConfigurationConsumer) -> ConfigurationAssessment {
     var assessment = self
     assessment.problems = problems.filter { isAffected(consumer, by: $0) }

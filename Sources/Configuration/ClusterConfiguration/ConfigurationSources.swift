@@ -69,7 +69,7 @@ package struct ConfigurationAssessment: Sendable, Hashable {
   package var unclaimed: [UnclaimedEntry] = []
   /// The components that each problem affects. A problem without an entry affects all components.
   var affectedComponents: [ConfigurationProblem: AffectedComponents] = [:]
-  /// The addresses of the cluster itself, which are assigned only on explicit request.
+  /// The cluster's own addresses, which are assigned only on explicit request.
   package var occupied = OccupiedAddresses()
   /// The stored addresses of pools that set `retainFor`.
   package var retained: [RetainedAddresses] = []

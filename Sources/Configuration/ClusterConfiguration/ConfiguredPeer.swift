@@ -56,8 +56,8 @@ package struct ConfiguredPeer: Sendable, Hashable {
   /// How long routers retain the routes of a node whose BGP process is restarting (RFC 4724 §3).
   ///
   /// After the second and third crash of a container, the kubelet backs off for 10 s and 20 s, and it may take another
-  /// 15 s to notice that the back-off has expired. The time is no longer than that requires, because routers keep sending
-  /// traffic to a node that never comes back until the time expires.
+  /// 15 s to notice that the back-off has expired. The restart time covers only that delay, because if a node never
+  /// comes back, routers keep sending traffic to it until the time expires.
   package static let gracefulRestartTime = Duration.seconds(45)
 
   /// The restart time that the native engine advertises, or nil if graceful restart is disabled.

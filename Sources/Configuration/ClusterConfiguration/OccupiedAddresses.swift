@@ -28,7 +28,7 @@ package struct NodeAddresses: Sendable, Hashable {
   package subscript(address: IPAddress) -> String? { nodes[address] }
 }
 
-/// The addresses and networks of the cluster itself, which pools should not contain.
+/// The cluster's own addresses and networks, which pools should not contain.
 ///
 /// An overlap is only a warning, because some clusters rely on it. Except for the Pod network, these addresses are
 /// assigned only on explicit request. The Pod network is exempt because many CNI plugins ignore the ranges of the Nodes.
@@ -67,8 +67,8 @@ package struct OccupiedAddresses: Sendable, Hashable {
       })
   }
 
-  /// Returns these addresses without the Pod networks and the cluster IPs that no pool contains, neither of which
-  /// affects allocation.
+  /// Returns only the addresses that affect allocation. This omits the Pod networks, and the cluster IPs that are not
+  /// in any pool.
   func relevant(to configuration: ValidatedConfiguration) -> OccupiedAddresses {
     var relevant = self
     relevant.podNetworks = []

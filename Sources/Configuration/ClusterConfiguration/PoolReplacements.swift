@@ -1,7 +1,7 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// Resolves `spec.extensions.replaces`, which renames a pool without a moment in which neither name works.
+/// Resolves `spec.extensions.replaces`, which renames a pool without interruption.
 ///
 /// A replaced pool is ignored, and its name becomes an alias of the new pool. An invalid pool replaces nothing. If two
 /// pools replace each other, or replace the same pool, the newer one wins.

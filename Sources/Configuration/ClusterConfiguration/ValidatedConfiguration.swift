@@ -46,7 +46,8 @@ package struct ValidatedConfiguration: Sendable, Hashable {
     return pools[ranges[next - 1].pool]
   }
 
-  /// Returns whether a pool with one of the Service's status addresses admits the Service through `announceForClasses`.
+  /// Returns whether an address in the Service's status belongs to a pool whose `announceForClasses` applies to the
+  /// Service.
   package func announces(otherClass service: Service) -> Bool {
     guard let name = service.spec?.loadBalancerClass else { return false }
     return service.ingressIPs.compactMap { IPAddress($0) }.contains { address in

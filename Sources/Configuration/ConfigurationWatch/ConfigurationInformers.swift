@@ -12,8 +12,8 @@ package import Timekeeping
 package struct ConfigurationInformers: Sendable {
   /// The additional kinds that only some components read.
   package struct Extent: Sendable, Hashable {
-    /// Whether Namespaces are always read. Otherwise they are read only once a pool needs them to decide which Services
-    /// of other classes are announced.
+    /// Whether Namespaces are always read. Otherwise they are read only after a pool needs them to select the Services
+    /// of other classes to announce.
     package var namespaces = false
     /// Secrets of MetalLB's namespace, for passwords.
     package var secrets = false

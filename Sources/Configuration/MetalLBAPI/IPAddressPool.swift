@@ -40,7 +40,7 @@ package struct IPAddressPool: KubernetesResource {
     package var externalIPs: String?
     /// The load balancer classes of other controllers whose Services the speakers also announce.
     package var announceForClasses: [String]?
-    /// The name of the IPAddressPool that this pool takes the place of.
+    /// The name of the IPAddressPool that this pool replaces.
     package var replaces: String?
 
     package init(

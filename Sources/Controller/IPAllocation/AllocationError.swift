@@ -6,11 +6,11 @@ package enum AllocationError: Error, Hashable {
   case notInAnyPool(IPAddress)
   case avoidedAddress(IPAddress, pool: String)
   case quarantined(IPAddress)
-  /// The free addresses, of which this is one, belong to the cluster itself and are allocated only on request.
+  /// All free addresses belong to the cluster and are allocated only on request. The value is one of them.
   case onlyReservedLeft(IPAddress)
   /// The address is kept for a deleted Service.
   case retained(IPAddress, for: ServiceKey)
-  /// Another Service has the address in its `externalIPs`, or got it from another controller.
+  /// Another Service lists the address in its `externalIPs`, or received it from another controller.
   case usedExternally(IPAddress, by: ServiceKey)
   case differentPools(IPAddress, pool: String, IPAddress, otherPool: String)
   case notInRequestedPool(IPAddress, owner: String, requested: String)

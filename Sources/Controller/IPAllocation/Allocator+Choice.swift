@@ -20,8 +20,8 @@ extension Allocator {
     }
   }
 
-  /// Places the Service at its retained addresses, or otherwise at its preferred addresses, as far as they are
-  /// available. A missing IP family is added from the same pool.
+  /// Chooses the Service's retained addresses, or otherwise its preferred addresses, if they are available. A missing
+  /// IP family is added from the same pool.
   func preferredPlacement(_ request: ServiceRequest, held: [IPAddress] = []) -> Placement? {
     let candidates = (retentions[request.service]?.addresses ?? []) + request.preferredAddresses
     var places: [Place] = []
@@ -178,7 +178,8 @@ extension Allocator {
   }
 
   /// Returns the conflict that blocks the Service, if it comes down to one address: the pool's only address, or its
-  /// first address with the Service's sharing key. Otherwise returns why an unassigned address is skipped, if any is.
+  /// first address with the Service's sharing key. Otherwise returns the reason why an unassigned address is skipped,
+  /// if there is one.
   private func conflict(
     of request: ServiceRequest, in pool: Int, _ families: [AddressFamily]
   ) -> AllocationError? {

@@ -59,7 +59,8 @@ extension Allocator {
     return retention
   }
 
-  /// Returns how long the pool of these addresses retains them, or `nil` if there is no such pool or it does not.
+  /// Returns how long the pool of these addresses retains them, or `nil` if they are not in a pool that retains
+  /// addresses.
   package func retentionPeriod(of addresses: [IPAddress]) -> Duration? {
     addresses.first.flatMap { table.place(of: $0) }.flatMap {
       table.pool(table.pool(of: $0)).retainFor
@@ -80,7 +81,7 @@ extension Allocator {
     }
   }
 
-  /// Returns the retentions of other Services that a new claim on these addresses ends.
+  /// Returns the other Services' retentions that would be canceled by a new claim on these addresses.
   func retentions(displacedBy service: ServiceKey, taking addresses: [IPAddress]) -> [Retention] {
     guard !retentions.isEmpty else { return [] }
     // Services that shared an address, or still share it, do not displace each other.

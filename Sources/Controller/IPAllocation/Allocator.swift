@@ -44,15 +44,15 @@ package struct Allocator: Sendable {
   var holders = AddressHolders()
   /// Addresses that are not allocated automatically because another host on the link uses them.
   package private(set) var quarantined: Set<IPAddress> = []
-  /// Addresses of the cluster itself, which are allocated only if a Service requests them explicitly.
+  /// The cluster's own addresses, which are allocated only if a Service requests them explicitly.
   package private(set) var reserved: Set<IPAddress> = []
   /// The addresses that are kept for deleted Services.
   package internal(set) var retentions: [ServiceKey: Retention] = [:]
   var retainers = AddressIndex()
-  /// For each Service, the retentions that its last allocation ended, until ``clearDisplaced(by:)``.
+  /// The retentions that each Service's last allocation canceled. ``clearDisplaced(by:)`` removes them.
   package private(set) var displaced: [ServiceKey: [Retention]] = [:]
   var externalUses: [ServiceKey: ExternalUse] = [:]
-  /// The external uses by Services that may use the pool of the address.
+  /// An index of ``externalUses``, limited to Services that are allowed to use the address's pool.
   var externalUsers = AddressIndex()
 
   /// A counter that increments whenever capacity may have become available: an address or a port on a shared address
@@ -285,8 +285,8 @@ package struct Allocator: Sendable {
     table.take(place)
   }
 
-  /// Returns the reason why automatic allocation skips one of the pool's unassigned addresses, or `nil` if it skips
-  /// none because of a reservation or an external use.
+  /// Returns the reason why automatic allocation skips one of the pool's unassigned addresses, or `nil` if none of them
+  /// is reserved or used externally.
   func withholding(in pool: Int, _ families: [AddressFamily]) -> AllocationError? {
     if let address = firstUnassigned(of: externalUsers.addresses, in: pool, families),
       let user = externalUsers[address].min()

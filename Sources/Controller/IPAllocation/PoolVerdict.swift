@@ -34,7 +34,7 @@ package enum PoolRefusal: Sendable, Hashable {
   case onlyAvoidedLeft
   case onlyQuarantinedLeft
   case onlyReservedLeft
-  /// The free addresses, of which this is one, are in use by Services that did not get them from this controller.
+  /// All free addresses are used by Services that did not get them from this controller. The value is one of them.
   case usedExternally(IPAddress, by: ServiceKey)
   /// Another Service holds the only candidate address and cannot share it.
   case held(IPAddress, by: ServiceKey, SharingConflict)

@@ -123,7 +123,7 @@ struct Informers: Sendable {
     }
   }
 
-  /// The addresses of the cluster itself, as far as reading them is permitted.
+  /// The cluster's own addresses, limited to those that the controller has permission to read.
   var occupied: OccupiedAddresses {
     let nodes = knownNodes
     var occupied = OccupiedAddresses(

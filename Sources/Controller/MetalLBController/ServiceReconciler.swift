@@ -138,7 +138,7 @@ final class ServiceReconciler: Sendable {
   /// Whether there is a backlog: more Services are queued than there are writers.
   var isBusy: Bool { queue.count > Self.writers }
 
-  /// Updates the addresses of the cluster itself, which are assigned only on request.
+  /// Updates the cluster's own addresses, which are assigned only on request.
   func setOccupied(_ occupied: OccupiedAddresses) {
     let (holders, hasCapacity) = state.withLock { state in
       (state.convergence.setOccupied(occupied), state.convergence.hasNewsForWaiters)

@@ -37,7 +37,7 @@ extension ServiceConvergence {
     return annotation
   }
 
-  /// Returns the addresses that a Service holds alone, did not request, and that are configured on a node.
+  /// Returns the Service's addresses that are configured on a node, unless they are shared or were requested.
   package func unrequestedNodeAddresses(of service: Service) -> [IPAddress] {
     let key = ServiceKey(service.namespacedName)
     return (allocator.assignment(of: key)?.addresses ?? []).filter { address in

@@ -69,7 +69,7 @@ extension ServiceConvergence {
     }
   }
 
-  /// Returns a warning for each status address of a Service that speakers do not announce although a pool lists the
+  /// Returns a warning for each address in the Service's status that is not announced even though a pool lists the
   /// Service's class in `announceForClasses`.
   func otherClassWarnings(for service: Service) -> [ServiceEvent] {
     guard let name = service.spec?.loadBalancerClass,

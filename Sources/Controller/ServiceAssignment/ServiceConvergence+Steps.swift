@@ -119,7 +119,7 @@ extension ServiceConvergence {
     }
   }
 
-  /// Reports each annotation and external IP without an effect once.
+  /// Returns a warning for each annotation or external IP that has no effect, unless it was already reported.
   private mutating func doubts(about pass: Pass, _ outcome: ServiceDecision.Outcome)
     -> [ServiceEvent]
   {
@@ -228,8 +228,8 @@ extension ServiceConvergence {
   /// How long a Service waits for the pool of its previous addresses. Tools restore pools one at a time.
   private static let poolGracePeriod = Duration.seconds(10)
 
-  /// Returns the missing pool that the Service should wait for, and the remaining time. Only a Service that is not being
-  /// announced waits: one that was restored without a status, or that outlived all pools.
+  /// Returns the missing pool that the Service should wait for, and the remaining time. A Service waits only if it is
+  /// not being announced, because it was restored without a status or because all pools were deleted.
   private mutating func awaitedPool(_ families: FamilyDemand, _ pass: Pass) -> (String, Duration)? {
     guard let now, let pool = pass.intent.annotations.allocatedFromPool,
       configuration.pool(named: pool) == nil, allocator.assignment(of: pass.key) == nil,

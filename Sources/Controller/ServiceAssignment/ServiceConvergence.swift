@@ -39,7 +39,7 @@ package struct ServiceConvergence: Sendable {
   /// The warnings that were last reported about Services of other classes.
   var otherClassEvents: [ServiceKey: [ServiceEvent]] = [:]
 
-  /// The addresses of the cluster itself. They are assigned only on explicit request, with a warning event.
+  /// The cluster's own addresses. They are assigned only on explicit request, with a warning event.
   private(set) var occupied = OccupiedAddresses()
   /// The nodes on which each address is configured, including nodes whose speaker is restarting.
   var configuredHolders: [IPAddress: Set<String>] = [:]
@@ -55,7 +55,7 @@ package struct ServiceConvergence: Sendable {
     var told: String?
     /// Becomes `told` when the decision is confirmed.
     var telling: String?
-    /// The warnings about ineffective settings that have been reported, and those of the current decision.
+    /// Warnings about settings that have no effect: those already reported, and those from the current decision.
     var toldDoubts: [ServiceEvent] = []
     var doubts: [ServiceEvent] = []
     /// Whether the Service kept its addresses because no pool existed.
@@ -160,7 +160,7 @@ package struct ServiceConvergence: Sendable {
     otherClassEvents[key] = nil
   }
 
-  /// Replaces the addresses of the cluster itself. Services that hold such an address keep it.
+  /// Replaces the cluster's own addresses. Services that hold such an address keep it.
   /// - Returns: The Services that must be converged because they hold a newly added address, or because other nodes
   ///   have one of their addresses.
   package mutating func setOccupied(_ new: OccupiedAddresses) -> [ServiceKey] {

@@ -1,4 +1,4 @@
-/// A selector that only saves traffic, so that an ``Informer`` can do without it.
+/// An optional selector that reduces the traffic of an ``Informer``.
 ///
 /// Older API servers do not support some field selectors, and proxies limit the length of URLs. If a request with a
 /// filter is rejected, the informer reads all objects instead. Its handlers must therefore tolerate objects that do not

@@ -38,8 +38,8 @@ package struct APIClient: Sendable {
     namespace = configuration.namespace
   }
 
-  /// A message for readiness checks if the API server has rejected the credentials of every request for 30 seconds, or
-  /// `nil` otherwise.
+  /// A failure message for readiness checks, or `nil` unless the API server has rejected the credentials of every
+  /// request for 30 seconds.
   package var authenticationFailure: String? {
     guard transport.hasAuthenticationFailed else { return nil }
     return """

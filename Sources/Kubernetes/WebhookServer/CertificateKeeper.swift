@@ -43,7 +43,7 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
     /// The CA that signed the Secret's certificate, and the time since which all targets have trusted it.
     var trusted: (authority: String, since: ContinuousClock.Instant)?
     var paces: [InjectionTarget: InjectionPace] = [:]
-    /// The backoff for writes that admission changed, and that may therefore be repeated without end.
+    /// The backoff for writes that admission mutated, which could otherwise repeat indefinitely.
     var secretPace = InjectionPace()
     var isReady = false
     /// Whether webhooks are disabled because reading the Secret is forbidden.
@@ -303,8 +303,8 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
   }
 
   /// Reports readiness once every target trusts the served certificate. Only missing RBAC permissions revoke it, until
-  /// they are restored. Other problems get repaired, and removing the server from the Service in the meantime would
-  /// not help.
+  /// they are restored. Other problems are repaired automatically, and removing the server from the Service in the
+  /// meantime would not help.
   private func report(_ waiting: [InjectionTarget], isServed: Bool) {
     if let complaint = complaint() {
       state.withLock { $0.isReady = false }

@@ -165,7 +165,7 @@ final class InstallationReconciler: Sendable {
     return .waiting(([workloads] + details).joined(separator: "; "))
   }
 
-  /// Returns the problem that another client keeps reverting the operator's changes, if one does.
+  /// Returns a problem if another client keeps reverting the operator's changes.
   private func conflict() -> MetalLBConditions.Problem? {
     let conflicts = installer.objects.conflicts
     guard !conflicts.isEmpty else { return nil }
@@ -177,7 +177,7 @@ final class InstallationReconciler: Sendable {
         """)
   }
 
-  /// Returns the problem that the rollout has stopped making progress, if it has.
+  /// Returns a problem if the rollout has stopped making progress.
   private func timeout(of metalLB: MetalLB, _ readiness: Readiness) -> MetalLBConditions.Problem? {
     let isExceeded = deadline.withLock {
       $0.isExceeded(by: readiness, generation: metalLB.metadata.generation, now: time.now)

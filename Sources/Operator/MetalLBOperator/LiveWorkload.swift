@@ -1,7 +1,7 @@
 import KubernetesAPI
 import OperatorRendering
 
-/// The state of a DaemonSet or a Deployment that shows whether its Pods could be created.
+/// The parts of a DaemonSet's or Deployment's state that show whether its Pods could be created.
 struct LiveWorkload: Sendable, Hashable {
   var key: ObjectKey
   var metadata: ObjectMeta
@@ -61,7 +61,7 @@ struct LiveWorkload: Sendable, Hashable {
   /// Whether some Pods of a DaemonSet may still have an earlier template.
   var hasOutdatedPods: Bool { created > 0 && (!isObserved || updated < created) }
 
-  /// The verdict that the workload was rendered with.
+  /// The ``PriorityVerdict`` that the workload was rendered with.
   var priority: PriorityVerdict {
     PriorityVerdict(annotations: metadata.annotations, template: template)
   }

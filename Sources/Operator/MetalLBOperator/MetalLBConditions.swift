@@ -104,7 +104,7 @@ extension MetalLBConditions.Problem {
   static let openShiftManifestAdvice =
     "on OpenShift, install MetalLB with metallb-operator-openshift.yaml or the OpenShift OLM bundle"
 
-  /// The problem that the operator may not manage the speakers' SecurityContextConstraints.
+  /// The problem to report if the operator lacks permission to manage the speakers' SecurityContextConstraints.
   static func withoutOpenShiftPermissions(_ message: String) -> Self {
     Self(
       reason: .openShiftManifestRequired,

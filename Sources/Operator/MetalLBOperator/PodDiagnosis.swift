@@ -4,7 +4,7 @@ import OperatorRendering
 import Synchronization
 import Timekeeping
 
-/// Finds out why the Pods of a workload are missing or do not start.
+/// Determines why the Pods of a workload are missing or do not start.
 ///
 /// The API server accepts a workload even if it rejects the workload's Pods. A Deployment reports the rejection in its
 /// status. A DaemonSet reports it only in events, which are rate limited and outlive their cause, so this type creates
@@ -45,7 +45,7 @@ final class PodDiagnosis: Sendable {
     self.time = time
   }
 
-  /// Returns the problem that the API server rejects the Pods of some workloads, if it does.
+  /// Returns a problem if the API server rejects the Pods of any workload.
   func rejection(for backend: BGPBackend) async throws -> MetalLBConditions.Problem? {
     let incomplete = try workloads(backend).filter { !$0.hasAllPods }
     let now = time.now

@@ -40,7 +40,7 @@ final class StalePodRestarter: Sendable {
   private let client: APIClient
   private let time: TimeSource
   private let logger: Logger
-  /// For each workload without stale Pods, the UID of its ServiceAccount when its Pods were checked.
+  /// The ServiceAccount UID that each workload had when it was last found to have no stale Pods.
   private let checked = Mutex<[String: String]>([:])
 
   init(
@@ -83,7 +83,7 @@ final class StalePodRestarter: Sendable {
     ).items.filter { $0.spec?.serviceAccountName == workload.account }
     guard let account else {
       guard !pods.isEmpty else { return checked.withLock { $0[workload.description] = uid } }
-      // The Pods stay, because the API server would reject their replacements.
+      // Do not delete the Pods, because the API server would reject their replacements.
       status.problem = .init(
         reason: .serviceAccountMissing,
         message: """

@@ -35,7 +35,7 @@ extension Roles {
       // The list and watch verbs cannot be restricted to a name here.
       .allow(["list", "watch"], webhooks.plural, group: webhooks.group),
       .allow(["delete", "list"], "frrconfigurations", group: "frrk8s.metallb.io"),
-      // Server-side apply creates objects by name.
+      // Server-side apply includes the name in a create request, so `create` can be restricted to these names.
       .allow(
         ["create", "get", "patch"], CustomResourceDefinitions.resource.plural,
         group: CustomResourceDefinitions.resource.group,
@@ -65,7 +65,7 @@ extension Roles {
     let constraints = SecurityContextConstraints.resource
     let network = NetworkOperator.networkResource
     return [
-      // Server-side apply creates objects by name.
+      // Server-side apply includes the name in a create request, so `create` can be restricted to these names.
       .allow(
         ["create", "delete", "get", "patch"], constraints.plural, group: constraints.group,
         named: [ObjectName.speakerSecurityContextConstraints]),

@@ -124,8 +124,8 @@ extension PodSecurityContext {
     return context
   }
 
-  /// Returns an unprivileged context for a Pod on the host network. On OpenShift, the SCCs that admit these Pods assign
-  /// no user, and the kubelet does not start a container that would run as root despite `runAsNonRoot`.
+  /// Returns an unprivileged context for a Pod on the host network. On OpenShift, the SCCs that admit these Pods do not
+  /// assign a user, and with `runAsNonRoot` the kubelet does not start a container that would run as root.
   static func unprivilegedWithHostNetwork(on platform: Platform) -> PodSecurityContext {
     var context = unprivileged(on: platform)
     context.runAsUser = nobody

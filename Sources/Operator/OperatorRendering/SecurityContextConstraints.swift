@@ -5,7 +5,7 @@ package enum SecurityContextConstraints {
   package static let resource = ResourceKind(
     group: "security.openshift.io", version: "v1", kind: "SecurityContextConstraints",
     plural: "securitycontextconstraints", isNamespaced: false)
-  /// The Pod annotation that names the only constraints that may admit the Pod.
+  /// The Pod annotation that requires a specific SCC for the Pod.
   static let requiredAnnotation = "openshift.io/required-scc"
 
   /// Returns constraints that allow only host networking and the speaker's capabilities.

@@ -58,8 +58,8 @@ package struct AnnouncedLinks: Sendable, Hashable {
   /// The addresses that this node publishes for other speakers to probe.
   package var addresses: [IPAddress] { links.map(\.address) }
 
-  /// Returns those addresses of another node that this node reaches directly on an announced link. For any other
-  /// address, a firewall or the local kernel might respond in place of a dead node.
+  /// Returns the addresses of another node that are directly reachable from this node on an announced link. For any
+  /// other address, a firewall or the local kernel might respond in place of a dead node.
   package func probeTargets(among published: [IPAddress]) -> [IPAddress] {
     published.filter { target in
       links.contains { $0.subnet.contains(target) && $0.address != target }

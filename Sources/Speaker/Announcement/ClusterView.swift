@@ -73,7 +73,7 @@ package struct ClusterView: Sendable, Hashable {
   /// The members whose speaker is temporarily down while the node stays up and keeps its addresses. Another node
   /// answers on their behalf, using these MAC addresses.
   package var away: [String: LinkAddresses] = [:]
-  /// The members on which kube-proxy does not forward traffic. They announce only what no other node can announce.
+  /// The members on which kube-proxy does not forward traffic. They announce an address only if no other node can.
   package var notServing: Set<String> = []
   /// The Nodes' own addresses. A Service with such an address is announced only by the Node that has it.
   package var nodeAddresses = NodeAddresses()
@@ -92,8 +92,8 @@ package struct ClusterView: Sendable, Hashable {
     return staying.isEmpty ? candidates : staying
   }
 
-  /// Returns a set of nodes for each address of a Service that belongs to nodes. Only a node that is in all sets may
-  /// announce the Service. The result is usually empty.
+  /// Returns the nodes that have each of the Service's addresses, omitting addresses that no node has. Only a node that
+  /// is in all sets may announce the Service. The result is usually empty.
   func holders(of service: EligibleService) -> [Set<String>] {
     service.addresses.compactMap { address in
       nodeAddresses[address].map { [$0] } ?? service.facts.configuredOnNodes[address]

@@ -91,7 +91,7 @@ package enum Ineligibility: Error, Hashable {
   case invalidIP
   /// None of the addresses belongs to a pool, or the addresses belong to different pools.
   case ipNotAllowed
-  /// Another controller gave the Service an address that a different Service has.
+  /// Another controller assigned the Service an address that a different Service already uses.
   case addressOfOtherService
 }
 

@@ -17,7 +17,7 @@ package struct EndpointSelection: Sendable {
   /// The number of changes within ``burstWindow`` that count as a burst.
   private static let burstSize = 10
   private static let burstWindow = Duration.seconds(60)
-  /// The number of EndpointSlices that a selector must exclude to be worth its changes.
+  /// The number of EndpointSlices that a selector must exclude to justify the cost of updating it.
   private static let minimumSavings = 200
 
   package private(set) var scope = Scope.all

@@ -125,7 +125,7 @@ package struct Layer2Rules: Sendable, Hashable {
       }
     }
     if !cluster.notServing.isEmpty {
-      // A node without an interface is no replacement.
+      // A node without a usable interface cannot take over.
       let replacements = names.subtracting(cluster.notServing).filter { name in
         !cluster.extensions.contains(.interfaceAvailability) || !advertisements.resolveAddresses
           || !demand.families.isDisjoint(with: families(of: name, advertisements, cluster))

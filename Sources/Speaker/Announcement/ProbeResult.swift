@@ -7,7 +7,7 @@ package enum ProbeResult: Sendable, Hashable {
   case stalled
   /// The connection attempt timed out, or the destination was reported as unreachable.
   case timedOut
-  /// This node could not send the probe, so the result says nothing about the destination.
+  /// This node could not send the probe, so the state of the destination is unknown.
   case notSent
 
   /// How long to wait for a connection.

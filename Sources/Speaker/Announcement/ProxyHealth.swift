@@ -26,7 +26,7 @@ package struct ProxyHealth: Sendable {
   private static let failureThreshold = 5
   /// The number of consecutive successful checks after which a failure is over.
   private static let successThreshold = 3
-  /// How often a changed Service is probed. Only some connections fail if only some of its endpoints are outdated.
+  /// How many times a changed Service is probed. If only some of its endpoints are outdated, some connections succeed.
   private static let serviceAttempts = 20
   private static let serviceFailureThreshold = 3
 
@@ -44,7 +44,7 @@ package struct ProxyHealth: Sendable {
       if successes >= ProxyHealth.successThreshold { hasFailed = false }
     }
 
-    /// Returns for how long the check has been failing.
+    /// Returns how long the check has been failing.
     mutating func recordFailure(now: ContinuousClock.Instant) -> Duration {
       let first = firstFailure ?? now
       (successes, firstFailure) = (0, first)
@@ -102,7 +102,7 @@ package struct ProxyHealth: Sendable {
     }
     if let catchUpEnd, now < catchUpEnd { return }
     let duration = rules.recordFailure(now: now)
-    // kube-proxy rejects connections while it knows of no endpoint, so a refusal may come from a working rule.
+    // kube-proxy rejects connections to a Service without endpoints, so a refusal may come from a working rule.
     if rules.failures >= Self.failureThreshold, result != .refused || duration >= Self.catchUpTime {
       rules.hasFailed = true
     }

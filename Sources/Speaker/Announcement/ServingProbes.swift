@@ -80,7 +80,7 @@ package struct ServingProbes: Sendable {
   package static let sampleSize = 3
   package static let absenceInterval = Duration.milliseconds(200)
   package static let routineInterval = Duration.seconds(120)
-  /// How long SYNs may time out. This exceeds the network outages through which an address must stay.
+  /// How long SYNs may time out. This is longer than the network outages that must not cause a failover.
   private static let timeoutLimit = Duration.seconds(4)
 
   private var owners: [NamespacedName: String] = [:]
@@ -171,7 +171,8 @@ package struct ServingProbes: Sendable {
     } else {
       history.failures = result == history.last ? history.failures + 1 : 1
       if result != history.last { history.firstFailure = now }
-      // The probe fails although the owner is healthy. One failure is tolerated, as it may precede the absence.
+      // The probe fails although the owner is healthy. One failure is tolerated, because the owner may have just failed
+      // without being reported as absent yet.
       if absences[owner] == nil, history.last != nil, history.last != .success {
         history.hasSucceeded = false
       }

@@ -59,7 +59,7 @@ package struct ServingStatus: Sendable, Hashable {
 
 /// The combined ``ServingStatus`` of all members.
 package struct ServingSummary: Sendable, Hashable {
-  /// Why a member's speaker cannot vouch for its node.
+  /// The reason why a member's speaker cannot report the health of its node.
   package enum Absence: Sendable, Hashable {
     /// The speaker has missed a gossip probe. The cause may be a short network outage.
     case suspected

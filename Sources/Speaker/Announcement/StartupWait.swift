@@ -8,9 +8,9 @@ import Layer2
 /// members for a few seconds, and announces only the addresses that it would own anyway.
 ///
 /// When only some speakers restart, the remaining members still have the metadata of those that left. The new speaker
-/// then answers on their behalf, as the other members do.
+/// then replies on their behalf, as the other members do.
 package struct StartupWait: Sendable {
-  /// The longest wait. Until it ends, no node answers for the addresses of a speaker that has not started yet.
+  /// The longest wait. Until it ends, no node replies for the addresses of a speaker that has not started yet.
   package static let timeout = Duration.seconds(5)
 
   private let starting: Set<String>
@@ -52,7 +52,7 @@ package struct StartupWait: Sendable {
 
   /// Adds the speakers that are still awaited to the members. They are assumed to have the same metadata as this one.
   ///
-  /// Nothing is added once a member is found that was not restarted, because that member expects this speaker to answer
+  /// Nothing is added once a member is found that was not restarted, because that member expects this speaker to reply
   /// for the addresses of missing speakers.
   ///
   /// - Parameter metadata: The gossip metadata of each member, by node name.

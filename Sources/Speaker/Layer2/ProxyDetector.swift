@@ -24,8 +24,8 @@ struct ProxyDetector: Sendable {
   private var results: [Probe: (hasReply: Bool, expiry: ContinuousClock.Instant)] = [:]
   private var expiries = DueQueue<Probe>()
 
-  /// Starts to test a host that claims an address. Returns the addresses to probe the host for, which are none
-  /// if the same test ran recently.
+  /// Starts testing a host that claims an address. Returns the addresses to probe, or an empty list if the same test
+  /// ran recently.
   mutating func beginTest(
     of host: MACAddress, claiming address: IPAddress, on interface: ResponderInterface,
     now: ContinuousClock.Instant

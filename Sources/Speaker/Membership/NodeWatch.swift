@@ -92,9 +92,9 @@ struct NodeWatch: Sendable {
     /// Whether its kernel accepted a connection while the member was healthy.
     var isTrusted = false
     var wasSilent = false
-    /// The number of consecutive heartbeats that were missed although its kernel accepted connections.
+    /// The number of consecutive heartbeats that the member missed while its kernel accepted connections.
     var missedHeartbeats = 0
-    /// The start of the first of the consecutive probes that timed out while the silence is tolerated.
+    /// When the current series of timed-out probes began. Set while the silence is tolerated.
     var silentSince: ContinuousClock.Instant?
     /// The number of false alarms since the kernel last accepted a connection. In a false alarm, a probe timed out or
     /// was refused although the speaker was running.
@@ -443,7 +443,7 @@ struct NodeWatch: Sendable {
     raiseAlarm(about: name, now: now)
   }
 
-  /// Returns the time from which an attempt that times out proves that a silence is longer than tolerated.
+  /// Returns the earliest time at which a timed-out attempt proves that the node has been silent for too long.
   private func decisiveAttempt(silentSince: ContinuousClock.Instant) -> ContinuousClock.Instant {
     silentSince + toleratedSilence + Self.attemptInterval
   }
@@ -588,7 +588,7 @@ struct NodeWatch: Sendable {
     if let address = after.flatMap({ nodes[$0]?.member.address }) {
       commands.append(.sendSign(to: address))
     }
-    // A silent member is being probed already, and no longer watches the member before it.
+    // Skip silent members. They are already being probed, and they no longer watch their predecessor in the ring.
     let responsive = ring.filter { nodes[$0]?.silentSince == nil }
     let before = responsive.filter { $0 < own }.max() ?? responsive.max()
     if before != watched?.name { watched = before.map { ($0, now) } }

@@ -77,6 +77,6 @@ final class EndpointSliceFilter: ServiceLifecycle.Service {
 }
 
 extension KubernetesAPI.Service {
-  /// Whether a speaker can have a use for the endpoints. The store has external IPs only if host rules are enabled.
+  /// Whether a speaker may need the Service's endpoints. The store has external IPs only if host rules are enabled.
   fileprivate var needsEndpoints: Bool { spec?.type == "LoadBalancer" || spec?.externalIPs != nil }
 }

@@ -8,7 +8,7 @@ import Timekeeping
 
 /// Checks periodically that kube-proxy works on this node. This is the I/O layer around ``ProxyHealth``.
 final class ProxyMonitor: Sendable {
-  /// The Service that leads to the API servers.
+  /// The Service whose endpoints are the API servers.
   static let apiService = NamespacedName(namespace: "default", name: "kubernetes")
   private static let liveness = TCPProbe(
     address: .v4(IPv4Address(rawValue: 0x7f00_0001)), port: ProxyStart.port, path: "/healthz")

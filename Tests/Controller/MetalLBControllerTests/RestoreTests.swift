@@ -5,7 +5,7 @@ import KubernetesTesting
 import MetalLBAPI
 import Testing
 
-/// Tests that Services keep their addresses through what backup and GitOps tools do.
+/// Tests that Services keep their addresses when backup and GitOps tools delete and recreate objects.
 @Suite(.timeLimit(.minutes(5)))
 struct RestoreTests {
   /// Waits until `count` Services have an address, and returns them.

@@ -6,7 +6,7 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// What the manifest and the OLM bundle do on an API server while they are installed and removed.
+/// Tests the installation and removal of the manifest and the OLM bundle on an API server.
 @Suite(.serialized, .timeLimit(.minutes(3)), .needsClusterOfItsOwn)
 struct PackagingTests {
   private func installation(_ fixture: OperatorFixture) throws -> Installation {

@@ -9,7 +9,7 @@ import Testing
 
 @testable import MetalLBOperator
 
-/// What Helm, Flux and Argo CD conclude from the status of a MetalLB resource.
+/// Tests how Helm, Flux and Argo CD interpret the status of a MetalLB resource.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct RolloutStatusTests {
   enum Rollout: String {
     case inProgress = "Progressing"

@@ -35,9 +35,9 @@ import Testing
       ([Self.pod("a", created: 1000), Self.pod("b", created: 1001)], 1010, [], false),
       ([bare, b, Self.pod("c", created: 1001)], 1010, ["b"], true),
       ([Self.pod("a", created: 1, deleted: 1020), b], 1010, [], true),
-      // The replacement has not been created yet, and then it never is.
+      // The replacement is never created.
       ([b], 1010, [], true), ([b], 2000, [], false),
-      // The replacement is starting, and then it never becomes ready.
+      // The replacement starts but never becomes ready.
       ([Self.pod("c", created: 1500, isReady: false), b], 1510, [], true),
       ([Self.pod("c", created: 1500, isReady: false), b], 2000, [], false),
       ([Self.pod("c", created: 1500), b], 2000, ["b"], true),

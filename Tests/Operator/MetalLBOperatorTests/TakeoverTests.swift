@@ -6,7 +6,7 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// How the operator replaces workloads that were installed from upstream's manifests.
+/// Tests how the operator replaces workloads that were installed from upstream's manifests.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct TakeoverTests {
   private func install(_ fixture: OperatorFixture) async throws {
     let speaker = """

@@ -168,7 +168,7 @@ import Testing
     for node in 0..<nodes {
       try simulation.boot(node)
       simulation.run(for: .milliseconds(900))
-      // A speaker answers for its own addresses while it waits.
+      // A speaker replies for its own addresses while it waits.
       for (address, owners) in before where owners == [node] {
         #expect(simulation.owners(of: address) == owners)
       }
@@ -206,7 +206,7 @@ import Testing
     try RestartLife.run(seed: 109_100)
   }
 
-  /// If gossip missed one member, that member would keep answering for the node's addresses for seconds.
+  /// If gossip missed one member, that member would keep replying for the node's addresses for several seconds.
   @Test(arguments: 0..<3 as Range<UInt64>)
   func `All members immediately accept a speaker that they had declared dead`(seed: UInt64) throws {
     var simulation = try cluster(5, seed: seed)

@@ -9,7 +9,7 @@ extension SpeakerSimulation {
 
   /// Starts the process of a node.
   package mutating func boot(_ index: Int) throws(Memberlist.ConfigurationError) {
-    // The first process of a node stands for a speaker that has been running for a long time.
+    // The first process of a node represents a speaker that has been running for a long time.
     let isRestart = isGraceful && speakers[index].process > 0
     speakers[index].tenure = isRestart ? .starting : .settled
     let node = speakers[index]

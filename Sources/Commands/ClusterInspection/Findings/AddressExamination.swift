@@ -61,7 +61,8 @@ package struct AddressExamination: Sendable {
   /// Whether the decision depends on the other Services: they may hold the requested address, or fill the pool.
   package var needsRivals: Bool {
     guard service.spec?.type == "LoadBalancer", addresses.isEmpty else { return false }
-    // Without the other Services, the stored addresses of existing Services look like those of deleted ones.
+    // The other Services are needed to distinguish the stored addresses of existing Services from those of deleted
+    // Services.
     if !cluster.assessment.retained.isEmpty { return true }
     guard case .assigned(let assignment) = decision.outcome else { return poolOnRequest != nil }
     if request?.requestedAddresses.isEmpty == false { return true }
@@ -122,7 +123,7 @@ package struct AddressExamination: Sendable {
         advice: pools.filter { $0.extensions.externalIPs == .ignore }.map {
           commands.allowExternalIPs(in: $0)
         },
-        // Something else may route an address outside all pools.
+        // An address that is not in any pool may be routed by something other than MetalLB.
         headline: pools.isEmpty ? nil : "an address in its spec.externalIPs is not announced")
     }
   }

@@ -45,7 +45,7 @@ extension ProblemSearch {
     let isRefusedByFRR = !ConfigurationState.refusalsByFRR(in: cluster.states.items).isEmpty
     return (cluster.metalLB?.status?.conditions ?? []).filter { condition in
       ["Degraded", "Stalled"].contains(condition.type) && condition.status == "True"
-        // The rejections by FRR are reported for the nodes.
+        // Configurations that FRR rejects are reported separately, per node.
         && !(isRefusedByFRR && condition.reason == "ConfigurationRefusedByFRR")
         && messages.insert(condition.message).inserted
     }.map { condition in

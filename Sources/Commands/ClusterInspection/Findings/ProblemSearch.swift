@@ -44,7 +44,7 @@ struct ProblemSearch {
           "no address pool is configured\(isMissed ? ", so Services cannot get an address" : "")",
           advice: [commands.poolExample(in: namespace)]))
     }
-    // Most warnings are about references, which unreadable objects would trigger as well.
+    // Most warnings are about missing references, and would be false if the referenced objects were only unreadable.
     let isComplete = cluster.knows(
       IPAddressPool.resource, L2Advertisement.resource, BGPAdvertisement.resource, BGPPeer.resource)
     for warning in cluster.assessment.warnings
@@ -73,7 +73,7 @@ struct ProblemSearch {
   /// Returns the errors and warnings in the ConfigurationStates that the API objects alone do not reveal, such as an
   /// invalid password in a Secret or a port that another process uses.
   private func reportedByComponents() -> [Problem] {
-    // The consequence at the end of an error depends on the component's history, so only the start is compared.
+    // Compare only the start of each message, because the end depends on the component's history.
     let known =
       cluster.configurationProblems.map { "\($0.object): \($0.fault)" }
       + cluster.assessment.warnings.map { "\($0)" }
@@ -149,7 +149,7 @@ struct ProblemSearch {
       command: commands.metallb("explain \(service.name) -n \(service.namespace)"))
   }
 
-  /// Reports Services that only another proxy can forward. Whether such a proxy exists is unknown.
+  /// Reports Services that kube-proxy ignores. They work only if another proxy handles them, which is not checked here.
   private func ignoredByKubeProxy() -> [Problem] {
     let label = ServiceExamination.proxyNameLabel
     let names = (survey?.rows ?? []).filter { $0.service.metadata.labels[label] != nil }.map(\.name)
@@ -310,8 +310,8 @@ struct ProblemSearch {
   /// How long a speaker that has become ready may still be unknown to the other speakers.
   private static let joinTime = Duration.seconds(10)
 
-  /// Reports ready speakers that do not see each other. The node that is in the most such pairs comes first and lists
-  /// all of its pairs.
+  /// Reports pairs of ready speakers that cannot reach each other. The node that appears in the most pairs is reported
+  /// first, with all of its pairs.
   private func apart() -> [Problem] {
     let starting = (cluster.speakers ?? []).filter { pod in
       pod.readinessChange.map { cluster.now.duration(since: $0) < Self.joinTime } ?? false

@@ -232,7 +232,7 @@ extension ServiceExamination {
       return Check(
         .owner, .warning, .otherOwner,
         "\(owner.name)\(since); \(expected) should take over because \(owner.name) is not eligible: \(text(of: refusal, owner.name))",
-        // Without a probe, the status of a speaker that is gone is no evidence of an announcement.
+        // Without a probe, a status that a stopped speaker left behind does not prove that the address is announced.
         headline: refusal == .noSpeaker && !wire.isWanted
           ? "the speaker on \(owner.name) is not running" : nil)
     }

@@ -62,7 +62,7 @@ extension ServiceExamination {
           slice.map { "edit endpointslice \($0)" } ?? "get endpointslices", in: namespace))
     }
     // A numeric target port needs no container port, so changing it cannot repair the EndpointSlices.
-    // If the named port exists, the protocol is the mistake.
+    // If the named port exists, the protocol must be wrong.
     guard case .string(let name)? = port.targetPort,
       !containerPorts.contains(where: { $0.name == name })
     else { return editTargetPort }
@@ -106,7 +106,7 @@ extension ServiceExamination {
   /// Returns the Pod port that a Service port maps to.
   ///
   /// - Parameter isRefused: Whether the Pods are known not to listen on that port. Otherwise the port is only a
-  ///   suspect, because containers do not have to declare their ports.
+  ///   possible cause, because containers do not have to declare their ports.
   func target(
     of port: Int, isRefused: Bool = false
   ) -> (text: String, isNamedByContainers: Bool, advice: [Advice]) {

@@ -192,9 +192,9 @@ extension ServiceExamination {
       headline: headline)
   }
 
-  /// Reports endpoints that are local to no node although the policy is `Local`.
+  /// Reports endpoints that have no `nodeName` if the traffic policy is `Local`.
   ///
-  /// - Parameter areAll: Whether no usable endpoint has a node.
+  /// - Parameter areAll: Whether all usable endpoints lack a `nodeName`.
   private func endpointsWithoutNode(in slices: [EndpointSlice], areAll: Bool) -> Check? {
     let affected = slices.filter { slice in
       (slice.endpoints ?? []).contains { $0.isUsable && $0.nodeName == nil }

@@ -146,7 +146,7 @@ package struct ServiceSurvey: Sendable {
     convergence.allocator.counters(ofPool: name)
   }
 
-  /// The addresses that are kept for deleted Services, each with the time at which that ends, sorted by address.
+  /// The addresses that are retained for deleted Services, each with its expiry time, sorted by address.
   var retained: [(address: IPAddress, service: NamespacedName, until: Timestamp)] {
     guard !isPartial else { return [] }
     let allocator = convergence.allocator

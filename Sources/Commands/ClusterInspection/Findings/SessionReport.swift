@@ -24,7 +24,7 @@ package struct SessionReport: Sendable {
   package private(set) var omissions: [(node: String, peer: String)] = []
   /// The errors of the BGPPeers that are invalid, keyed by name.
   package private(set) var invalidPeers: [String: String] = [:]
-  /// Whether the filter left only nodes that no peer selects.
+  /// Whether no peer selects any of the nodes that match the filter.
   private var isFilteredOut = false
   /// Whether any source reports session states. Upstream's native and FRR modes do not.
   package let isTold: Bool
@@ -33,7 +33,7 @@ package struct SessionReport: Sendable {
 
   /// - Parameters:
   ///   - answers: The speakers' reports about their sessions, keyed by node name.
-  ///   - silences: The reason why each queried speaker sent no report, keyed by node name.
+  ///   - silences: The reason for each queried speaker that sent no report, keyed by node name.
   package init(
     _ cluster: ClusterKnowledge, answers: [String: SpeakerAnswer] = [:],
     silences: [String: WireProof.Silence] = [:]

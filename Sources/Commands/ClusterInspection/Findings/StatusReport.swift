@@ -60,7 +60,7 @@ package struct StatusReport: Sendable {
   /// - Parameters:
   ///   - survey: The Services, or nil if the user may not read them.
   ///   - answers: The state that each speaker reported, keyed by node name.
-  ///   - silences: The reason why each other queried speaker sent no state, keyed by node name.
+  ///   - silences: The reason for each queried speaker that sent no state, keyed by node name.
   ///   - plan: The moves that would give each node an even share, or nil if they are not needed.
   package init(
     _ cluster: ClusterKnowledge, survey: ServiceSurvey?, answers: [String: SpeakerAnswer] = [:],

@@ -312,7 +312,7 @@ package struct Inspector: Sendable {
     var survey: ServiceSurvey?
     if let services = services.value {
       survey = ServiceSurvey(services, in: cluster)
-      // Reading all Services is expensive, and matters only if their external IPs keep a Service waiting.
+      // Reading all Services is expensive, and is needed only if their external IPs could be why a Service is pending.
       if !isPartial, survey?.count(.waiting) != 0, let all = try await reader.addressUsers().value {
         survey = ServiceSurvey(all, in: cluster)
       }

@@ -28,6 +28,6 @@ final class SpeakerSample: Sendable {
 struct SpeakerReplies: Sendable {
   /// The responses, keyed by node name.
   var answers: [String: SpeakerAnswer] = [:]
-  /// The reason why each other speaker sent no usable response, keyed by node name.
+  /// The reason for each speaker that sent no usable response, keyed by node name.
   var silences: [String: WireProof.Silence] = [:]
 }

@@ -53,7 +53,7 @@ package struct PastedCommands: Sendable, Hashable {
   private var installation: [String]
   /// The user's name as reported by the API server, or nil if it is unknown.
   package var user: String?
-  /// The words that start this tool: `kubectl metallb`, or the path of the binary.
+  /// The command that runs this tool: `kubectl metallb`, or the path of the binary.
   private var program: String
 
   /// - Parameter invokedAs: The first argument of the process.

@@ -24,7 +24,7 @@ extension ServiceExplanation {
     }
     // Text that does not fit starts on the next line, which leaves trailing spaces on this line.
     if style.isTerminal { text = text.replacing(#/ +\n/#, with: "\n") }
-    // Advice for a mere warning would look like the remedy for the failure.
+    // If a check failed, omit the advice for warnings, which could be mistaken for the fix.
     let failed = checks.filter { $0.state == .failed || $0.isInconclusive }
     var advice: [Advice] = []
     for step in (failed.isEmpty ? checks : failed).flatMap(\.advice) where !advice.contains(step) {

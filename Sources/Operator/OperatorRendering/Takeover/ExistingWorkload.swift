@@ -11,11 +11,11 @@ package struct ExistingWorkload: Sendable {
   package let template: PodTemplateSpec
   /// The container that runs the component.
   let container: Container
-  /// The container's flags, keyed as `--name`, and those of its variables that are not the default of a flag. A value
-  /// from the downward API is given as its field path, such as `status.podIP`.
+  /// The container's flags, keyed as `--name`, and its environment variables, except those that provide a flag's
+  /// default. A value from the downward API is given as its field path, such as `status.podIP`.
   let options: [String: String]
 
-  /// The flags that default to a variable.
+  /// The flags whose default comes from an environment variable, keyed by that variable.
   private static let flagsByVariable = [
     "METALLB_NAMESPACE": "--namespace", "METALLB_NODE_NAME": "--node-name",
     "METALLB_POD_NAME": "--pod-name", "METALLB_HOST": "--host",

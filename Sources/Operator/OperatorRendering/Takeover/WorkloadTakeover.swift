@@ -125,7 +125,7 @@ package struct WorkloadTakeover: Sendable {
     }
   }
 
-  /// Adds an option to ``preservingSpec``. Returns `nil` if the MetalLB resource already decides about the option.
+  /// Adds an option to ``preservingSpec``. Returns `nil` if the MetalLB resource already sets the option.
   private mutating func preserve(option name: String, _ value: String) -> LostSetting.Remedy? {
     if let variable = Self.operatorVariables[name] { return .variable(variable, value: value) }
     switch name {
@@ -210,7 +210,7 @@ package struct WorkloadTakeover: Sendable {
     record(name, of: old, remedy)
   }
 
-  /// Pod fields that are compared elsewhere, or that only the operator decides about.
+  /// Pod fields that are compared elsewhere, or that the operator always sets itself.
   private static let knownPodFields: Set = [
     "nodeSelector", "tolerations", "affinity", "priorityClassName", "runtimeClassName",
     "containers", "initContainers", "volumes", "serviceAccount", "serviceAccountName",
@@ -274,7 +274,7 @@ package struct WorkloadTakeover: Sendable {
     for name in names { record(name, of: old, .unsupported) }
   }
 
-  /// Upstream's manifests exclude interfaces at least since this release.
+  /// The earliest upstream release whose manifests are known to exclude interfaces.
   private static let firstWithExcludedInterfaces = SemanticVersion(0, 13, 12)
 
   /// Finds defaults that the user has removed from the speakers, and that the operator would restore.
