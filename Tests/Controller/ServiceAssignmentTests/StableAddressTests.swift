@@ -221,6 +221,7 @@ extension ServiceConvergence {
     }
     for service in pair { _ = convergence.settle(service) }
     for name in ["dns53", "dns54"] { convergence.delete(name) }
+    #expect(convergence.addresses(service("other")) == ["203.0.113.3"])
     for service in pair {
       let (decision, result) = convergence.settle(service)
       #expect(result.ingressIPs == ["203.0.113.2"] && decision.reasons == [.ipAllocated])
