@@ -83,6 +83,7 @@ nav:
   - operations/runbooks.md
   - operations/node-maintenance.md
   - operations/failover.md
+  - operations/sizing.md
   - operations/troubleshooting.md
   - operations/security.md
 - Reference:
