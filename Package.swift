@@ -32,6 +32,8 @@ let metricsTestKit = Target.Dependency.product(name: "MetricsTestKit", package: 
 let nioCore = Target.Dependency.product(name: "NIOCore", package: "swift-nio")
 let nioEmbedded = Target.Dependency.product(name: "NIOEmbedded", package: "swift-nio")
 let nioHTTP1 = Target.Dependency.product(name: "NIOHTTP1", package: "swift-nio")
+let nioHTTPCompression = Target.Dependency.product(
+  name: "NIOHTTPCompression", package: "swift-nio-extras")
 let nioPosix = Target.Dependency.product(name: "NIOPosix", package: "swift-nio")
 let nioSSL = Target.Dependency.product(name: "NIOSSL", package: "swift-nio-ssl")
 let orderedCollections = Target.Dependency.product(
@@ -109,8 +111,8 @@ let wings: [[Target]] = [
       tests(
         "LinuxNetwork",
         [
-          "CLinuxNetwork", "NetworkAddresses", "NamespaceTesting", "SeededRandomness", nioCore,
-          nioPosix,
+          "CLinuxNetwork", "NetworkAddresses", "NamespaceTesting", "SeededRandomness",
+          "CDispatchNamespace", nioCore, nioPosix,
         ],
         resources: [.copy("Fixtures")]),
     ]),
@@ -125,9 +127,7 @@ let wings: [[Target]] = [
         "KubernetesClient",
         [
           "Timekeeping", "ErrorText", "KubernetesAPI", "KubernetesYAML", asyncHTTPClient, nioCore,
-          nioHTTP1,
-          nioPosix,
-          nioSSL, subprocess,
+          nioHTTP1, nioHTTPCompression, nioPosix, nioSSL, subprocess,
         ]),
       shell(
         "ControllerRuntime",
@@ -328,7 +328,10 @@ let wings: [[Target]] = [
         ], exclude: ["Golden"]),
       tests(
         "Layer2Transport",
-        ["NetworkAddresses", "Layer2", "LinuxNetwork", "NamespaceTesting", logging, metricsTestKit]),
+        [
+          "NetworkAddresses", "Layer2", "LinuxNetwork", "NamespaceTesting", "FRRTesting", logging,
+          metricsTestKit,
+        ]),
       tests(
         "BFDTransport",
         [
@@ -392,7 +395,7 @@ let wings: [[Target]] = [
         [
           "ChartValues", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI", "PrometheusMetrics",
           "GoldenFiles", subprocess,
-        ], exclude: ["Golden", "Monitoring"]),
+        ], exclude: ["Golden", "Monitoring", "Recordings"]),
       tests(
         "MetalLBOperator",
         [
@@ -400,7 +403,7 @@ let wings: [[Target]] = [
           "ControllerRuntime",
           "ClusterConfiguration", "OperatorRendering", "LegacyConfiguration",
           "KubernetesTesting", "LabCluster", "PrometheusMetrics", "WebhookServer", "WebhookTesting",
-          "GoldenFiles", logging, serviceLifecycle,
+          "GoldenFiles", logging, serviceLifecycle, subprocess,
         ], exclude: ["Golden", "Scenarios.md"]),
     ]),
   wing(
@@ -412,7 +415,8 @@ let wings: [[Target]] = [
           "ErrorText", "Timekeeping", "NetworkAddresses", "KubernetesAPI", "KubernetesYAML",
           "MetalLBAPI",
           "LegacyConfiguration", "ClusterConfiguration", "ConfigurationWatch", "IPAllocation",
-          "ServiceAssignment", "Layer2", "Announcement", "KubernetesClient", nioCore, nioPosix,
+          "ServiceAssignment", "Layer2", "Announcement", "OperatorRendering", "KubernetesClient",
+          nioCore, nioPosix,
         ]),
       shell(
         "KubectlPlugin",
@@ -444,7 +448,7 @@ let wings: [[Target]] = [
           "NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI",
           "LegacyConfiguration", "ClusterConfiguration", "KubernetesClient", "IPAllocation",
           "ServiceAssignment", "Layer2", "Announcement", "KubernetesTesting", "LabCluster",
-          "ManualTime", "Timekeeping", "GoldenFiles",
+          "ManualTime", "Timekeeping", "OperatorRendering", "GoldenFiles",
         ], exclude: ["Golden"]),
     ]),
   wing(
@@ -491,7 +495,7 @@ let wings: [[Target]] = [
       name: "SpeakerSimulation",
       dependencies: [
         "NetworkAddresses", "Layer2", "Membership", "KubernetesAPI", "ClusterConfiguration",
-        "Announcement", "SeededRandomness",
+        "MetalLBAPI", "Announcement", "SeededRandomness",
       ],
       path: "Tests/Support/SpeakerSimulation", swiftSettings: settings),
     .target(
@@ -503,6 +507,8 @@ let wings: [[Target]] = [
       name: "simulate-speakers", dependencies: ["SpeakerSimulation"],
       path: "Tests/Support/SimulateSpeakers", swiftSettings: settings),
     .target(name: "GoldenFiles", path: "Tests/Support/GoldenFiles", swiftSettings: settings),
+    // All test targets are linked into one binary, so this target affects every test.
+    .target(name: "CDispatchNamespace", path: "Tests/Support/CDispatchNamespace"),
     .target(name: "ManualTime", path: "Tests/Support/ManualTime", swiftSettings: settings),
     .target(
       name: "SeededRandomness", path: "Tests/Support/SeededRandomness", swiftSettings: settings),
@@ -549,7 +555,8 @@ let wings: [[Target]] = [
         subprocess,
       ],
       exclude: [
-        "Releases", "chart.py", "host-rules.sh", "load.py", "release-faults.sh", "requirements.txt",
+        "Releases", "chart.py", "disruptions.py", "host-rules.sh", "load.py", "release-faults.sh",
+        "requirements.txt",
         "shadow.py",
       ],
       swiftSettings: settings),
@@ -579,6 +586,7 @@ let package = Package(
   dependencies: [
     .package(url: "https://github.com/apple/swift-algorithms", from: "1.2.1"),
     .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
+    .package(url: "https://github.com/apple/swift-nio-extras", from: "1.35.2"),
     .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
     .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
     .package(url: "https://github.com/apple/swift-http-types", from: "1.8.0", traits: []),

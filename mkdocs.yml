@@ -70,6 +70,7 @@ nav:
   - configuration/pools.md
   - configuration/addresspool.md
   - configuration/services.md
+  - configuration/gateway-api.md
   - configuration/layer2.md
   - configuration/bgp-peers.md
   - configuration/bgp-advertisements.md
@@ -82,6 +83,7 @@ nav:
   - operations/runbooks.md
   - operations/node-maintenance.md
   - operations/failover.md
+  - operations/sizing.md
   - operations/troubleshooting.md
   - operations/security.md
 - Reference:

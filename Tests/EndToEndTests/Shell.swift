@@ -14,6 +14,8 @@ struct Shell: Sendable {
     var description: String
   }
 
+  init(variables: [String: String]) { self.variables = variables }
+
   /// Runs `body` with a cluster on this machine that has three nodes and a router (BIRD, or FRR for benchmarks).
   static func withLab(_ body: @escaping @Sendable (Shell) async throws -> Void) async throws {
     let folder = FileManager.default.temporaryDirectory.appending(
@@ -69,9 +71,6 @@ struct Shell: Sendable {
     }
     throw RunningProgram.Ended(awaited: "the name of the lab")
   }
-
-  static let hasKubectl = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":")
-    .contains { FileManager.default.isExecutableFile(atPath: "\($0)/kubectl") }
 
   /// - Throws: ``Failure`` for a command that fails or takes longer than four minutes.
   func callAsFunction(_ line: String) async throws {
@@ -181,7 +180,12 @@ extension Shell {
   /// Removes the objects of the previous test, and the operator if its manifest is given.
   private func cleanUp(removing manifest: String?) async throws {
     let removal =
-      manifest.map { "kubectl delete --ignore-not-found --timeout=3m -f \($0)" } ?? """
+      manifest.map {
+        """
+        kubectl delete --ignore-not-found --timeout=3m -f \($0)
+        kubectl delete --ignore-not-found crd {bgpsessionstates,frrconfigurations,frrk8sconfigurations,frrnodestates}.frrk8s.metallb.io
+        """
+      } ?? """
         # The webhooks reject the deletion of an object that another one refers to.
         kubectl -n metallb-system delete --all \
           l2advertisements,bgpadvertisements,bgppeers,bfdprofiles,ipaddresspools,communities

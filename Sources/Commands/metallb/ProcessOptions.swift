@@ -108,6 +108,7 @@ struct ProcessOptions: ParsableArguments {
     for problem in tls.leftOut {
       logger.warning("ignoring invalid TLS environment variable", error: problem)
     }
+    readiness.checkAuthentication(of: client)
     let health = HealthEndpoint(address: healthAddress, readiness: readiness, logger: logger)
     guard port != 0 else { return [health] }
     let source: CertificateSource =
@@ -120,6 +121,13 @@ struct ProcessOptions: ParsableArguments {
         address: .everywhere(port: port), security: .tls(source, tls.limits), registry: registry,
         authorizer: MetricsAuthorizer(client: client), logger: logger),
     ]
+  }
+}
+
+extension Readiness {
+  /// Makes the process unready while the API server keeps rejecting the client's credentials.
+  func checkAuthentication(of client: APIClient) {
+    check("authentication") { client.authenticationFailure }
   }
 }
 
@@ -154,8 +162,18 @@ func runUntilSignalled(_ services: [any Service], grace: Duration, logger: Logge
     }
   } catch {
     logger.error("exiting because of an error", metadata: ["error": "\(error.plainText)"])
+    writeTerminationMessage(error.plainText)
     throw ExitCode.failure
   }
+}
+
+/// Records why the container exits. The kubelet copies the message into the Pod's status, where `kubectl describe pod`
+/// and `metallb status` find it. Outside a container, the file does not exist and nothing is written.
+private func writeTerminationMessage(_ message: String) {
+  let descriptor = open("/dev/termination-log", O_WRONLY | O_TRUNC | O_CLOEXEC)
+  guard descriptor >= 0 else { return }
+  defer { close(descriptor) }
+  _ = write(descriptor, message, message.utf8.count)
 }
 
 /// Raises the limit on open file descriptors from the default of 1,024, as far as the hard limit allows.

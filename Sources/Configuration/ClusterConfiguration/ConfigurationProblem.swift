@@ -181,8 +181,12 @@ package struct ConfigurationWarning: Sendable, Hashable {
     case doubtfulAddresses = "DoubtfulAddresses"
     /// The pool has addresses of nodes, Pods, or Services inside the cluster.
     case occupiedAddresses = "OccupiedAddresses"
+    /// Another pool names this pool in `spec.extensions.replaces`.
+    case poolReplaced = "PoolReplaced"
     /// Two advertisements of a pool have different ownership settings or different hooks.
     case differentOwnership = "DifferentOwnership"
+    /// The Secret of a peer has an empty password, so the session is not authenticated.
+    case emptyPassword = "EmptyPassword"
     /// Another process on a node uses a port that a peer needs.
     case portTaken = "PortTaken"
     /// Nodes do not answer ARP or NDP for the addresses, and no hook moves the addresses.
@@ -190,14 +194,15 @@ package struct ConfigurationWarning: Sendable, Hashable {
     /// The host rules, which make addresses behave like a host, cannot or must not be installed on a node.
     case noHostRules = "NoHostRules"
 
-    /// Whether the warning is typically resolved by objects that are created next.
+    /// Whether the warning is typically resolved by the changes that follow.
     var awaitsOthers: Bool {
       switch self {
       case .unknownPool, .unknownPeer, .noPeer, .familyNotCarried, .noPoolSelected, .noNodeSelected,
-        .poolNotAdvertised:
+        .poolNotAdvertised, .poolReplaced:
         true
       case .selfAnnouncedPool, .unknownInterface, .noInterface, .saidTwice, .doubtfulAddresses,
-        .occupiedAddresses, .differentOwnership, .nothingMovesAddresses, .portTaken, .noHostRules:
+        .occupiedAddresses, .differentOwnership, .nothingMovesAddresses, .portTaken, .noHostRules,
+        .emptyPassword:
         false
       }
     }

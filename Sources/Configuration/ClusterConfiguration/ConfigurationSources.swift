@@ -24,6 +24,8 @@ package struct ConfigurationSources: Sendable {
   package var nodes: [[String: String]]?
   /// The addresses that pools should not contain. Empty if they are unknown or another component reports them.
   package var occupied = OccupiedAddresses()
+  /// The stored addresses of pools that set `retainFor`. Only components that allocate or predict addresses read them.
+  package var retained: [RetainedAddresses] = []
   /// The BGP implementation, which determines what is supported.
   package var backend: Backend
 
@@ -65,6 +67,12 @@ package struct ConfigurationAssessment: Sendable, Hashable {
   package var warnings: [ConfigurationWarning]
   /// The entries of a user's ConfigMap that no object repeats.
   package var unclaimed: [UnclaimedEntry] = []
+  /// The components that each problem affects. A problem without an entry affects all components.
+  var affectedComponents: [ConfigurationProblem: AffectedComponents] = [:]
+  /// The cluster's own addresses, which are assigned only on explicit request.
+  package var occupied = OccupiedAddresses()
+  /// The stored addresses of pools that set `retainFor`.
+  package var retained: [RetainedAddresses] = []
 
   package init(
     configuration: ValidatedConfiguration = ValidatedConfiguration(),

@@ -37,6 +37,8 @@ package struct ConfiguredPeer: Sendable, Hashable {
   package var password: BGPPassword?
   /// The Secret, in MetalLB's namespace, that the password comes from.
   package var passwordSecret: String?
+  /// The Secret that the peer refers to, if its password is empty. The session then uses no password.
+  var emptyPasswordSecret: String?
   package var bfdProfile: ConfiguredBFDProfile?
   /// The value of `enableGracefulRestart` (RFC 4724), or nil for the backend's default. The native engine uses
   /// ``restartTime``.
@@ -51,10 +53,15 @@ package struct ConfiguredPeer: Sendable, Hashable {
   /// The node selectors of higher-ranked peers for the same router. On those nodes, the other peer defines the session.
   var yielded: [[LabelSelector]] = []
 
-  /// The restart time that the native engine advertises (RFC 4724
-  /// 3), or nil if graceful restart is disabled. It is short because routers keep sending traffic to a dead node until
-  /// it expires.
-  package var restartTime: Duration? { gracefulRestart == false ? nil : .seconds(15) }
+  /// How long routers retain the routes of a node whose BGP process is restarting (RFC 4724 §3).
+  ///
+  /// After the second and third crash of a container, the kubelet backs off for 10 s and 20 s, and it may take another
+  /// 15 s to notice that the back-off has expired. The restart time covers only that delay, because if a node never
+  /// comes back, routers keep sending traffic to it until the time expires.
+  package static let gracefulRestartTime = Duration.seconds(45)
+
+  /// The restart time that the native engine advertises, or nil if graceful restart is disabled.
+  package var restartTime: Duration? { gracefulRestart == false ? nil : Self.gracefulRestartTime }
 
   /// Timers in whole seconds; nil leaves the choice to the backend.
   package struct Timers: Sendable, Hashable {
@@ -79,6 +86,16 @@ package struct ConfiguredPeer: Sendable, Hashable {
     return [address.family]
   }
 
+  /// A warning that the session is not authenticated although the peer refers to a Secret, or nil otherwise.
+  package var emptyPasswordWarning: ConfigurationWarning? {
+    emptyPasswordSecret.map { name in
+      ConfigurationWarning(
+        object: source, reason: .emptyPassword,
+        "spec.passwordSecret: the password in Secret \"\(name)\" is empty, so the session does not use TCP MD5 authentication: set a password in the Secret, or remove spec.passwordSecret"
+      )
+    }
+  }
+
   package func selectsNode(labels: [String: String]) -> Bool {
     nodeSelectors.select(labels) && !yielded.contains { $0.select(labels) }
   }
@@ -86,7 +103,7 @@ package struct ConfiguredPeer: Sendable, Hashable {
 
 extension [LabelSelector] {
   /// Returns whether any selector matches, or true if the list is empty.
-  fileprivate func select(_ labels: [String: String]) -> Bool {
+  func select(_ labels: [String: String]) -> Bool {
     isEmpty || contains { $0.matches(labels) }
   }
 }

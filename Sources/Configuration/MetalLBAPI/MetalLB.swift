@@ -40,8 +40,11 @@ package struct MetalLB: KubernetesResource {
 
   /// Fields that upstream does not have.
   package struct Extensions: Codable, Sendable, Hashable {
-    /// A ``MetalLB/GossipProfile``: how quickly speakers detect a failed node. If omitted, detection takes about 1
-    /// second when all speakers support fast detection, and about 6 seconds otherwise.
+    /// A `core/v1 ResourceRequirements` for each sidecar and init container of the FRR-based backends, and for the
+    /// status cleaner of frr-k8s.
+    package var sidecarResources: JSONValue?
+    /// A ``MetalLB/GossipProfile``: how quickly speakers detect a failed node. If omitted, detection takes 3 to 4
+    /// seconds when all speakers support kernel probes, and about 6 seconds otherwise.
     package var gossipProfile: String?
     /// The BMP collector that monitors the BGP sessions of all speakers (RFC 7854). Requires the `native` backend.
     package var bmpCollector: BMPCollector?
@@ -54,6 +57,11 @@ package struct MetalLB: KubernetesResource {
     /// `Disabled` (the default) or `Enabled`, which makes announced addresses reply to ping and reject connections to
     /// closed ports.
     package var hostRules: String?
+    /// Whether speakers announce from nodes that are labeled as excluded from external load balancers. If omitted, the
+    /// operator's `IGNORE_EXCLUDE_LB` variable decides.
+    package var exclusionLabelPolicy: ExclusionLabelPolicy?
+    /// Regular expressions for interfaces that speakers do not use in layer 2 mode, in addition to the defaults.
+    package var excludedInterfaces: [String]?
 
     package init(
       gossipProfile: String? = nil, bmpCollector: BMPCollector? = nil, bfdScheduling: String? = nil,
@@ -65,6 +73,12 @@ package struct MetalLB: KubernetesResource {
       self.nodeFailure = nodeFailure
       self.hostRules = hostRules
     }
+  }
+
+  /// How speakers treat the node label `node.kubernetes.io/exclude-from-external-load-balancers`.
+  package enum ExclusionLabelPolicy: String, Codable, Sendable, Hashable, CaseIterable {
+    case honor = "Honor"
+    case ignore = "Ignore"
   }
 
   /// A BGP Monitoring Protocol (BMP) monitoring station.
@@ -102,6 +116,8 @@ package struct MetalLB: KubernetesResource {
   }
 
   package struct Status: Codable, Sendable, Hashable {
+    /// The generation that the conditions describe, or -1 until the operator has processed the resource.
+    package var observedGeneration: Int64?
     package var conditions: [Condition]?
 
     package init(conditions: [Condition]? = nil) { self.conditions = conditions }

@@ -184,9 +184,15 @@ package struct ConfigurationState: KubernetesResource {
   package struct Extensions: Codable, Sendable, Hashable {
     /// The quarantined addresses, which are not assigned to any Service. Set only on the controller's object.
     package var quarantined: [Quarantine]?
+    /// Up to ten Services whose status another client keeps overwriting. Set only on the controller's object.
+    package var contestedServices: [ContestedService]?
     /// The names of the nodes that the speaker considers dead. Set only on a speaker's object, with `nodeFailure:
     /// Fast`.
     package var deadNodes: [String]?
+    /// The nodes on which kube-proxy has failed. Set only on a speaker's object.
+    package var kubeProxyFailures: [FailedKubeProxy]?
+    /// The IP addresses that are configured on the speaker's node. Absent until the speaker has reported them.
+    package var nodeAddresses: [String]?
 
     package init(quarantined: [Quarantine]? = nil, deadNodes: [String]? = nil) {
       self.quarantined = quarantined

@@ -6,6 +6,12 @@ package enum AllocationError: Error, Hashable {
   case notInAnyPool(IPAddress)
   case avoidedAddress(IPAddress, pool: String)
   case quarantined(IPAddress)
+  /// All free addresses belong to the cluster and are allocated only on request. The value is one of them.
+  case onlyReservedLeft(IPAddress)
+  /// The address is kept for a deleted Service.
+  case retained(IPAddress, for: ServiceKey)
+  /// Another Service lists the address in its `externalIPs`, or received it from another controller.
+  case usedExternally(IPAddress, by: ServiceKey)
   case differentPools(IPAddress, pool: String, IPAddress, otherPool: String)
   case notInRequestedPool(IPAddress, owner: String, requested: String)
   case familyMismatch(addresses: [IPAddress], wanted: [AddressFamily])
@@ -51,6 +57,21 @@ extension AllocationError: CustomStringConvertible {
       )
     case .quarantined(let address):
       (.addressHeld, "\(address) is in use by another host on the network")
+    case .onlyReservedLeft(let address):
+      (
+        .poolsFull,
+        "no available IPs: the remaining addresses, such as \(address), belong to a node, the API server or the Service network; add other addresses to the pool, or request one of these with the metallb.io/loadBalancerIPs annotation"
+      )
+    case .retained(let address, let service):
+      (
+        .addressHeld,
+        "\(address) is retained for the deleted Service \(service); request a different address, or ask an administrator to release it"
+      )
+    case .usedExternally(let address, let service):
+      (
+        .addressHeld,
+        "\(address) is in use by \(service), which has it in spec.externalIPs or got it from another controller"
+      )
     case .differentPools(let first, let firstPool, let second, let secondPool):
       (
         .addressNotInPool,

@@ -2,11 +2,62 @@ import NetworkAddresses
 
 extension Allocator {
   /// Chooses the addresses for a Service. The result can be claimed without further checks.
-  func choose(for request: ServiceRequest) throws(AllocationError) -> Placement {
-    if !request.requestedAddresses.isEmpty { return try requestedPlacement(request) }
-    guard let name = request.requestedPool else { return try automaticPlacement(request) }
-    guard let pool = table.index(ofPool: name) else { throw .unknownPool(name) }
-    return try firstPlacement(for: request, in: pool)
+  ///
+  /// - Parameter held: The addresses that the Service has had until now. It can keep them even if they are retained for
+  ///   another Service or listed in the external IPs of another Service.
+  func choose(
+    for request: ServiceRequest, held: [IPAddress] = []
+  ) throws(AllocationError) -> Placement {
+    if !request.requestedAddresses.isEmpty { return try requestedPlacement(request, held: held) }
+    if let preferred = preferredPlacement(request, held: held) { return preferred }
+    do throws(AllocationError) {
+      guard let name = request.requestedPool else { return try automaticPlacement(request) }
+      guard let pool = table.index(ofPool: name) else { throw .unknownPool(name) }
+      return try firstPlacement(for: request, in: pool)
+    } catch {
+      guard let placement = placementFromRetained(request) else { throw error }
+      return placement
+    }
+  }
+
+  /// Chooses the Service's retained addresses, or otherwise its preferred addresses, if they are available. A missing
+  /// IP family is added from the same pool.
+  func preferredPlacement(_ request: ServiceRequest, held: [IPAddress] = []) -> Placement? {
+    let candidates = (retentions[request.service]?.addresses ?? []) + request.preferredAddresses
+    var places: [Place] = []
+    var counts = PerFamily(ipv4: 0, ipv6: 0)
+    for address in candidates where counts[address.family] < request.count {
+      guard let place = selectablePlace(of: address, for: request), !places.contains(place),
+        table.pool(of: place) == table.pool(of: places.first ?? place),
+        held.contains(address)
+          || (try? checkUnclaimed(address, for: request.service, isRequested: false)) != nil
+      else { continue }
+      places.append(place)
+      counts[address.family] += 1
+    }
+    guard let first = places.first else { return nil }
+    places += request.families.families.filter { counts[$0] == 0 }.compactMap {
+      place(for: request, in: table.pool(of: first), $0)
+    }
+    return Placement(places).flatMap { satisfies($0, request) ? $0 : nil }
+  }
+
+  /// Returns the place of an address if the Service could get it without requesting it, disregarding retentions and
+  /// external uses.
+  func selectablePlace(of address: IPAddress, for request: ServiceRequest) -> Place? {
+    guard request.families.families.contains(address.family), !reserved.contains(address),
+      let placement = try? placement(of: [address], requestedPool: request.requestedPool),
+      (try? verify(request, placement)) != nil
+    else { return nil }
+    let isAutomatic =
+      table.pool(table.pool(of: placement.first)).autoAssign && !table.isReserved(placement.first)
+    return isAutomatic || request.requestedPool != nil ? placement.first : nil
+  }
+
+  /// Returns whether the placement has all IP families that the Service requires.
+  func satisfies(_ placement: Placement, _ request: ServiceRequest) -> Bool {
+    guard case .requireDual = request.families else { return true }
+    return Set(table.addresses(at: placement).map(\.family)).count == 2
   }
 
   /// Returns a pool's preferred addresses for a Service that requests no specific addresses, or throws the reason why
@@ -24,7 +75,7 @@ extension Allocator {
   }
 
   private func requestedPlacement(
-    _ request: ServiceRequest
+    _ request: ServiceRequest, held: [IPAddress]
   ) throws(AllocationError) -> Placement {
     let wanted = request.families.families
     let addresses = request.requestedAddresses
@@ -37,6 +88,9 @@ extension Allocator {
     let ordered = wanted.compactMap { family in addresses.first { $0.family == family } }
     let placement = try placement(of: ordered, requestedPool: request.requestedPool)
     try verify(request, placement)
+    for address in ordered where !held.contains(address) {
+      try checkUnclaimed(address, for: request.service, isRequested: true)
+    }
     return placement
   }
 
@@ -58,6 +112,11 @@ extension Allocator {
       let pool = pinned.first ?? table.general.first
     {
       throw conflict(of: request, in: pool, families) ?? shortage
+    }
+    if case .exhausted(let families) = shortage,
+      let reason = (pinned + table.general).lazy.compactMap({ withholding(in: $0, families) }).first
+    {
+      throw reason
     }
     throw shortage
   }
@@ -94,10 +153,12 @@ extension Allocator {
     }
   }
 
-  private func place(
+  func place(
     for request: ServiceRequest, in pool: Int, _ family: AddressFamily
   ) -> Place? {
-    let free = table.firstFree(in: pool, family)
+    let free =
+      table.firstFree(in: pool, family)
+      ?? (request.requestedPool == nil ? nil : table.firstFreeReserved(in: pool, family))
     guard request.sharing != nil else { return free }
     let shareable = holders.firstShareable(in: pool, family, for: request, table: table)
     guard let free, let shareable else { return free ?? shareable }
@@ -117,7 +178,8 @@ extension Allocator {
   }
 
   /// Returns the conflict that blocks the Service, if it comes down to one address: the pool's only address, or its
-  /// first address with the Service's sharing key.
+  /// first address with the Service's sharing key. Otherwise returns the reason why an unassigned address is skipped,
+  /// if there is one.
   private func conflict(
     of request: ServiceRequest, in pool: Int, _ families: [AddressFamily]
   ) -> AllocationError? {
@@ -126,16 +188,14 @@ extension Allocator {
       guard
         let address = table.soleAddress(of: pool, family) ?? shared.map({ table.address(at: $0) })
       else { continue }
-      if quarantined.contains(address) || reserved.contains(address) {
-        return .quarantined(address)
-      }
+      if quarantined.contains(address) { return .quarantined(address) }
       do {
         try holders.check(address, for: request)
       } catch {
         return error
       }
     }
-    return nil
+    return withholding(in: pool, families)
   }
 
   /// Why no eligible pool has addresses of these families.

@@ -42,10 +42,18 @@ package struct Allocator: Sendable {
   private var claims: [ServiceKey: Claim] = [:]
   var table = PoolTable([])
   var holders = AddressHolders()
-  /// Addresses that are never allocated because another host on the link uses them.
+  /// Addresses that are not allocated automatically because another host on the link uses them.
   package private(set) var quarantined: Set<IPAddress> = []
-  /// Node addresses, which are allocated only if a Service requests them explicitly.
-  private(set) var reserved: Set<IPAddress> = []
+  /// The cluster's own addresses, which are allocated only if a Service requests them explicitly.
+  package private(set) var reserved: Set<IPAddress> = []
+  /// The addresses that are kept for deleted Services.
+  package internal(set) var retentions: [ServiceKey: Retention] = [:]
+  var retainers = AddressIndex()
+  /// The retentions that each Service's last allocation canceled. ``clearDisplaced(by:)`` removes them.
+  package private(set) var displaced: [ServiceKey: [Retention]] = [:]
+  var externalUses: [ServiceKey: ExternalUse] = [:]
+  /// An index of ``externalUses``, limited to Services that are allowed to use the address's pool.
+  var externalUsers = AddressIndex()
 
   /// A counter that increments whenever capacity may have become available: an address or a port on a shared address
   /// was released, or the pools changed. A failed allocation need not be retried until it changes.
@@ -78,10 +86,16 @@ package struct Allocator: Sendable {
   /// - Returns: The dropped claims, sorted by Service name. A claim is dropped if its address is no longer in a pool or
   ///   is now excluded, or if its addresses now belong to different pools.
   package mutating func setPools(_ pools: [Pool]) -> [Loss] {
-    table = PoolTable(pools)
+    replaceTable(PoolTable(pools, reservedNetworks: table.reservedNetworks))
+  }
+
+  private mutating func replaceTable(_ new: PoolTable) -> [Loss] {
+    table = new
     holders = AddressHolders()
     availability += 1
-    for address in quarantined.union(reserved) { block(address) }
+    externalUsers = AddressIndex()
+    for address in withheld { block(address) }
+    for (service, use) in externalUses { index(use, by: service) }
     var losses: [Loss] = []
     for (service, claim) in claims {
       do {
@@ -124,17 +138,42 @@ package struct Allocator: Sendable {
   ///
   /// The Service's previous addresses are treated as free. On success, the new claim replaces the previous one. On
   /// failure, the previous claim is kept.
+  ///
+  /// A request for a quarantined address ends the quarantine, because the other host may have released the address.
   @discardableResult
   package mutating func allocate(
     _ request: ServiceRequest
   ) throws(AllocationError) -> Assignment {
+    for address in request.requestedAddresses { endQuarantine(of: address) }
     let previous = forget(request.service)
+    let held = previous?.addresses ?? []
+    // The Service's own external IPs are withheld only from other Services.
+    let ownExternal = externalUses[request.service]?.addresses.filter {
+      externalUsers[$0] == [request.service]
+    }
+    let availabilityBefore = availability
+    for address in ownExternal ?? [] {
+      externalUsers.remove(request.service, at: address)
+      unblock(address)
+    }
+    availability = availabilityBefore
+    defer {
+      for address in ownExternal ?? [] {
+        externalUsers.insert(request.service, at: address)
+        block(address)
+      }
+    }
     do {
-      let placement = try choose(for: request)
+      let placement = try choose(for: request, held: held)
       let claim = Claim(
         addresses: table.addresses(at: placement), ports: request.ports, sharing: request.sharing)
       if previous != nil { availability += 1 }
-      return commit(request.service, claim, at: placement)
+      let ended = retentions(
+        displacedBy: request.service, taking: claim.addresses.filter { !held.contains($0) })
+      let assignment = commit(request.service, claim, at: placement)
+      for retention in ended { endRetention(of: retention.service) }
+      if !ended.isEmpty { displaced[request.service] = ended }
+      return assignment
     } catch {
       if let previous, let placement = try? placement(of: previous.addresses) {
         commit(request.service, previous, at: placement)
@@ -142,6 +181,13 @@ package struct Allocator: Sendable {
       throw error
     }
   }
+
+  /// Returns whether ``allocate(_:)`` would choose retained or preferred addresses for a Service without a claim.
+  package func canGrantPreference(of request: ServiceRequest) -> Bool {
+    preferredPlacement(request) != nil
+  }
+
+  package mutating func clearDisplaced(by service: ServiceKey) { displaced[service] = nil }
 
   /// Appends an address of the missing family from the Service's current pool.
   @discardableResult
@@ -196,17 +242,36 @@ package struct Allocator: Sendable {
     unblock(address)
   }
 
-  /// Replaces the set of addresses that are allocated only on explicit request. Current holders keep them.
-  package mutating func reserve(_ addresses: Set<IPAddress>) {
+  /// Replaces the addresses that are allocated only on explicit request. Current holders keep them.
+  ///
+  /// - Parameters:
+  ///   - addresses: Addresses that a Service gets only if it requests the address.
+  ///   - networks: Networks whose addresses a Service gets only if it requests the address or the pool.
+  package mutating func reserve(_ addresses: Set<IPAddress>, networks: [CIDRBlock] = []) {
+    if networks != table.reservedNetworks {
+      // The pools stay the same, so no claim is lost.
+      _ = replaceTable(PoolTable(table.pools, reservedNetworks: networks))
+    }
     let old = reserved
     reserved = addresses
     for address in addresses.subtracting(old) { block(address) }
     for address in old.subtracting(addresses) { unblock(address) }
   }
 
+  /// The single addresses that automatic allocation skips even if no Service has a claim on them.
+  package var withheld: Set<IPAddress> {
+    quarantined.union(reserved).union(retainers.addresses).union(externalUsers.addresses)
+  }
+
+  /// Returns whether automatic allocation must skip the address even if no Service has a claim on it.
+  private func isWithheld(_ address: IPAddress) -> Bool {
+    quarantined.contains(address) || reserved.contains(address) || !retainers[address].isEmpty
+      || !externalUsers[address].isEmpty
+  }
+
   /// Makes an address available again, unless there is another reason to withhold it.
-  private mutating func unblock(_ address: IPAddress) {
-    guard !quarantined.contains(address), !reserved.contains(address),
+  mutating func unblock(_ address: IPAddress) {
+    guard !isWithheld(address),
       let place = table.place(of: address),
       !table.avoids(address, pool: table.pool(of: place)), !table.isFree(place),
       services(on: address).isEmpty
@@ -215,9 +280,33 @@ package struct Allocator: Sendable {
     availability += 1
   }
 
-  private mutating func block(_ address: IPAddress) {
+  mutating func block(_ address: IPAddress) {
     guard let place = table.place(of: address), table.isFree(place) else { return }
     table.take(place)
+  }
+
+  /// Returns the reason why automatic allocation skips one of the pool's unassigned addresses, or `nil` if none of them
+  /// is reserved or used externally.
+  func withholding(in pool: Int, _ families: [AddressFamily]) -> AllocationError? {
+    if let address = firstUnassigned(of: externalUsers.addresses, in: pool, families),
+      let user = externalUsers[address].min()
+    {
+      return .usedExternally(address, by: user)
+    }
+    let inNetwork = families.lazy.compactMap { table.firstFreeReserved(in: pool, $0) }.first
+    let address =
+      inNetwork.map { table.address(at: $0) } ?? firstUnassigned(of: reserved, in: pool, families)
+    return address.map { .onlyReservedLeft($0) }
+  }
+
+  /// Returns the lowest of these addresses that is in the pool and has no holder.
+  func firstUnassigned(
+    of addresses: some Collection<IPAddress>, in pool: Int, _ families: [AddressFamily]
+  ) -> IPAddress? {
+    addresses.lazy.filter { address in
+      families.contains(address.family) && services(on: address).isEmpty
+        && table.place(of: address).map { table.pool(of: $0) } == pool
+    }.min()
   }
 
   /// Throws if ``allocate(_:)`` would fail for a Service that holds no addresses.
@@ -229,6 +318,7 @@ package struct Allocator: Sendable {
   @discardableResult
   package mutating func release(_ service: ServiceKey) -> Assignment? {
     guard let claim = forget(service) else { return nil }
+    clearDisplaced(by: service)
     availability += 1
     return assignment(claim)
   }
@@ -304,6 +394,7 @@ extension Allocator {
     _ service: ServiceKey, _ claim: Claim, at placement: Placement
   ) -> Assignment {
     if claims.updateValue(claim, forKey: service) == nil { record(service, claim, at: placement) }
+    if !retentions.isEmpty { endRetention(of: service) }
     return Assignment(
       pool: table.pool(table.pool(of: placement.first)).name, addresses: claim.addresses)
   }
@@ -327,7 +418,7 @@ extension Allocator {
       guard let place = table.place(of: address) else { continue }
       let pool = table.pool(of: place)
       if holders.remove(service, claim, from: address, at: place, pool: pool),
-        !reserved.contains(address)
+        !isWithheld(address)
       {
         table.giveBack(place)
       }

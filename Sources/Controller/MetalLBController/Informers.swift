@@ -1,3 +1,4 @@
+import ClusterConfiguration
 import ConfigurationWatch
 import ControllerRuntime
 import KubernetesAPI
@@ -12,9 +13,17 @@ struct Informers: Sendable {
   let services: Informer<KubernetesAPI.Service>
   let configuration: ConfigurationInformers
   let states: Informer<ConfigurationState>
+  /// The speakers' reports of the addresses on their nodes, which are withheld from automatic allocation.
+  let speakerStates: Informer<ConfigurationState>
   /// Node labels are used to find selectors that match no node and objects that select the same nodes. Node addresses
   /// are withheld from automatic allocation. Upstream's RBAC rules do not allow watching Nodes.
   let nodes: Informer<Node>
+  /// The Service network, which is withheld from automatic allocation.
+  let serviceCIDRs: Informer<ServiceCIDR>
+  /// The API server's addresses, which are withheld from automatic allocation.
+  let apiServerSlices: Informer<EndpointSlice>
+  /// The ConfigMap of ``RetainedAddresses``.
+  let retained: Informer<ConfigMap>
   /// The speakers' reports of address owners and conflicts.
   let layer2Statuses: Informer<ServiceL2Status>
   /// The memberlist Secret without its data, or `nil` if no name is configured.
@@ -23,7 +32,10 @@ struct Informers: Sendable {
   init(
     client: APIClient, options: ControllerOptions, time: TimeSource, logger: Logger
   ) {
-    services = Informer(client: client, time: time, logger: logger) { $0.dropUnread() }
+    let compressed = ListPolicy(isCompressed: true)
+    services = Informer(client: client, listPolicy: compressed, time: time, logger: logger) {
+      $0.dropUnread()
+    }
     var extent = ConfigurationInformers.Extent()
     extent.namespaces = true
     configuration = ConfigurationInformers(
@@ -34,7 +46,19 @@ struct Informers: Sendable {
       fieldSelector: "metadata.name=\(ConfigurationStateWriter.Component.controller.name)",
       isOptional: true,
       time: time, logger: logger)
-    nodes = Informer(client: client, isOptional: true, time: time, logger: logger) { node in
+    speakerStates = Informer(
+      client: client, namespace: options.namespace,
+      labelSelector: "\(StatusLabel.componentType)=speaker", isOptional: true, time: time,
+      logger: logger
+    ) { state in
+      state.metadata.annotations = [:]
+      state.metadata.ownerReferences = []
+      state.status?.conditions = nil
+      state.status?.errorSummary = nil
+    }
+    nodes = Informer(
+      client: client, isOptional: true, listPolicy: compressed, time: time, logger: logger
+    ) { node in
       let (spec, addresses) = (node.spec, node.status?.addresses)
       node = Node(
         metadata: ObjectMeta(
@@ -50,6 +74,16 @@ struct Informers: Sendable {
         node.status?.addresses = addresses
       }
     }
+    serviceCIDRs = Informer(client: client, isOptional: true, time: time, logger: logger)
+    apiServerSlices = Informer(
+      client: client, namespace: OccupiedAddresses.apiServerSlice.namespace,
+      fieldSelector: OccupiedAddresses.apiServerSlice.selector, isOptional: true, time: time,
+      logger: logger)
+    retained = Informer(
+      client: client, namespace: options.namespace,
+      fieldSelector: "metadata.name=\(RetainedAddresses.configMapName)", isOptional: true,
+      time: time,
+      logger: logger)
     layer2Statuses = Informer(
       client: client, namespace: options.namespace, isOptional: true, time: time, logger: logger
     ) { $0.dropUnread() }
@@ -65,18 +99,38 @@ struct Informers: Sendable {
 
   var all: [any ServiceLifecycle.Service] {
     let secrets: [any ServiceLifecycle.Service] = memberlistSecret.map { [$0] } ?? []
-    return [services, states, nodes, layer2Statuses] + configuration.all + secrets
+    return [
+      services, states, speakerStates, nodes, serviceCIDRs, apiServerSlices, retained,
+      layer2Statuses,
+    ]
+      + configuration.all + secrets
   }
 
   /// Returns once all sources of the configuration and all Services are in sync.
   func waitForSync() async throws {
     try await services.waitForSync()
     try await configuration.waitForSync()
+    try await retained.waitForSync()
   }
 
-  /// Waits for the node informer to sync, with a short timeout so that address assignment is not held up.
-  func waitForNodes(_ time: TimeSource) async throws {
-    _ = try await time.limit(.seconds(5)) { [nodes] in try await nodes.waitForSync() }
+  /// Waits until ``occupied`` is known, with a short timeout so that address assignment is not held up.
+  func waitForOccupiedAddresses(_ time: TimeSource) async throws {
+    _ = try await time.limit(.seconds(5)) { [nodes, speakerStates, serviceCIDRs, apiServerSlices] in
+      try await speakerStates.waitForSync()
+      try await nodes.waitForSync()
+      try await serviceCIDRs.waitForSync()
+      try await apiServerSlices.waitForSync()
+    }
+  }
+
+  /// The cluster's own addresses, limited to those that the controller has permission to read.
+  var occupied: OccupiedAddresses {
+    let nodes = knownNodes
+    var occupied = OccupiedAddresses(
+      nodes, services: services.store.snapshot.values, serviceCIDRs: serviceCIDRs.store.values,
+      apiServerSlices: apiServerSlices.store.values)
+    occupied.configured = ConfiguredAddresses(speakerStates.store.values, nodes: nodes)
+    return occupied
   }
 
   /// All nodes, or none if reading them is not permitted.
@@ -120,12 +174,13 @@ extension KubernetesAPI.Service {
       spec.selector = full.externalTrafficPolicy == "Local" ? full.selector : nil
       spec.ports = full.ports?.map { Port(protocol: $0.protocol, port: $0.port) }
       spec.clusterIP = full.clusterIP
-      spec.clusterIPs = full.clusterIPs
       spec.ipFamilyPolicy = full.ipFamilyPolicy
       spec.ipFamilies = full.ipFamilies
       spec.loadBalancerIP = full.loadBalancerIP
       spec.externalTrafficPolicy = full.externalTrafficPolicy
     }
+    spec.clusterIPs = full.clusterIPs
+    spec.externalIPs = full.externalIPs
     spec.loadBalancerClass = full.loadBalancerClass
     self.spec = spec
   }

@@ -3,6 +3,7 @@ internal import ErrorText
 internal import KubernetesAPI
 internal import NIOCore
 internal import NIOHTTP1
+internal import NIOHTTPCompression
 internal import NIOSSL
 internal import Synchronization
 internal import Timekeeping
@@ -42,10 +43,13 @@ final class ConnectionPool: Sendable {
 final class Transport: Sendable {
   /// The maximum response size in bytes. A page of 500 of the largest objects fits within it.
   static let bodyLimit = 512 * 1024 * 1024
+  /// The maximum size of a compressed response after decompression, in bytes. Informers read larger lists uncompressed.
+  static let decompressionLimit = 64 * 1024 * 1024
 
   let server: String
   let credentials: CredentialProvider
   let time: TimeSource
+  private let authentication = Mutex(AuthenticationState())
   private let userAgent: String
   private let hostHeader: String?
   private let options: HTTPClient.Configuration
@@ -64,6 +68,7 @@ final class Transport: Sendable {
     // Leave connection retries to the caller, which enforces the request timeout.
     options.connectionPool.retryConnectionEstablishment = false
     options.httpVersion = .http1Only
+    options.decompression = .enabled(limit: .size(Self.decompressionLimit))
     // Nothing collects trace spans, and creating one costs as much as writing a request.
     options.tracing.tracer = nil
     options.http1_1ConnectionDebugInitializer = { channel in
@@ -81,6 +86,12 @@ final class Transport: Sendable {
       hostHeader = nil
     }
     self.options = options
+  }
+
+  var hasAuthenticationFailed: Bool { authentication.withLock { $0.hasFailed } }
+
+  private func record(_ status: HTTPResponseStatus) {
+    authentication.withLock { $0.record(status: Int(status.code), at: time.now) }
   }
 
   /// Enables TCP keepalive so that the kernel detects a dead connection within 30 seconds, which terminates its watch.
@@ -118,6 +129,7 @@ final class Transport: Sendable {
       } interrupt: {
         task.cancel()
       }
+      record(response.status)
       return APIResponse(
         code: Int(response.status.code), retryAfter: response.headers.retryAfter,
         body: response.body ?? ByteBuffer())
@@ -138,9 +150,11 @@ final class Transport: Sendable {
     var message = HTTPClientRequest(url: server + request.target)
     message.headers = headers
     do {
-      return try await alarm.limit { [message] in
-        (try await pool.http.execute(message, deadline: .distantFuture), pool)
+      let response = try await alarm.limit { [message] in
+        try await pool.http.execute(message, deadline: .distantFuture)
       }
+      record(response.status)
+      return (response, pool)
     } catch {
       throw try Self.connectionError(error, request)
     }
@@ -161,6 +175,8 @@ final class Transport: Sendable {
       throw error
     }
     var headers: HTTPHeaders = ["Accept": request.accept, "User-Agent": userAgent]
+    // Without this header, the HTTP client would offer compression for every request.
+    headers.add(name: "Accept-Encoding", value: request.acceptsGzip ? "gzip" : "identity")
     if let hostHeader { headers.add(name: "Host", value: hostHeader) }
     if let type = request.contentType { headers.add(name: "Content-Type", value: type) }
     if let token = current.token {

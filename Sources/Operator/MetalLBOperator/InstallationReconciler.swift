@@ -1,6 +1,7 @@
 import ControllerRuntime
 import ErrorText
 import KubernetesAPI
+import KubernetesClient
 import Logging
 import MetalLBAPI
 import OperatorRendering
@@ -14,31 +15,46 @@ final class InstallationReconciler: Sendable {
   private let installer: WorkloadInstaller
   private let imagePull: ImagePull
   private let speakers: RunningSpeakers
+  private let pods: PodDiagnosis
   private let sweep: FRRConfigurationSweep
+  private let frrK8sDefinitions: FRRK8sDefinitions
   private let webhookServer: WebhookServerSettings
   /// `nil` on Kubernetes.
   private let networkOperator: NetworkOperatorHandover?
   private let speakerReports: SpeakerReports
   private let reporter: MetalLBReporter
+  private let takeover: TakeoverCheck
+  private let stalePods: StalePodRestarter
+  private let time: TimeSource
+  private let deadline: Mutex<ProgressDeadline>
   /// The error of the last attempt to write the ConfigMap `config`.
   private let configFailure = Mutex<String?>(nil)
 
   init(
     metalLBs: MetalLBObjects, settings: OperatorSettings, installer: WorkloadInstaller,
-    imagePull: ImagePull, speakers: RunningSpeakers, sweep: FRRConfigurationSweep,
+    imagePull: ImagePull, speakers: RunningSpeakers, pods: PodDiagnosis,
+    sweep: FRRConfigurationSweep,
+    frrK8sDefinitions: FRRK8sDefinitions,
     webhookServer: WebhookServerSettings, networkOperator: NetworkOperatorHandover?,
-    speakerReports: SpeakerReports, reporter: MetalLBReporter
+    speakerReports: SpeakerReports, reporter: MetalLBReporter, takeover: TakeoverCheck,
+    stalePods: StalePodRestarter, deadline: ProgressDeadline, time: TimeSource
   ) {
     self.metalLBs = metalLBs
     self.settings = settings
     self.installer = installer
     self.imagePull = imagePull
     self.speakers = speakers
+    self.pods = pods
     self.sweep = sweep
+    self.frrK8sDefinitions = frrK8sDefinitions
     self.webhookServer = webhookServer
     self.networkOperator = networkOperator
     self.speakerReports = speakerReports
     self.reporter = reporter
+    self.takeover = takeover
+    self.stalePods = stalePods
+    self.deadline = Mutex(deadline)
+    self.time = time
   }
 
   /// Records another reconciler's failure to write the ConfigMap.
@@ -51,6 +67,13 @@ final class InstallationReconciler: Sendable {
   }
 
   func reconcile() async throws -> ReconcileResult {
+    let restart = try await stalePods.run()
+    let result = try await reconcile(during: restart)
+    let needsRetry = !restart.pending.isEmpty || restart.problem?.reason == .failedToSync
+    return needsRetry ? .requeue(after: StalePodRestarter.interval) : result
+  }
+
+  private func reconcile(during restart: StalePodRestarter.Status) async throws -> ReconcileResult {
     guard let metalLB = metalLBs.current else { return try await removeAll() }
     let spec = metalLB.spec ?? MetalLB.Spec()
     let environment = settings.environment
@@ -63,8 +86,14 @@ final class InstallationReconciler: Sendable {
       return .done
     }
     do {
+      try await webhookServer.bringInLine()
       let running = try await speakers.daemonSet()
       let backend = BGPBackend.effective(for: metalLB, environment: environment, speaker: running)
+      if let blocked = try await takeover.prepare(metalLB, backend) {
+        try await reporter.report(metalLB, .unknown, blocked)
+        // The operator does not watch the workloads of another installation.
+        return .requeue(after: pods.interval)
+      }
       let contradictions = environment.problems(of: spec, backend: backend)
       guard contradictions.isEmpty else {
         let text = contradictions.joined(separator: "; ")
@@ -73,28 +102,34 @@ final class InstallationReconciler: Sendable {
           .init(reason: .invalidEnvironment, message: text))
         return .done
       }
-      try await webhookServer.bringInLine()
+      try await frrK8sDefinitions.install(for: backend)
       try await sweep.run(
         leaving: running, for: backend,
         telling: environment.frrK8sNamespace(of: spec, backend: backend))
-      let pull = try await imagePull.progress(over: running)
+      let pull = restart.holdsSpeakers ? .finished : try await imagePull.progress(over: running)
       let unknownKinds = try await installer.install(
-        metalLB, backend, over: running, isAwaitingImage: pull != .finished)
+        metalLB, backend, over: running, isAwaitingImage: pull != .finished,
+        holdsSpeakers: restart.holdsSpeakers)
+      let readiness = try await readiness(of: backend, pull).waiting(for: restart.pending)
+      let missingPods =
+        try await pods.rejection(for: backend)
+        ?? (readiness == .withoutNodes ? .withoutNodes(spec) : nil)
       let problem =
         try await problem(with: backend, unknownKinds: unknownKinds, pull)
         ?? installer.obstacleToNodeFailure(metalLB, backend).map {
           .init(reason: .nodeFailureUnavailable, message: $0)
         }
-      let readiness = try installer.readiness(of: backend)
       if readiness.isSettled { try await sweep.finish(for: backend) }
-      try await reporter.report(
-        metalLB, .running(readiness),
-        problem ?? (readiness == .withoutNodes ? .withoutNodes(spec) : nil))
-      // There is no event when a Pod reports its image, and none when a missing kind is installed.
+      let (conflict, timeout) = (self.conflict(), self.timeout(of: metalLB, readiness))
+      // A timeout is a symptom, so it ranks below its possible causes but above problems that do not affect a rollout.
+      let cause = problem?.effect == .unrelatedToRollout ? nil : problem
+      let problems = [restart.problem, missingPods, conflict, cause, timeout, problem]
+      try await reporter.report(metalLB, .running(readiness), problems.compactMap(\.self).first)
+      // There is no event when a Pod reports its image, when a Pod is rejected, or when a missing kind is installed.
       if pull != .finished { return .requeue(after: .seconds(5)) }
-      let isKindMissing =
-        problem?.reason == .monitorsUnavailable || problem?.reason == .nodeFailureUnavailable
-      return isKindMissing ? .requeue(after: .seconds(60)) : .done
+      if !readiness.isSettled { return .requeue(after: pods.interval) }
+      let isKindMissing = !unknownKinds.isEmpty || problem?.reason == .nodeFailureUnavailable
+      return isKindMissing || conflict != nil ? .requeue(after: .seconds(60)) : .done
     } catch is CancellationError {
       throw CancellationError()
     } catch {
@@ -108,12 +143,52 @@ final class InstallationReconciler: Sendable {
     let speaker = try await speakers.daemonSet()
     try await webhookServer.bringInLine()
     try await installer.removeAll()
+    try await frrK8sDefinitions.install(for: nil)
     // The speakers of another MetalLB installation may own objects with the same names in the same frr-k8s.
     let isOurs = speaker?.metadata.ownerReferences.contains { $0.kind == "MetalLB" } ?? true
     guard isOurs, reporter.survey.facts.otherMetalLB == nil else { return .done }
     let isLast = try await speakers.haveEnded()
     try await sweep.runWithoutBackend(leaving: speaker, isLast: isLast)
     return isLast ? .done : .requeue(after: .seconds(5))
+  }
+
+  /// Returns the progress of the workloads, including the reasons why Pods are pending.
+  private func readiness(
+    of backend: BGPBackend, _ pull: ImagePull.Progress
+  ) async throws -> Readiness {
+    let readiness = try installer.readiness(of: backend)
+    guard case .waiting(let workloads) = readiness else {
+      return pull == .finished
+        ? readiness : .waiting("DaemonSet \(ComponentName.speakerImage): pulling the new image")
+    }
+    let details = try await pods.pendingPods(for: backend)
+    return .waiting(([workloads] + details).joined(separator: "; "))
+  }
+
+  /// Returns a problem if another client keeps reverting the operator's changes.
+  private func conflict() -> MetalLBConditions.Problem? {
+    let conflicts = installer.objects.conflicts
+    guard !conflicts.isEmpty else { return nil }
+    return .init(
+      reason: .conflictingWriter,
+      message: """
+        \(conflicts.joined(separator: "; ")); exclude the operator's objects from that tool, and \
+        change the MetalLB resource instead
+        """)
+  }
+
+  /// Returns a problem if the rollout has stopped making progress.
+  private func timeout(of metalLB: MetalLB, _ readiness: Readiness) -> MetalLBConditions.Problem? {
+    let isExceeded = deadline.withLock {
+      $0.isExceeded(by: readiness, generation: metalLB.metadata.generation, now: time.now)
+    }
+    guard isExceeded, case .waiting(let state) = readiness else { return nil }
+    return .init(
+      reason: .progressDeadlineExceeded,
+      message: """
+        the rollout has stopped making progress: \(state); check these Pods and their nodes, because later \
+        steps, such as a change of the BGP backend, wait for them
+        """)
   }
 
   /// The reason why the installation does not match the MetalLB object.
@@ -131,11 +206,14 @@ final class InstallationReconciler: Sendable {
     {
       return problem
     }
-    guard unknownKinds.isEmpty else {
+    let requiredKinds = unknownKinds.filter {
+      $0 != Monitors.serviceMonitor.kind || !environment.serviceMonitorsAreOptional
+    }
+    guard requiredKinds.isEmpty else {
       return .init(
         reason: .monitorsUnavailable,
         message: """
-          the cluster has no CRD for \(unknownKinds.joined(separator: ", ")) \
+          the cluster has no CRD for \(requiredKinds.joined(separator: ", ")) \
           (\(Monitors.group)); install the Prometheus Operator, or unset \
           DEPLOY_SERVICEMONITORS, DEPLOY_PODMONITORS and DEPLOY_PROMETHEUSRULES on the MetalLB \
           operator
@@ -148,9 +226,15 @@ final class InstallationReconciler: Sendable {
   /// fails.
   private func reportFailure(of metalLB: MetalLB, _ error: any Error) async {
     let reason = MetalLBReason.failedToSync
+    var problem = MetalLBConditions.Problem(
+      reason: reason, message: "\(reason.rawValue): \(error.plainText)")
+    if let error = error.asKubernetesError, error.isMissingRight,
+      error.request.contains("/\(SecurityContextConstraints.resource.plural)/")
+    {
+      problem = .withoutOpenShiftPermissions(error.message)
+    }
     do {
-      try await reporter.report(
-        metalLB, .unknown, .init(reason: reason, message: "\(reason.rawValue): \(error.plainText)"))
+      try await reporter.report(metalLB, .unknown, problem)
     } catch {
       reporter.logger.debug("failed to update status", metadata: ["error": "\(error.plainText)"])
     }

@@ -24,8 +24,12 @@ struct MetalLBReporter: Sendable {
         survey.facts, loadBalancerClass: metalLB.spec?.loadBalancerClass,
         refusals: priorities.refusals,
         hostRulesObstacles: metalLB.spec?.extensions?.hostRules == "Enabled"
-          ? speakerReports.hostRulesObstacles : []))
-    let change = try await status.update(metalLB, conditions: metalLB.status?.conditions) {
+          ? speakerReports.hostRulesObstacles : [],
+        contestedServices: speakerReports.contestedServices))
+    let change = try await status.update(
+      metalLB, conditions: metalLB.status?.conditions,
+      observedGeneration: metalLB.metadata.generation
+    ) {
       conditions.conditions(generation: metalLB.metadata.generation, previous: $0, now: $1)
     }
     guard let change else { return false }

@@ -7,6 +7,10 @@ enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   case failedToSync = "FailedToSyncMetalLBResources"
   /// The node selector matches no node for speakers.
   case noNodeSelected = "NoNodeSelected"
+  /// The API server rejects the Pods of a workload.
+  case podsRejected = "PodsRejected"
+  /// The cluster is OpenShift, but the operator was installed with the permissions for Kubernetes.
+  case openShiftManifestRequired = "OpenShiftManifestRequired"
   /// The specification of the object cannot be rendered.
   case invalidSpec = "InvalidSpec"
   case incorrectName = "IncorrectMetalLBResourceName"
@@ -19,6 +23,14 @@ enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   case monitorsUnavailable = "MonitorsUnavailable"
   /// No node can pull the new speaker image, so the speakers keep running the old image.
   case imageUnavailable = "ImageUnavailable"
+  /// Replacing the workloads of another installation would lose some of their settings.
+  case takeoverBlocked = "TakeoverBlocked"
+  /// Running Pods use a ServiceAccount that has been deleted.
+  case serviceAccountMissing = "ServiceAccountMissing"
+  /// Another client keeps reverting the operator's changes to an object.
+  case conflictingWriter = "ConflictingWriter"
+  /// A rollout has made no progress for ten minutes.
+  case progressDeadlineExceeded = "ProgressDeadlineExceeded"
   /// The `nodeFailure` option is set but cannot be enabled.
   case nodeFailureUnavailable = "NodeFailureUnavailable"
   case kubernetesTooOld = "KubernetesVersionUnsupported"
@@ -32,6 +44,8 @@ enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   case otherMetalLBPresent = "OtherMetalLBPresent"
   case ipFailoverPresent = "IPFailoverPresent"
   case serviceLBPresent = "ServiceLBPresent"
+  /// Another controller keeps overwriting the status of Services.
+  case statusOverwritten = "StatusOverwritten"
   case strictARPRequired = "StrictARPRequired"
   /// Speakers or controller run without their priority class, and may get too little CPU on a busy node.
   case priorityClassRefused = "PriorityClassRefused"

@@ -11,6 +11,9 @@ final class StatusWriter: Sendable {
   private let time: TimeSource
   /// The pending writes, keyed by object UID.
   private let pending = Mutex(PendingWrites<String, LiveObject>())
+  /// The conditions that were last sent and those that the API server stored, keyed by object UID. They differ if
+  /// admission changes the status or another client adds conditions.
+  private let lastWrites = Mutex<[String: (sent: [Condition], stored: [Condition])]>([:])
 
   init(client: APIClient, time: TimeSource) {
     self.client = client
@@ -19,15 +22,19 @@ final class StatusWriter: Sendable {
 
   /// Writes the conditions if they differ from those in the object, or from a more recent write.
   ///
-  /// - Parameter make: Returns the new conditions, given the previous conditions and the current time.
+  /// - Parameters:
+  ///   - observedGeneration: The value for `status.observedGeneration`, if the kind has that field.
+  ///   - make: Returns the new conditions, given the previous conditions and the current time.
   /// - Returns: The change that was written, or `nil` if nothing changed or the object is gone.
   func update<R: KubernetesResource>(
-    _ object: R, conditions present: [Condition]?,
+    _ object: R, conditions present: [Condition]?, observedGeneration: Int64? = nil,
     to make: (_ previous: [Condition], _ now: Timestamp) -> [Condition]
   ) async throws -> StatusChange? {
     let uid = object.metadata.uid ?? ""
-    let previous =
+    let stored =
       try pending.withLock { $0.written(uid, after: object.metadata) }?.conditions ?? present ?? []
+    let last = lastWrites.withLock { $0[uid] }
+    let previous = last.flatMap { $0.stored == stored ? $0.sent : nil } ?? stored
     let conditions = make(previous, time.wall)
     guard conditions != previous else { return nil }
     let value: JSONValue = [
@@ -41,9 +48,10 @@ final class StatusWriter: Sendable {
     ]
     pending.withLock { $0.begin(uid) }
     do {
-      let answer = try await client.apply(
-        value, R.resource, fieldManager: FieldManager.status, force: true, subresource: "status")
+      let answer = try await apply(value, R.resource, observedGeneration: observedGeneration)
       let written = try LiveObject(answer)
+      let result = try written.conditions
+      lastWrites.withLock { $0[uid] = (conditions, result) }
       pending.withLock { _ = $0.finish(uid, written: written) }
     } catch {
       pending.withLock { _ = $0.fail(uid) }
@@ -53,9 +61,26 @@ final class StatusWriter: Sendable {
     return StatusChange(previous: previous, conditions: conditions)
   }
 
+  private func apply(
+    _ object: JSONValue, _ kind: ResourceKind, observedGeneration: Int64?
+  ) async throws -> JSONValue {
+    var complete = object
+    complete[path: ["status", "observedGeneration"]] = observedGeneration.map(JSONValue.integer)
+    do {
+      return try await client.apply(
+        complete, kind, fieldManager: FieldManager.status, force: true, subresource: "status")
+    } catch let error as KubernetesError
+      where observedGeneration != nil && error.message.contains("field not declared in schema")
+    {
+      // The CRDs of upstream and of version 1.0.0 do not have the field.
+      return try await apply(object, kind, observedGeneration: nil)
+    }
+  }
+
   /// Forgets deleted objects.
   func forget(except uids: Set<String>) {
     pending.withLock { $0.removeAll { !uids.contains($0) } }
+    lastWrites.withLock { $0 = $0.filter { uids.contains($0.key) } }
   }
 }
 

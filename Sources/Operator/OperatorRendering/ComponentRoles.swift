@@ -14,13 +14,14 @@ extension Roles {
         .allow(Verbs.update, "configurationstates/status", group: metalLBGroup),
         // The speakers report address conflicts in these objects.
         .allow(Verbs.read, "servicel2statuses", group: metalLBGroup),
-      ])
+      ] + PolicyRule.occupiedAddresses(Verbs.read))
       + role(
         name, accounts: [name],
         [
           // The controller creates the Secret with the speakers' gossip key.
           .allow(Verbs.readAndWrite, "secrets"),
           .allow(Verbs.read, "configmaps"),
+          .allow(["create", "patch"], "configmaps", named: [IPAddressPool.retentionConfigMapName]),
           .allow(["get"], "deployments", group: "apps", named: [name]),
           .allow(Verbs.lease, "leases", group: "coordination.k8s.io"),
         ] + configurationRules + [
@@ -89,6 +90,16 @@ extension Roles {
       .allow(
         Verbs.read, "bfdprofiles", "bgpadvertisements", "bgppeers", "communities",
         "ipaddresspools", "l2advertisements", group: metalLBGroup)
+    ]
+  }
+}
+
+extension PolicyRule {
+  /// The rules for reading the Service network and the API server's addresses, which pools should not contain.
+  static func occupiedAddresses(_ verbs: [String]) -> [PolicyRule] {
+    [
+      .allow(verbs, "servicecidrs", group: "networking.k8s.io"),
+      .allow(verbs, "endpointslices", group: "discovery.k8s.io", named: ["kubernetes"]),
     ]
   }
 }

@@ -35,6 +35,11 @@ extension Roles {
       // The list and watch verbs cannot be restricted to a name here.
       .allow(["list", "watch"], webhooks.plural, group: webhooks.group),
       .allow(["delete", "list"], "frrconfigurations", group: "frrk8s.metallb.io"),
+      // Server-side apply includes the name in a create request, so `create` can be restricted to these names.
+      .allow(
+        ["create", "get", "patch"], CustomResourceDefinitions.resource.plural,
+        group: CustomResourceDefinitions.resource.group,
+        named: CustomResourceDefinitions.frrK8s.map { "\($0.plural).\(frrK8sGroup)" }),
     ]
     rules += nodeFailureRules + PolicyRule.reviews
     if platform == .openshift { rules += openShiftRules }
@@ -60,7 +65,7 @@ extension Roles {
     let constraints = SecurityContextConstraints.resource
     let network = NetworkOperator.networkResource
     return [
-      // Server-side apply creates objects by name.
+      // Server-side apply includes the name in a create request, so `create` can be restricted to these names.
       .allow(
         ["create", "delete", "get", "patch"], constraints.plural, group: constraints.group,
         named: [ObjectName.speakerSecurityContextConstraints]),
@@ -77,7 +82,8 @@ extension Roles {
   private var namespaceRules: [PolicyRule] {
     [
       .allow(Verbs.readAndWrite, "configmaps", "secrets", "services"),
-      .allow(["delete", "get"], "serviceaccounts"),
+      // Pods are restarted when their ServiceAccount is recreated.
+      .allow(["delete", "get", "list", "watch"], "serviceaccounts"),
       // Pods are only created as a dry run, to find out which priority classes the namespace admits.
       .allow(["create", "delete", "list"], "pods"),
       // The namespace itself, which owns cluster-scoped objects.

@@ -1,4 +1,5 @@
 import KubernetesAPI
+import MetalLBAPI
 
 extension SpeakerDaemonSet {
   /// Adds FRR to the speaker's Pod, for the backend `frr`. The speaker writes FRR's configuration and signals the
@@ -6,7 +7,7 @@ extension SpeakerDaemonSet {
   static func addFRR(to pod: inout PodSpec, _ input: RenderingInput) {
     let parts = FRRContainers(
       input: input, metricsPort: input.environment.ports.frrMetrics,
-      resources: pod.standardResources,
+      resources: input.priority(of: ComponentName.speaker).resources,
       isPlain: input.environment.images.speakerGeneration < .secureMetrics)
     pod.shareProcessNamespace = true
     pod.initContainers = [
@@ -18,6 +19,7 @@ extension SpeakerDaemonSet {
       parts.frr, parts.reloader(FRRContainers.readOnly), parts.metrics(FRRContainers.readOnly),
     ])
     pod.volumes?.append(contentsOf: parts.volumes)
+    pod.setSidecarResources(input.spec.extensions?.sidecarResources)
   }
 
   static let frrVariables = [

@@ -1,4 +1,5 @@
 import KubernetesAPI
+import MetalLBAPI
 
 /// The DaemonSet `speaker-image`, which pulls a new image onto the nodes before the speakers restart with it.
 ///
@@ -19,9 +20,11 @@ enum SpeakerImagePull {
     pod.tolerations = speaker?.tolerations
     pod.affinity = speaker?.affinity
     pod.runtimeClassName = speaker?.runtimeClassName
-    pod.securityContext = .unprivileged(on: input.platform)
+    pod.securityContext = .unprivilegedWithHostNetwork(on: input.platform)
     var container = Container(name: name, image: input.environment.images.speaker.description)
     container.args = ["wait"]
+    // A ResourceQuota or a LimitRange that applies to the speakers also applies to these Pods.
+    container.resources = input.spec.speakerConfig?.resources
     container.securityContext = .restricted()
     pod.containers = [container]
 
@@ -29,7 +32,13 @@ enum SpeakerImagePull {
     var spec = DaemonSet.Spec(
       selector: LabelSelector(matchLabels: labels),
       template: PodTemplateSpec(metadata: ObjectMeta(labels: labels), spec: pod))
+    spec.template.metadata.annotations[AppliedImage.annotation] = container.image
     spec.updateStrategy = ["type": "RollingUpdate", "rollingUpdate": ["maxUnavailable": "100%"]]
     return DaemonSet(metadata: input.metadata(name, component: name), spec: spec)
   }
+}
+
+/// The image that the operator specified for a DaemonSet or its Pods, before an admission policy rewrote it.
+package enum AppliedImage {
+  package static let annotation = "metallb.io/applied-image"
 }

@@ -11,10 +11,11 @@ enum StatusCleaner {
     pod.terminationGracePeriodSeconds = 10
     pod.nodeSelector = PodSpec.nodeSelector(adding: nil)
     pod.tolerations = Toleration.controlPlane + (input.spec.speakerTolerations ?? [])
-    pod.securityContext = .unprivileged(on: input.platform)
-    pod.priorityClassName = input.priorityClass(input.spec.speakerConfig, .cluster)
+    pod.securityContext = .unprivilegedWithHostNetwork(on: input.platform)
+    let priority = input.priority(of: ComponentName.statusCleaner)
+    pod.priorityClassName = priority.className
     var cleaner = container(input)
-    cleaner.resources = pod.standardResources
+    cleaner.resources = input.spec.extensions?.sidecarResources ?? priority.resources
     pod.containers = [cleaner]
     pod.volumes = [
       Volume(
@@ -27,14 +28,17 @@ enum StatusCleaner {
 
     let labels = ObjectLabel.statusCleanerPod
     let annotations = ["kubectl.kubernetes.io/default-container": containerName]
+    var spec = Deployment.Spec(
+      selector: LabelSelector(matchLabels: labels),
+      template: PodTemplateSpec(
+        metadata: ObjectMeta(labels: labels, annotations: annotations), spec: pod))
+    // On a single node, the new Pod cannot be scheduled until the old Pod has released its host port.
+    spec.strategy = ["type": "RollingUpdate", "rollingUpdate": ["maxUnavailable": 1]]
     return Deployment(
       metadata: ObjectMeta(
         name: ComponentName.statusCleaner, namespace: input.namespace,
-        labels: ObjectLabel.frrK8sObject.merging(labels) { $1 }),
-      spec: .init(
-        selector: LabelSelector(matchLabels: labels),
-        template: PodTemplateSpec(
-          metadata: ObjectMeta(labels: labels, annotations: annotations), spec: pod)))
+        labels: ObjectLabel.frrK8sObject.merging(labels) { $1 }, annotations: priority.annotations),
+      spec: spec)
   }
 
   private static let containerName = "frr-k8s-statuscleaner"

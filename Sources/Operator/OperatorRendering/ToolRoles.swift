@@ -7,15 +7,21 @@ extension Roles {
   func toolRoles() throws -> [RenderedObject] {
     let view: [PolicyRule] = [
       .allow(Verbs.read, "events", "namespaces", "nodes", "pods", "services"),
-      // The legacy configuration, and the ARP settings of kube-proxy.
-      .allow(Verbs.read, "configmaps", named: ["config", "kube-proxy"]),
+      // The legacy configuration, the ARP settings of kube-proxy, the excluded interfaces, and the retained addresses.
+      .allow(
+        Verbs.read, "configmaps",
+        named: [
+          "config", "kube-proxy", ObjectName.excludedInterfaces,
+          IPAddressPool.retentionConfigMapName,
+        ]),
       .allow(Verbs.read, "daemonsets", "deployments", group: "apps"),
       .allow(Verbs.read, "endpointslices", group: "discovery.k8s.io"),
-      .allow(Verbs.read, "networkpolicies", group: "networking.k8s.io"),
+      .allow(Verbs.read, "networkpolicies", "servicecidrs", group: "networking.k8s.io"),
       .allow(
         Verbs.read, "addresspools", "bfdprofiles", "bgpadvertisements", "bgppeers", "communities",
         "configurationstates", "ipaddresspools", "l2advertisements", "metallbs",
         "servicebgpstatuses", "servicel2statuses", group: metalLBGroup),
+      .allow(["get"], "gateways", group: "gateway.networking.k8s.io"),
       .allow(Verbs.read, "bgpsessionstates", group: "frrk8s.metallb.io"),
       // Needed to check the admission and conversion webhooks for these objects.
       .allow(

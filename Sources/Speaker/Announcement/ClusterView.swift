@@ -1,6 +1,7 @@
 package import ClusterConfiguration
 package import KubernetesAPI
 package import Layer2
+import MetalLBAPI
 package import NetworkAddresses
 
 /// The properties of a Node that affect announcement decisions.
@@ -66,9 +67,14 @@ package struct ClusterView: Sendable, Hashable {
   /// The nodes whose speaker is alive but partitioned from gossip (see ``LostSpeakers``). Such a node is a candidate
   /// only for addresses that it is seen answering for on the link.
   package var cutOff: Set<String> = []
+  /// The members that gossip cannot reach, but whose kernels respond on the links that they announce on (see
+  /// ``AnnouncedLinks``). They keep their addresses.
+  package var partitioned: Set<String> = []
   /// The members whose speaker is temporarily down while the node stays up and keeps its addresses. Another node
   /// answers on their behalf, using these MAC addresses.
   package var away: [String: LinkAddresses] = [:]
+  /// The members on which kube-proxy does not forward traffic. They announce an address only if no other node can.
+  package var notServing: Set<String> = []
   /// The Nodes' own addresses. A Service with such an address is announced only by the Node that has it.
   package var nodeAddresses = NodeAddresses()
   /// The tenure of members that are not settled yet.
@@ -86,10 +92,12 @@ package struct ClusterView: Sendable, Hashable {
     return staying.isEmpty ? candidates : staying
   }
 
-  /// Returns the nodes that have one of these addresses as their own. The result is usually empty.
-  func owners(of addresses: [IPAddress]) -> Set<String> {
-    guard !nodeAddresses.nodes.isEmpty else { return [] }
-    return Set(addresses.compactMap { nodeAddresses[$0] })
+  /// Returns the nodes that have each of the Service's addresses, omitting addresses that no node has. Only a node that
+  /// is in all sets may announce the Service. The result is usually empty.
+  func holders(of service: EligibleService) -> [Set<String>] {
+    service.addresses.compactMap { address in
+      nodeAddresses[address].map { [$0] } ?? service.facts.configuredOnNodes[address]
+    }
   }
 
   /// The same cluster without the members whose speaker is away.
@@ -120,9 +128,10 @@ package struct ClusterView: Sendable, Hashable {
   ///   - metadata: The gossip metadata of each member. Metadata from other implementations cannot be decoded.
   ///   - memory: The last known metadata of current and lost members.
   ///   - absentees: The members whose speaker is temporarily down.
+  ///   - suspects: The members that gossip suspects.
   package init(
     nodes: [String: NodeFacts], metadata: [String: [UInt8]], memory: PeerMemory = PeerMemory(),
-    absentees: Set<String> = []
+    absentees: Set<String> = [], suspects: Set<String> = []
   ) {
     let told = metadata.compactMapValues { SpeakerMetadata(decoding: $0) }
     let common = told.values.map(\.capabilities).reduce(SpeakerMetadata.Capabilities.known) {
@@ -133,7 +142,14 @@ package struct ClusterView: Sendable, Hashable {
       extensions: told.count == metadata.count ? common : [],
       interfaces: memory.interfaces.merging(told.mapValues(\.interfaces)) { _, told in told })
     tenures = told.mapValues(\.tenure).filter { $0.value != .settled }
-    for name in absentees {
+    let serving = ServingSummary(
+      Dictionary(uniqueKeysWithValues: metadata.keys.map { ($0, told[$0]) }), absentees: absentees,
+      suspects: suspects)
+    members.subtract(serving.failedOwners)
+    if extensions.contains(.servingChecks) {
+      notServing = Set(serving.proxyFailures.filter(\.value.movesAddresses).keys)
+    }
+    for name in absentees.subtracting(serving.failedOwners) {
       // Other nodes cannot answer for a node whose MAC addresses are unknown. A speaker that shuts down permanently
       // publishes none.
       guard extensions.contains(.gracefulRestart), let links = told[name]?.links,
@@ -145,4 +161,9 @@ package struct ClusterView: Sendable, Hashable {
       away[name] = links
     }
   }
+}
+
+extension [Set<String>] {
+  /// Returns whether a node may announce a Service with these holders (``ClusterView/holders(of:)``).
+  func permit(_ node: String) -> Bool { allSatisfy { $0.contains(node) } }
 }

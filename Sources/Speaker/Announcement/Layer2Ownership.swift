@@ -135,7 +135,7 @@ package struct Layer2Ownership: Sendable {
   ) -> String? {
     let key = situation.key
     guard case .withheld(.otherNodeLeads(var owner)) = outcomes[key],
-      let service = try? situation.eligibility.get(), cluster.owners(of: service.addresses).isEmpty
+      let service = try? situation.eligibility.get(), cluster.holders(of: service).isEmpty
     else { return nil }
     if !owners.remembers(key), witnesses(of: service.facts.addresses, cluster, now: now).isEmpty,
       let leader = elections.leader(for: service, situation.endpoints, cluster, rules),
@@ -236,6 +236,14 @@ package struct Layer2Ownership: Sendable {
       of: rules.decide(
         situation, cluster: cluster, witnessed: witnessed, owners: owners, known: known),
       unserved: situation.unserved, interfaces: interfaces)
+    // Both sides of a partition elect the same owners, unless one side has also lost the API server. A node that takes
+    // over an address then has the more recent information.
+    if let announcement = outcome.announcement, !cluster.partitioned.isEmpty,
+      let successor = link.witnesses(of: announcement.addresses, now: now)
+        .intersection(cluster.partitioned).min()
+    {
+      return .yielded(announcement, to: successor)
+    }
     switch outcome {
     case .withheld(.otherNodeLeads(let leader)):
       link.noteKnown(addresses)

@@ -27,11 +27,14 @@ package struct PeerMemory: Sendable, Hashable {
     told = told.filter { nodes.contains($0.key) }
     for (node, bytes) in metadata where nodes.contains(node) {
       guard var new = SpeakerMetadata(decoding: bytes) else { continue }
-      // The tenure is meaningless once the node is lost.
-      new.tenure = .settled
+      // These fields are meaningless once the node is lost.
+      (new.tenure, new.serving) = (.settled, ServingStatus())
       told[node] = new
     }
   }
+
+  /// Returns whether a node's speaker has published metadata.
+  package func contains(_ node: String) -> Bool { told[node] != nil }
 
   /// Returns the addresses that identify other nodes on the link.
   ///

@@ -1,3 +1,4 @@
+import ClusterConfiguration
 package import KubernetesAPI
 import MetalLBAPI
 package import NetworkAddresses
@@ -6,6 +7,7 @@ package import NetworkAddresses
 package struct ServiceFacts: Sendable, Hashable {
   package var key: NamespacedName
   package var labels: [String: String]
+  package var created: Timestamp?
   package var isLoadBalancer: Bool
   package var loadBalancerClass: String?
   /// The addresses in `status.loadBalancer.ingress`, in its order.
@@ -18,6 +20,24 @@ package struct ServiceFacts: Sendable, Hashable {
   package var hasSharingAnnotation: Bool
   /// Whether the Service requests several addresses per family, which are placed on different nodes.
   package var hasSeveralAddresses = false
+  /// The nodes on which addresses of the Service are configured, according to the controller. Usually empty.
+  package var configuredOnNodes: [IPAddress: Set<String>] = [:]
+  package var ports = Ports()
+
+  /// The ports through which speakers probe the Service.
+  package struct Ports: Sendable, Hashable {
+    /// The first TCP port.
+    package var tcp: UInt16?
+    /// The `healthCheckNodePort`, which exists only with `externalTrafficPolicy: Local`.
+    package var healthCheck: UInt16?
+    /// The `loadBalancerSourceRanges`, which may exclude other nodes from the TCP port.
+    package var sourceRanges: [String] = []
+
+    package init(tcp: UInt16? = nil, healthCheck: UInt16? = nil) {
+      self.tcp = tcp
+      self.healthCheck = healthCheck
+    }
+  }
 
   package init(
     key: NamespacedName, labels: [String: String] = [:], isLoadBalancer: Bool = true,
@@ -37,19 +57,40 @@ package struct ServiceFacts: Sendable, Hashable {
   package init(_ service: Service) {
     key = service.namespacedName
     labels = service.metadata.labels
+    created = service.metadata.creationTimestamp
     isLoadBalancer = service.spec?.type == "LoadBalancer"
     loadBalancerClass = service.spec?.loadBalancerClass
     isLocal = service.spec?.externalTrafficPolicy == "Local"
     let annotations = ServiceAnnotations(service.metadata)
     hasSharingAnnotation = annotations.hasSharingKey
     hasSeveralAddresses = !hasSharingAnnotation && annotations.count ?? 1 > 1
+    configuredOnNodes = AddressHoldersAnnotation(annotations).holders
+    let tcp = service.spec?.ports?.first { $0.protocol ?? "TCP" == "TCP" }
+    ports = Ports(
+      tcp: tcp.flatMap { UInt16(exactly: $0.port) },
+      healthCheck: service.spec?.healthCheckNodePort.flatMap { UInt16(exactly: $0) })
     addresses = []
     entriesWithoutAddress = []
+    ports.sourceRanges = service.spec?.loadBalancerSourceRanges ?? []
     for entry in service.status?.loadBalancer?.ingress ?? [] {
       if let address = entry.ip.flatMap({ IPAddress($0) })?.unmapped {
         addresses.append(address)
       } else {
         entriesWithoutAddress.append(entry.ip ?? entry.hostname ?? "")
+      }
+    }
+  }
+
+  /// Corrects ``configuredOnNodes`` with the addresses that a node has right now.
+  ///
+  /// The controller's information is outdated after a virtual IP has moved. If the virtual IP is the API server's, an
+  /// announcement from the previous node could prevent the controller from ever updating it.
+  package mutating func correctConfiguredAddresses(of node: String, to present: Set<IPAddress>) {
+    for (address, holders) in configuredOnNodes {
+      if !present.contains(address) {
+        configuredOnNodes[address]?.remove(node)
+      } else if !holders.contains(node) {
+        configuredOnNodes[address] = [node]
       }
     }
   }

@@ -10,6 +10,8 @@ package import NetworkAddresses
 ///  | with `hardwareAddresses`: their number | each: 6 bytes
 ///  | with `balancedOwnership`: the tenure (a byte)
 ///  | with `gracefulRestart`: the number of interfaces, or 0 | each, in the same order: its MAC address (6 bytes)
+///  | with `servingChecks`: the ``ServingStatus``
+///  | with `linkAddresses`: their number | each: length, IP address
 /// ```
 ///
 /// Numbers are big-endian, lengths and counts one byte. Later versions may append fields: readers ignore them.
@@ -27,6 +29,9 @@ package struct SpeakerMetadata: Sendable, Hashable {
   /// The MAC addresses that other nodes use to answer on this speaker's behalf while it restarts. Empty if the speaker
   /// is shutting down permanently.
   package var links = LinkAddresses()
+  package var serving = ServingStatus()
+  /// The addresses at which other speakers probe this node if gossip cannot reach it. See ``AnnouncedLinks``.
+  package var linkAddresses: [IPAddress] = []
 
   /// The age of a speaker, as a measure of its stability.
   package enum Tenure: UInt8, Sendable, Hashable {
@@ -58,18 +63,24 @@ package struct SpeakerMetadata: Sendable, Hashable {
     /// Records owners (``AddressOwners``).
     package static let balancedOwnership = Capabilities(rawValue: 64)
 
+    /// Marks the presence of ``SpeakerMetadata/linkAddresses``. It is set only in the encoded form.
+    fileprivate static let linkAddresses = Capabilities(rawValue: 2048)
+
     /// Probes the kernel of a silent node to determine whether the node is still up.
     package static let nodeQuestions = Capabilities(rawValue: 128)
     /// Answers on behalf of speakers that are restarting.
     package static let gracefulRestart = Capabilities(rawValue: 256)
     /// Understands `Balanced` as a value of `ownership`, in addition to the lowercase spelling.
     package static let camelCaseValues = Capabilities(rawValue: 512)
+    /// Publishes a ``ServingStatus``, and moves addresses away from nodes that do not serve traffic.
+    package static let servingChecks = Capabilities(rawValue: 4096)
 
     /// The extensions that this version supports.
     package static let known: Capabilities = [
       NodeRefusal.capabilities,
       .interfaceAvailability, .draining, .familyAvailability, .hardwareAddresses,
       .drainConditions, .balancedOwnership, .nodeQuestions, .gracefulRestart, .camelCaseValues,
+      .servingChecks,
     ]
   }
 
@@ -105,6 +116,9 @@ package struct SpeakerMetadata: Sendable, Hashable {
     let endsWithLinks = capabilities.contains(.gracefulRestart)
     var room =
       Self.limit - Self.start.count - 4 - version.count - tenure.count - (endsWithLinks ? 1 : 0)
+    let serving = capabilities.contains(.servingChecks) ? serving.encoded : []
+    // Reserve the maximum size, so that a new status never displaces other fields.
+    if !serving.isEmpty { room -= ServingStatus.maximumSize }
     if names.count > 255 || listed.count > room {
       capabilities.subtract([.interfaceAvailability, .familyAvailability])
       (listed, families) = ([0], [])
@@ -129,8 +143,14 @@ package struct SpeakerMetadata: Sendable, Hashable {
     } else {
       capabilities.remove(.hardwareAddresses)
     }
+    var fields = version + listed + families + addresses + tenure + links + serving
+    let probed = linkAddresses.flatMap { Self.text($0.bytes) }
+    if !probed.isEmpty, Self.start.count + 4 + fields.count + probed.count < Self.limit {
+      capabilities.insert(.linkAddresses)
+      fields += [UInt8(linkAddresses.count)] + probed
+    }
     let flags = (0..<4).map { UInt8(truncatingIfNeeded: capabilities.rawValue >> (24 - 8 * $0)) }
-    return Self.start + flags + version + listed + families + addresses + tenure + links
+    return Self.start + flags + fields
   }
 
   private static func text(_ bytes: [UInt8]) -> [UInt8] {
@@ -190,12 +210,29 @@ package struct SpeakerMetadata: Sendable, Hashable {
         links.append(address)
       }
     }
+    var serving = ServingStatus()
+    if capabilities.contains(.servingChecks) {
+      guard let status = ServingStatus(consuming: &rest) else { return nil }
+      serving = status
+    }
+    var linkAddresses: [IPAddress] = []
+    if capabilities.contains(.linkAddresses) {
+      guard let count = rest.popFirst() else { return nil }
+      for _ in 0..<count {
+        guard let length = rest.popFirst(), let bytes = take(Int(length)),
+          let address = IPAddress(bytes: bytes)
+        else { return nil }
+        linkAddresses.append(address)
+      }
+    }
     self.init(
-      version: version, capabilities: capabilities,
+      version: version, capabilities: capabilities.subtracting(.linkAddresses),
       interfaces: Dictionary(
         zip(names, families.map(Self.families)), uniquingKeysWith: { first, _ in first }),
       hardwareAddresses: addresses)
+    self.linkAddresses = linkAddresses
     self.tenure = tenure
+    self.serving = serving
     self.links = LinkAddresses(Dictionary(zip(names, links)) { first, _ in first })
   }
 

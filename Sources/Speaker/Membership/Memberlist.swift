@@ -84,6 +84,8 @@ package struct Memberlist: Sendable {
   var streams = OpenStreams()
   var peers = WantedPeers()
   var watch: NodeWatch
+  /// The last metadata of members that left before this member joined, by name, as reported by another member.
+  package internal(set) var earlierDepartures: [String: [UInt8]] = [:]
   private var lastEvent: ContinuousClock.Instant?
 
   package init(_ configuration: Configuration) throws(ConfigurationError) {
@@ -95,7 +97,8 @@ package struct Memberlist: Sendable {
     own = OwnMember(
       name: configuration.name, address: configuration.address, versions: configuration.versions,
       metadata: configuration.metadata)
-    watch = NodeWatch(own: configuration.name)
+    watch = NodeWatch(
+      own: configuration.name, toleratedSilence: configuration.parameters.toleratedSilence)
     parameters = configuration.parameters
     awareness = Awareness(maxMultiplier: parameters.awarenessMaxMultiplier)
     format = WireFormat()
@@ -114,8 +117,10 @@ package struct Memberlist: Sendable {
 
   var name: String { own.name }
 
-  /// All members in the table, including this one and those that are gone.
-  package var members: [Member] { table.all.map(\.member) }
+  /// All known members, including this one and those that are gone.
+  package var members: [Member] {
+    table.all.map(\.member) + watch.retainedMembers.filter { table[$0.name] == nil }
+  }
 
   /// 0 when this node seems healthy, higher when its own probes fail.
   package var healthScore: Int { awareness.score }

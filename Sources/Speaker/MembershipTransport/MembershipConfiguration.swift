@@ -77,6 +77,8 @@ package struct MembershipView: Sendable, Hashable {
   /// The configured peers that gossip cannot reach because they have no address in this member's IP family. Their
   /// liveness has to come from another source.
   package var outOfReach: Set<MemberAddress> = []
+  /// The last metadata of members that left before this member joined, by name.
+  package var earlierDepartures: [String: [UInt8]] = [:]
   /// Whether the initial join has finished. A peer that is still missing at that point was not running.
   package var isSettled = false
   /// 0 when this member is healthy, higher when its own probes fail.
@@ -90,7 +92,15 @@ package struct MembershipView: Sendable, Hashable {
   }
 
   /// The names of members that are expected back soon and whose nodes still forward traffic.
-  package var absentees: Set<String> { Set(verdicts.filter(\.value.isPresent).keys) }
+  package var absentees: Set<String> {
+    Set(verdicts.filter(\.value.isPresent).keys).subtracting(partitioned)
+  }
+
+  /// The names of members that gossip cannot reach, but whose kernels respond on the links that they announce on.
+  package var partitioned: Set<String> { Set(verdicts.filter { $0.value == .partitioned }.keys) }
+
+  /// The names of the members that have missed a probe and have not refuted the suspicion yet.
+  package var suspects: Set<String> { Set(members.filter { $0.state == .suspect }.map(\.name)) }
 
   /// The nodes whose kernels do not respond, by name, with the time of each node's last sign of life.
   ///

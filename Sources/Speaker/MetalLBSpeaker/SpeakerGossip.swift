@@ -29,8 +29,10 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     /// The first join attempt has not finished. No decisions change until it has.
     case joining
     /// The metadata of each member, keyed by node name. The speakers of `absentees` are expected to return soon. For
-    /// the nodes in `outOfReach`, readiness is used instead of gossip.
-    case members([String: [UInt8]], absentees: Set<String>, outOfReach: Set<String>)
+    /// the nodes in `outOfReach`, readiness is used instead of gossip. The nodes in `partitioned` respond only on the
+    /// links that they announce on.
+    case members(
+      [String: [UInt8]], absentees: Set<String>, outOfReach: Set<String>, partitioned: Set<String>)
   }
 
   /// The interval at which key files are read. The kubelet replaces them about once a minute.
@@ -45,6 +47,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     var peers: [String: MemberAddress] = [:]
     /// Members that left gracefully and have not returned.
     var politelyGone: Set<String> = []
+    var announcedLinks = AnnouncedLinks()
   }
 
   private struct Handlers {
@@ -78,7 +81,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     nodeName = options.nodeName
     self.informers = informers
     self.speakers = speakers
-    parameters = try gossip.map { try MemberlistTuning.parameters($0) } ?? .lan
+    parameters = try MemberlistTuning.parameters(speaker: options, gossip: gossip)
     metrics = gossip.map { _ in MembershipMetrics(factory: factory) }
     var capabilities = SpeakerMetadata.Capabilities.known
     // Custom tuning implies that the user wants slower failure detection, which kernel probes would override.
@@ -109,7 +112,8 @@ final class SpeakerGossip: ServiceLifecycle.Service {
       return .members(
         Dictionary(view.present.map { ($0.name, $0.metadata) }) { first, _ in first },
         absentees: view.absentees,
-        outOfReach: Set(state.peers.filter { view.outOfReach.contains($0.value) }.keys))
+        outOfReach: Set(state.peers.filter { view.outOfReach.contains($0.value) }.keys),
+        partitioned: view.partitioned)
     }
   }
 
@@ -117,8 +121,51 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   /// ``MembershipView/deadNodes``.
   var deadNodes: [String: ContinuousClock.Instant] { state.withLock { $0.view?.deadNodes ?? [:] } }
 
+  /// The members that have missed a probe and have not refuted the suspicion yet.
+  var suspects: Set<String> { state.withLock { $0.view }?.suspects ?? [] }
+
+  /// The last metadata of the speakers that left before this speaker joined, by node name.
+  var earlierDepartures: [String: [UInt8]] { state.withLock { $0.view }?.earlierDepartures ?? [:] }
+
+  /// What the members report about nodes that do not serve traffic, or nil without gossip.
+  var servingSummary: ServingSummary? {
+    guard let view = state.withLock({ $0.view }) else { return nil }
+    let members = view.present.map { ($0.name, SpeakerMetadata(decoding: $0.metadata)) }
+    return ServingSummary(
+      Dictionary(members) { first, _ in first }, absentees: view.absentees, suspects: view.suspects)
+  }
+
+  /// Returns the last metadata of a member, or nil if it is unknown.
+  func metadata(of node: String) -> SpeakerMetadata? {
+    state.withLock { $0.view }?.members.first { $0.name == node }
+      .flatMap { SpeakerMetadata(decoding: $0.metadata) }
+  }
+
   /// Turns kernel probes of silent nodes on or off. Turn them on only if all members support them.
   func watchNodes(_ isOn: Bool) { state.withLock { $0.node }?.watchNodes(isOn) }
+
+  /// Publishes this node's addresses on the links that it announces on, and probes silent nodes on those links.
+  func setAnnouncedLinks(_ links: AnnouncedLinks) {
+    state.withLock { $0.announcedLinks = links }
+    tell { $0.linkAddresses = links.addresses }
+    updateLinkAddresses()
+  }
+
+  private func updateLinkAddresses() {
+    guard let port = options?.bindPort else { return }
+    state.withLock { state in
+      var addresses: [String: Set<MemberAddress>] = [:]
+      let members = state.announcedLinks.addresses.isEmpty ? [] : state.view?.present ?? []
+      // A node that no longer has a speaker Pod is not kept as a member.
+      for member in members where state.peers[member.name] != nil {
+        let published = SpeakerMetadata(decoding: member.metadata)?.linkAddresses ?? []
+        addresses[member.name] = Set(
+          state.announcedLinks.probeTargets(among: published)
+            .compactMap { MemberAddress(bytes: $0.bytes, port: port) })
+      }
+      state.node?.setLinkAddresses(addresses)
+    }
+  }
 
   /// Returns how a former member left.
   func departure(of node: String) -> Takeover.Departure {
@@ -157,9 +204,10 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     do {
       // Join only when ready to announce, because a member is assigned addresses immediately, even if it cannot reach
       // the API server.
-      try await cancelWhenGracefulShutdown { [informers, time, logger] in
+      try await cancelWhenGracefulShutdown { [informers, nodeName, time, logger] in
         try await informers.waitForSync()
-        try await ProxyStart(time: time, logger: logger).wait()
+        try await ProxyStart(time: time, logger: logger).wait(
+          otherNodes: informers.addressesOfSpeakerNodes(except: nodeName))
       }
     } catch is CancellationError {
       return
@@ -271,6 +319,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
       return state.node
     }
     node?.setPeers(Set(known.map(\.1)), names: names)
+    updateLinkAddresses()
   }
 
   // MARK: Events
@@ -281,6 +330,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
       state.view = view
       return events.map { state.politelyGone.isDoubtful($0) }.contains(true)
     }
+    updateLinkAddresses()
     known.open()
     tellChange()
     if isDoubtful { for handler in handlers.withLock(\.onDoubt) { handler() } }

@@ -6,15 +6,27 @@ import KubernetesAPI
 import KubernetesClient
 import Logging
 import MetalLBAPI
+import NetworkAddresses
 import ServiceLifecycle
+import Synchronization
 import Timekeeping
 
 /// All objects that a speaker reads, reduced to the needed fields.
 struct SpeakerInformers: Sendable {
   /// The index of objects by their Service, as `namespace/name`.
   static let serviceIndex = "service"
+  /// The index of Services by the addresses in their status.
+  private static let addressIndex = "address"
 
+  /// The longest delay before a relist, per node in the cluster. It limits all speakers together to about 200 lists of a
+  /// kind per second.
+  private static let relistJitterPerNode = Duration.milliseconds(5)
+
+  /// The LoadBalancer Services. It contains all Services if host rules are enabled or the API server is older than 1.31.
   let services: Informer<KubernetesAPI.Service>
+  /// Only ``ProxyMonitor/apiService``.
+  let apiService: Informer<KubernetesAPI.Service>
+  /// At least the EndpointSlices of the LoadBalancer Services and of ``apiService``.
   let endpointSlices: Informer<EndpointSlice>
   let nodes: Informer<Node>
   /// The speakers' Pods, or nil if every Node is assumed to have one.
@@ -22,20 +34,48 @@ struct SpeakerInformers: Sendable {
   let configuration: ConfigurationInformers
   /// This speaker's own `ConfigurationState`.
   let states: Informer<ConfigurationState>
+  private let handledClass: String?
+  private let sliceFilter: EndpointSliceFilter
+  private let isSliceFilterChosen = Gate()
 
   init(
     client: APIClient, options: SpeakerOptions, time: TimeSource, logger: Logger
   ) {
     let namespace = options.namespace
-    services = Informer(client: client, time: time, logger: logger) { [options] in
-      $0.dropUnread(keepsPorts: options.hasHostRules)
+    handledClass = options.handledClass
+    let counts = ObjectCounts()
+    let streamed = ListPolicy { Self.relistJitterPerNode * counts.nodes.load(ordering: .relaxed) }
+    let compressed = ListPolicy(isCompressed: true, relistJitter: streamed.relistJitter)
+    services = Informer(
+      client: client, indexes: [StoreIndex(name: Self.addressIndex) { $0.addressKeys }],
+      listPolicy: streamed, time: time, logger: logger
+    ) { [options, isSliceFilterChosen] service in
+      service.dropUnread(keepsPorts: options.hasHostRules)
+      // With this many load balancers there is no filter, so the EndpointSlices need not wait for the rest of the list.
+      if service.spec?.type == "LoadBalancer",
+        counts.loadBalancers.add(1, ordering: .relaxed).newValue == EndpointSelection.nameLimit + 1
+      {
+        isSliceFilterChosen.open()
+      }
     }
+    // Host rules also cover the external IPs of other Services.
+    if !options.hasHostRules { services.setFilter(.fields("spec.type=LoadBalancer")) }
+    apiService = Informer(
+      client: client, namespace: ProxyMonitor.apiService.namespace,
+      fieldSelector: "metadata.name=\(ProxyMonitor.apiService.name)", time: time, logger: logger)
     endpointSlices = Informer(
       client: client,
       indexes: [StoreIndex(name: Self.serviceIndex) { $0.service.map { ["\($0)"] } ?? [] }],
-      time: time, logger: logger
+      startsAfter: isSliceFilterChosen, listPolicy: streamed, time: time, logger: logger
     ) { $0.dropUnread() }
-    nodes = Informer(client: client, time: time, logger: logger) { $0.dropUnread() }
+    sliceFilter = EndpointSliceFilter(
+      services: services, slices: endpointSlices, isChosen: isSliceFilterChosen, client: client,
+      time: time)
+    nodes = Informer(client: client, listPolicy: compressed, time: time, logger: logger) {
+      $0.dropUnread()
+    }
+    nodes.onChange { [store = nodes.store] _ in counts.nodes.store(store.count, ordering: .relaxed)
+    }
     // With gossip, Pods provide only the addresses to join, and are polled as often as upstream polls them. Without
     // gossip, Pods and Nodes determine which speakers are alive.
     speakers =
@@ -43,7 +83,8 @@ struct SpeakerInformers: Sendable {
       ? nil
       : SpeakerPods(
         client: client, namespace: namespace, labels: options.speakerLabels,
-        interval: options.gossip == nil ? .seconds(10) : .seconds(60), time: time, logger: logger)
+        interval: options.gossip == nil ? .seconds(10) : .seconds(60), listPolicy: compressed,
+        time: time, logger: logger)
     var extent = ConfigurationInformers.Extent()
     extent.requiresAdvertisements = true
     // The passwords of BGP sessions.
@@ -59,13 +100,15 @@ struct SpeakerInformers: Sendable {
   }
 
   var all: [any ServiceLifecycle.Service] {
-    [services, endpointSlices, nodes, states] + configuration.all
+    [services, apiService, endpointSlices, sliceFilter, nodes, states] + configuration.all
       + (speakers.map { [$0] } ?? [])
   }
 
   /// Returns once all informers that decisions need are in sync.
   func waitForSync() async throws {
     try await services.waitForSync()
+    try await apiService.waitForSync()
+    try await isSliceFilterChosen.wait()
     try await endpointSlices.waitForSync()
     try await nodes.waitForSync()
     try await speakers?.waitUntilKnown()
@@ -73,10 +116,26 @@ struct SpeakerInformers: Sendable {
   }
 }
 
+/// Counters that the informers' closures share.
+private final class ObjectCounts: Sendable {
+  let nodes = Atomic(0)
+  /// The number of decoded LoadBalancer Services, including updates.
+  let loadBalancers = Atomic(0)
+}
+
 extension SpeakerInformers {
   /// Calls the handler with each Service that changes, or whose endpoints do.
   func onServiceChange(_ handler: @escaping @Sendable (NamespacedName) -> Void) {
-    services.onChange { handler($0.key) }
+    services.onChange { [store = services.store, handledClass] change in
+      handler(change.key)
+      // Whether a Service of another class is announced depends on the other Services that have its address.
+      let (old, new) = (change.old?.addressKeys ?? [], change.new?.addressKeys ?? [])
+      guard old != new || change.old?.metadata.labels != change.new?.metadata.labels else { return }
+      for other in Set(old + new).flatMap({ store.values(index: Self.addressIndex, key: $0) })
+      where other.namespacedName != change.key && other.spec?.loadBalancerClass != handledClass {
+        handler(other.namespacedName)
+      }
+    }
     endpointSlices.onChange { change in
       let (old, new) = (change.old?.service, change.new?.service)
       if let old, old != new { handler(old) }
@@ -90,20 +149,39 @@ extension SpeakerInformers {
   func situation(
     of key: NamespacedName, in view: SpeakerView, _ loadBalancerClass: String?
   ) -> ServiceSituation {
-    ServiceSituation(
-      key, services.store[key].map { ServiceFacts($0) },
+    var facts = services.store[key].map { ServiceFacts($0) }
+    if let present = view.configuredAddresses {
+      facts?.correctConfiguredAddresses(of: view.node, to: present)
+    }
+    return ServiceSituation(
+      key, facts,
       endpoints: UsableEndpoints(
         endpointSlices.store.values(index: Self.serviceIndex, key: "\(key)")),
-      configuration: view.configuration, loadBalancerClass: loadBalancerClass)
+      configuration: view.configuration, loadBalancerClass: loadBalancerClass,
+      holders: {
+        services.store.values(index: Self.addressIndex, key: "\($0)").map { ServiceFacts($0) }
+      })
   }
 }
 
 extension KubernetesAPI.Service {
+  /// The status addresses in canonical notation.
+  fileprivate var addressKeys: [String] {
+    ingressIPs.compactMap { IPAddress($0)?.unmapped.description }
+  }
+
   fileprivate mutating func dropUnread(keepsPorts: Bool) {
     var kept = Spec(type: spec?.type)
     if keepsPorts {
       kept.ports = spec?.ports
       kept.externalIPs = spec?.externalIPs
+      kept.loadBalancerSourceRanges = spec?.loadBalancerSourceRanges
+    }
+    if spec?.type == "LoadBalancer" {
+      // Probes need these fields.
+      kept.ports = spec?.ports
+      kept.clusterIP = spec?.clusterIP
+      kept.healthCheckNodePort = spec?.healthCheckNodePort
       kept.loadBalancerSourceRanges = spec?.loadBalancerSourceRanges
     }
     kept.loadBalancerClass = spec?.loadBalancerClass
@@ -128,6 +206,7 @@ extension EndpointSlice {
     metadata.labels = metadata.labels.filter { $0.key == Self.serviceNameLabel }
     metadata.annotations = [:]
     metadata.ownerReferences = []
+    guard service != ProxyMonitor.apiService else { return }
     ports = nil
     endpoints = endpoints?.map {
       Endpoint(addresses: [], conditions: $0.conditions, nodeName: $0.nodeName)

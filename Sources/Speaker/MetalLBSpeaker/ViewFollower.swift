@@ -5,6 +5,7 @@ import ControllerRuntime
 import CoreMetrics
 import KubernetesAPI
 import KubernetesClient
+import Layer2Transport
 import Logging
 import MetalLBAPI
 import NetworkAddresses
@@ -25,7 +26,29 @@ final class ViewFollower: Sendable {
     var cluster: ClusterView?
     var memory = PeerMemory()
     var lost = LostSpeakers()
+    /// Nil until the first join attempt has finished.
+    var startup: StartupWait?
     var addresses: [String: [IPAddress]] = [:]
+    var nodesWithoutSpeaker: Set<String> = []
+    var configuredAddresses: Set<IPAddress>?
+    /// The latest addresses from the kernel, which the next rebuild of the view applies.
+    var kernel: KernelAddresses?
+
+    /// Updates the parts of the view that depend on this node's kernel. Returns whether they have changed.
+    ///
+    /// - Parameter speakers: All speaker Pods, or nil to assume that every Node has one.
+    mutating func applyKernel(speakers: [Pod]?) -> Bool {
+      let old = (nodesWithoutSpeaker, configuredAddresses)
+      configuredAddresses = kernel?.configured
+      nodesWithoutSpeaker = []
+      // If this kernel replies for every Service, the kernels of other nodes probably do, too.
+      if let speakers, kernel?.repliesForServices != true {
+        nodesWithoutSpeaker = Set(addresses.keys.filter { !memory.contains($0) })
+          .subtracting(cluster?.members ?? [])
+          .subtracting(speakers.filter(\.isReady).compactMap { $0.spec?.nodeName })
+      }
+      return old != (nodesWithoutSpeaker, configuredAddresses)
+    }
   }
 
   let queue: WorkQueue<Part>
@@ -76,8 +99,15 @@ final class ViewFollower: Sendable {
       guard let cluster = state.cluster else { return nil }
       return SpeakerView(
         node: node, configuration: configuration, cluster: cluster, memory: state.memory,
-        addresses: state.addresses)
+        addresses: state.addresses, nodesWithoutSpeaker: state.nodesWithoutSpeaker,
+        configuredAddresses: state.configuredAddresses)
     }
+  }
+
+  /// Records the addresses of this node's kernel.
+  func update(_ kernel: KernelAddresses) {
+    state.withLock { $0.kernel = kernel }
+    queue.add(.cluster)
   }
 
   /// Records that a speaker has written a status object.
@@ -112,7 +142,8 @@ final class ViewFollower: Sendable {
   }
 
   private func loadConfiguration() -> (isNew: Bool, isWaiting: Bool) {
-    let step = configuration.step()
+    let labels = informers.nodes.store[NamespacedName(namespace: "", name: node)]?.metadata.labels
+    let step = configuration.step(for: .speaker(nodeLabels: labels ?? [:]))
     let assessment = step.assessment
     metrics.configured(isStale: !assessment.isValid)
     check.note(assessment)
@@ -141,6 +172,7 @@ final class ViewFollower: Sendable {
     let facts = Dictionary(nodes.map { ($0.metadata.name, NodeFacts($0)) }) { first, _ in first }
     let knowledge = gossip.knowledge
     if case .joining = knowledge { return false }
+    let (suspects, departures) = (gossip.suspects, gossip.earlierDepartures)
     let speakers = informers.speakers?.all
     let addresses = Dictionary(
       nodes.map { node in
@@ -158,30 +190,43 @@ final class ViewFollower: Sendable {
       case .joining, .useReadiness:
         view = ClusterView(
           nodes: facts, members: SpeakerMembership.members(nodes: nodes, speakers: speakers))
-      case .members(var metadata, let absentees, let outOfReach):
+      case .members(var metadata, let absentees, let outOfReach, let partitioned):
         // Treat unreachable speakers like upstream speakers, which have no metadata.
         let running = SpeakerMembership.members(nodes: nodes, speakers: speakers)
         for name in running
         where outOfReach.contains(name) && metadata[name] == nil {
           metadata[name] = []
         }
+        // A kernel that responds does not prove that the speaker runs or that the node still reaches the API server.
+        for name in partitioned.subtracting(running) { metadata[name] = nil }
         // Without the Pods, the running speakers are unknown.
         state.memory.note(
           metadata, nodes: Set(facts.keys), running: speakers == nil ? [] : running,
           absentees: absentees)
         state.lost.note(running: speakers == nil ? [] : running, members: metadata.keys, now: now)
+        let startup = state.startup ?? StartupWait(nodes: nodes, speakers: speakers ?? [], now: now)
+        state.startup = startup
+        let restarting = startup.restarting(among: departures, members: metadata, now: now)
+        metadata = startup.members(metadata, own: node, now: now).merging(restarting) { $1 }
         view = ClusterView(
-          nodes: facts, metadata: metadata, memory: state.memory, absentees: absentees)
+          nodes: facts, metadata: metadata, memory: state.memory,
+          absentees: absentees.union(restarting.keys), suspects: suspects)
         view.cutOff = state.lost.proven(now: now).subtracting([node])
+        view.partitioned = partitioned.intersection(view.members)
       }
       view.nodeAddresses = nodeAddresses
       // Without `ownership: Balanced`, tenures have no effect and must not trigger a new view.
       if !balancesOwners { view.tenures = [:] }
       (state.cluster, state.addresses) = (view, addresses)
-      let isNew = oldView != view || oldMemory != state.memory || oldAddresses != addresses
+      let isNew =
+        state.applyKernel(speakers: speakers) || oldView != view || oldMemory != state.memory
+        || oldAddresses != addresses
       return (oldView, view, isNew, state.lost.next(after: now))
     }
     gossip.watchNodes(view.extensions.contains(.nodeQuestions))
+    if let end = state.withLock({ $0.startup?.end }), now < end {
+      queue.add(.cluster, after: end - now)
+    }
     if let nextProof { queue.add(.cluster, after: nextProof - now) }
     if view.nodes[node] == nil, old == nil || old?.nodes[node] != nil {
       logger.warning(

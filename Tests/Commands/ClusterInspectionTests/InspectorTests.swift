@@ -31,6 +31,56 @@ import Testing
     }
   }
 
+  @Test func `A Gateway is followed to its Service, and a missing address is reported`()
+    async throws
+  {
+    try await withScene { scene in
+      let (client, namespace) = (scene.cluster.client, scene.web.namespace)
+      try await scene.cluster.installCRDs(
+        yaml: """
+          apiVersion: apiextensions.k8s.io/v1
+          kind: CustomResourceDefinition
+          metadata:
+            name: gateways.gateway.networking.k8s.io
+            annotations: {api-approved.kubernetes.io: "unapproved, for tests only"}
+          spec:
+            group: gateway.networking.k8s.io
+            names: {kind: Gateway, plural: gateways}
+            scope: Namespaced
+            versions:
+            - name: v1
+              served: true
+              storage: true
+              schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}
+          """)
+      let kind = ResourceKind(
+        group: "gateway.networking.k8s.io", version: "v1", kind: "Gateway", plural: "gateways")
+      _ = try await client.create(
+        [
+          "apiVersion": .string(kind.apiVersion), "kind": "Gateway",
+          "metadata": ["name": "public", "namespace": .string(namespace)],
+          "spec": [
+            "addresses": [["value": "198.18.0.1"], ["type": "Hostname", "value": "example.com"]]
+          ],
+        ], kind)
+      let name = NamespacedName(namespace: namespace, name: "public")
+      let inspector = scene.inspector(probes: false, settles: false)
+      await #expect(throws: InspectionError.self) { try await inspector.explain(gateway: name) }
+      let labels = [
+        "gateway.envoyproxy.io/owning-gateway-name": "public",
+        "gateway.envoyproxy.io/owning-gateway-namespace": namespace,
+      ]
+      _ = try await client.patch(
+        Service.self, scene.web.name, namespace: namespace,
+        .merge(["metadata": ["labels": .strings(labels)]]))
+      let explanations = try await inspector.explain(gateway: name).map(\.service)
+      #expect(explanations.map(\.service) == [scene.web])
+      #expect(
+        explanations.first?.result == .broken
+          && explanations.first?.cause?.reason == .gatewayAddressMissing)
+    }
+  }
+
   /// - Parameter isOld: Whether the installation predates the speakers' status objects.
   private func withScene(
     isOld: Bool = false, _ body: (Scene) async throws -> Void
@@ -214,7 +264,7 @@ import Testing
     }
   }
 
-  @Test func `A speaker's response proves that a Service works, and the query is cleaned up`()
+  @Test func `A speaker's probe is reported, and the query is cleaned up`()
     async throws
   {
     try await withScene { scene in
@@ -222,7 +272,8 @@ import Testing
         try await scene.inspector().explain(scene.web).service
       }
       let text = explanation.text()
-      #expect(explanation.result == .works, "\(text)")
+      // An ARP reply does not show that a UDP Service receives traffic.
+      #expect(explanation.result == .looksRight, "\(text)")
       let (owner, witness) = (scene.nodes[0], scene.nodes[1])
       let probe = explanation.checks.first { $0.link == .answer }
       #expect(probe?.state == .ok, "\(text)")
@@ -303,6 +354,63 @@ import Testing
         for node in scene.nodes { #expect(failed.contains { $0.mentions(node, busy.text) }) }
         #expect(try await inspector.sessions().unreadable.failed == failed)
       }
+    }
+  }
+
+  @Test func `The overview detects blocked gossip and speakers that do not respond`() async throws {
+    try await withScene { scene in
+      let silent = try await scene.inspector().status()
+      #expect(silent.unreadable.failed.count == scene.nodes.count)
+      let change = { @Sendable (answer: inout SpeakerAnswer) async throws in
+        answer.state = .init(outcome: nil, reason: nil, links: [], members: 1)
+      }
+      let report = try await withSpeakers(scene, change: change) {
+        try await scene.inspector().status()
+      }
+      #expect(report.problems.contains { $0.reason == .speakersApart }, "\(report.unreadable)")
+      #expect(report.result == .broken)
+    }
+  }
+
+  @Test func `A missing speaker is a failure that shows why its Pod was rejected`() async throws {
+    try await withScene { scene in
+      let (client, namespace) = (scene.cluster.client, scene.cluster.namespace)
+      var daemonSet = try await client.get(DaemonSet.self, "speaker", namespace: namespace)
+      daemonSet.status?.desiredNumberScheduled = 3
+      _ = try await client.updateStatus(daemonSet)
+      var event = Event(
+        metadata: ObjectMeta(name: "speaker.1", namespace: namespace),
+        involvedObject: ObjectReference(
+          apiVersion: "apps/v1", kind: "DaemonSet", namespace: namespace, name: "speaker"))
+      (event.reason, event.message) = ("FailedCreate", "exceeded quota: pods")
+      _ = try await client.create(event)
+      let report = try await scene.inspector(probes: false).status()
+      #expect(report.result == .broken)
+      #expect(report.problems.filter { $0.state == .failed }.map(\.object) == ["DaemonSet speaker"])
+      #expect(report.problems.first?.message.contains("exceeded quota: pods") == true)
+
+      let manifest = "metallb-operator-openshift.yaml"
+      #expect(!"\(report.problems)".contains(manifest))
+      _ = try await client.patch(
+        Event.self, "speaker.1", namespace: namespace,
+        .merge(["message": "unable to validate against any security context constraint"]))
+      let onOpenShift = try await scene.inspector(probes: false).status()
+      #expect("\(onOpenShift.problems)".contains(manifest))
+    }
+  }
+
+  @Test func `Without host rules, the support archive does not mention nftables rules`()
+    async throws
+  {
+    try await withScene { scene in
+      let change = { @Sendable (answer: inout SpeakerAnswer) async throws in
+        answer.rules = ["permission denied"]
+      }
+      let files = try await withSpeakers(scene, change: change) {
+        try await scene.inspector().gather(limit: 1_000_000).files
+      }
+      #expect(files.contains { $0.path == "status.txt" })
+      #expect(!files.contains { $0.path.hasPrefix("rules/") || $0.text.hasPrefix("rules/") })
     }
   }
 
@@ -482,7 +590,9 @@ import Testing
       #expect(problem?.reason == .webhookUnserved, "\(status.problems)")
       #expect(problem?.message.mentions("ipaddresspools", "Deployment webhook-server") == true)
       #expect(
-        problem?.fix == ["kubectl -n \(namespace) scale deployment webhook-server --replicas=1"])
+        problem?.advice.fixes == [
+          "kubectl -n \(namespace) scale deployment webhook-server --replicas=1"
+        ])
       _ = try await client.create(
         EndpointSlice(
           metadata: ObjectMeta(
@@ -545,7 +655,8 @@ import Testing
 
   @Test func `Status counts Services and finds those that no node announces`() async throws {
     try await withScene { scene in
-      let report = try await scene.inspector().status()
+      let inspector = scene.inspector(probes: false)
+      let report = try await inspector.status()
       #expect(report.pools.map(\.used) == [1])
       let rows = report.survey?.rows.filter { $0.name == scene.web }
       #expect(rows?.map(\.state) == [.announced])
@@ -553,9 +664,9 @@ import Testing
         ServiceL2Status.self, namespace: scene.cluster.namespace
       ).items
       for status in statuses { try await scene.cluster.client.delete(status) }
-      var broken = try await scene.inspector().status()
+      var broken = try await inspector.status()
       // The Service may be new.
-      while broken.result == .works { broken = try await scene.inspector().status() }
+      while broken.result == .works { broken = try await inspector.status() }
       #expect(broken.result == .broken)
       let problem = broken.problems.first { $0.reason == .noOwner }
       #expect(problem?.object == "service \(scene.web)", "\(broken.problems)")

@@ -23,6 +23,7 @@ struct ShopCluster {
   var bgpStatuses: [ServiceBGPStatus]?
   var states: [ConfigurationState] = []
   var metalLB: MetalLB?
+  /// The address, node and readiness of each endpoint. An empty node name omits `nodeName`.
   var endpoints = [("10.0.0.1", "worker-1", true), ("10.0.0.2", "worker-2", true)]
   /// The ports of the EndpointSlice, or nil to use the Service's ports.
   var slicePorts: [EndpointSlice.Port]?
@@ -35,6 +36,8 @@ struct ShopCluster {
   var ownerPods: [Pod]?
   var policies: [NetworkPolicy]?
   var rivals: [Service]?
+  /// The data of the ConfigMap of retained addresses.
+  var retained: [String: String] = [:]
   var service = service("web", ["192.0.2.8"])
   var make = "localhost/metallb:v1.4.0"
   var loadBalancerClass: String?
@@ -114,6 +117,36 @@ struct ShopCluster {
     return service
   }
 
+  /// Returns a MetalLB resource with the given conditions.
+  static func metalLB(
+    _ conditions: (type: String, status: String, reason: String, message: String)...
+  ) -> MetalLB {
+    var metalLB = MetalLB(metadata: ObjectMeta(name: "metallb", namespace: namespace))
+    metalLB.status = .init()
+    metalLB.status?.conditions = conditions.map {
+      Condition(
+        type: $0.type, status: $0.status, lastTransitionTime: now, reason: $0.reason,
+        message: $0.message)
+    }
+    return metalLB
+  }
+
+  /// Returns the state of a speaker that rejects the configuration.
+  static func invalidState(on node: String, _ error: String) -> ConfigurationState {
+    ConfigurationState(
+      metadata: ObjectMeta(name: "speaker-\(node)", labels: [StatusLabel.nodeName: node]),
+      status: .init(result: "Invalid", errorSummary: error))
+  }
+
+  /// Gives the nodes the addresses `PREFIX.1`, `PREFIX.2` and so on.
+  mutating func numberNodes(_ prefix: String) {
+    for index in nodes.indices {
+      nodes[index].status?.addresses = [
+        NodeAddress(type: "InternalIP", address: "\(prefix).\(index + 1)")
+      ]
+    }
+  }
+
   // MARK: BGP
 
   /// Advertises the pool only to `router-a`, and not on layer 2.
@@ -153,9 +186,7 @@ struct ShopCluster {
   }
 
   private static func metadata(_ component: String) -> ObjectMeta {
-    let labels =
-      component == "operator"
-      ? ["control-plane": "controller-manager"] : ["app": "metallb", "component": component]
+    let labels = ["app": "metallb", "component": component]
     return ObjectMeta(name: component, namespace: namespace, labels: labels)
   }
 
@@ -193,14 +224,18 @@ struct ShopCluster {
     controller.name = "controller"
     let daemonSet = Self.daemonSet(
       speaker, ready: speakers.count(where: \.isReady), of: speakers.count)
+    var sources = ConfigurationSources(
+      ipAddressPools: pools, l2Advertisements: l2Advertisements,
+      bgpAdvertisements: bgpAdvertisements, bgpPeers: peers)
+    sources.retained = RetainedAddresses.entries(
+      of: ConfigMap(metadata: ObjectMeta(), data: retained))
     return ClusterKnowledge(
       location: MetalLBLocation(namespace: Self.namespace),
       parts: InstalledParts(
-        deployments: [Self.deployment("controller", controller)], daemonSets: [daemonSet]),
+        deployments: [Self.deployment("controller", controller)]
+          + (metalLB == nil ? [] : [Self.deployment("operator")]), daemonSets: [daemonSet]),
       metalLB: metalLB,
-      sources: ConfigurationSources(
-        ipAddressPools: pools, l2Advertisements: l2Advertisements,
-        bgpAdvertisements: bgpAdvertisements, bgpPeers: peers),
+      sources: sources,
       nodes: nodes, pods: speakers, layer2Statuses: statuses.map { .found($0) } ?? .lacking,
       bgpStatuses: bgpStatuses.map { .found($0) } ?? .lacking,
       states: .found(states), sessions: .found(sessions), now: Self.now)
@@ -224,7 +259,9 @@ struct ShopCluster {
     var slice = EndpointSlice(
       metadata: ObjectMeta(name: "web-1", namespace: "shop"), addressType: "IPv4",
       endpoints: endpoints.map { address, node, isReady in
-        .init(addresses: [address], conditions: .init(ready: isReady), nodeName: node)
+        .init(
+          addresses: [address], conditions: .init(ready: isReady),
+          nodeName: node.isEmpty ? nil : node)
       },
       ports: slicePorts
         ?? (service.spec?.ports ?? []).map { port in

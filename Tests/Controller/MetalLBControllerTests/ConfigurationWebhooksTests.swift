@@ -98,7 +98,8 @@ import WebhookTesting
       "\"Near\""),
     Bad(
       .bgpAdvertisement, ["ipAddressPools": ["small"], "aggregationLength": 26],
-      "invalid aggregation length 26: prefix 28"),
+      "invalid aggregation length 26: prefix 28 in this pool is more specific than the aggregation length for addresses 198.51.100.0/28"
+    ),
     Bad(
       .bgpAdvertisement, ["communities": ["large:1:2:x"]],
       "invalid community value: invalid section"),
@@ -115,6 +116,9 @@ import WebhookTesting
     Bad(
       .bgpPeer, ["myASN": 64512, "peerASN": 64513, "peerAddress": "router.example.com"],
       "invalid BGPPeer address"),
+    Bad(
+      .bgpPeer, ["myASN": 64512, "peerASN": 64513, "peerAddress": "10.0.0.2"],
+      "peer 10.0.0.2 already exists"),
     Bad(.bgpPeer, ["myASN": 0, "peerASN": 64513, "peerAddress": "10.0.0.1"], "ASN"),
     Bad(
       .bgpPeer,
@@ -131,6 +135,9 @@ import WebhookTesting
         .ipAddressPool, "small", ["addresses": ["198.51.100.0/28"]], in: harness)
       try await Self.create(
         .community, "first", ["communities": [["name": "no-export", "value": "65535:65281"]]],
+        in: harness)
+      try await Self.create(
+        .bgpPeer, "first", ["myASN": 64512, "peerASN": 64513, "peerAddress": "10.0.0.2"],
         in: harness)
       for bad in Self.bad {
         let error = try await Self.refusal(bad.kind, "bad", bad.spec, in: harness)
@@ -266,6 +273,26 @@ import WebhookTesting
     }
   }
 
+  @Test func `A BFD profile can be deleted after the server has lost its permissions`() async throws
+  {
+    try await withHarness { harness in
+      let handlers = ConfigurationWebhooks(
+        client: try await harness.cluster.account("uninstalled", []), options: harness.options()
+      ).handlers
+      guard case .admission(let validate)? = handlers[ValidatingWebhookName.bfdProfileDeletion.path]
+      else {
+        Issue.record("the webhook has no handler")
+        return
+      }
+      let response = await validate(
+        AdmissionRequest(
+          uid: "u", operation: .delete, apiVersion: "metallb.io/v1beta1", kind: "BFDProfile",
+          name: "fast", namespace: harness.cluster.namespace, object: .null))
+      #expect(response.refusal == nil)
+      #expect(response.warnings.count == 1)
+    }
+  }
+
   @Test func `A dangling reference causes a warning on an update but not on creation`() async throws
   {
     try await withHarness { harness in
@@ -397,10 +424,9 @@ import WebhookTesting
       #expect(pool == nil)
     }
     for webhook in WebhookServerNames.controller.webhooks {
-      #expect(webhook.isAdvice == (webhook.failurePolicy == "Ignore"))
       // Namespaces that contain these objects can be deleted after the webhook server is gone.
-      #expect(
-        !webhook.operations.contains("DELETE") || webhook.isAdvice || webhook == .bfdProfile)
+      #expect(webhook.operations.contains("DELETE") == (webhook.failurePolicy == .ignore))
+      #expect(!webhook.isAdvice || webhook.failurePolicy == .ignore)
     }
   }
 

@@ -44,12 +44,14 @@ struct MetalLBControllerServiceTests {
 
       try await harness.running {
         let served = try await harness.service("web", has: ["203.0.113.1"])
+        let remembered = wish.merging(
+          ["metallb.io/last-addresses": "\(served.namespacedName)=203.0.113.1"]) { $1 }
         #expect(
           served.metadata.annotations
-            == wish.merging(["metallb.io/ip-allocated-from-pool": "gold"]) { $1 })
+            == remembered.merging(["metallb.io/ip-allocated-from-pool": "gold"]) { $1 })
         try await harness.createPool("silver", ["198.51.100.1"])
         try await harness.client.delete(pool)
-        #expect(try await harness.service("web", has: []).metadata.annotations == wish)
+        #expect(try await harness.service("web", has: []).metadata.annotations == remembered)
       }
     }
   }
@@ -100,10 +102,9 @@ struct MetalLBControllerServiceTests {
           return try await harness.client.update(current)
         }
         try await harness.service("web", has: ["198.51.100.7"])
+        try await harness.createPool("silver", ["192.0.2.9"])
         try await harness.client.delete(
           IPAddressPool.self, "gold", namespace: harness.cluster.namespace)
-        try await harness.service("web", has: [])
-        try await harness.createPool("silver", ["192.0.2.9"])
         let web = try await harness.service("web", has: ["192.0.2.9"])
         #expect(web.allocatedFrom == "silver")
       }
@@ -208,10 +209,11 @@ struct MetalLBControllerServiceTests {
           spec: BGPPeer.Spec(myASN: 64_512, peerASN: 64_513, peerAddress: "router.lan")))
       try await harness.running {
         let state = try await harness.cluster.eventually(ConfigurationState.self, "controller") {
-          $0?.status?.result == "Invalid"
-            && $0?.status?.conditions?.last?.reason == "LikelyMistakes"
+          $0?.status?.conditions?.last?.reason == "LikelyMistakes"
         }
-        #expect(state?.status?.errorSummary?.contains("invalid BGPPeer address") == true)
+        // An invalid peer affects only speakers, so the controller reports it only in an event.
+        #expect(state?.status?.result == "Valid")
+        #expect(harness.metrics.render().contains("metallb_k8s_client_config_stale_bool 0"))
         #expect(
           state?.status?.conditions?.last?.message.contains("peer \"typo\"") == true)
         try await harness.createService("web")

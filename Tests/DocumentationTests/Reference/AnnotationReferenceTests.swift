@@ -14,6 +14,10 @@ import Testing
       "Allows Services with the same value to share an address. The value is a sharing key of your choice. The Services must use different ports, and must either all have `externalTrafficPolicy: Cluster` or select the same Pods."
     case .allocatedFromPool:
       "Names the pool that the addresses of the Service come from. The controller sets this annotation. Do not edit it."
+    case .configuredOnNodes:
+      "Present only if an address of the Service is also configured on a node's network interface, for example by keepalived. Lists the addresses and their nodes, such as `192.0.2.10=worker-1`. No other node announces the Service. The controller sets this annotation. Upstream MetalLB does not support it."
+    case .lastAddresses:
+      "Records the most recent addresses of the Service, such as `default/web=192.0.2.10`. The controller sets this annotation, and [prefers these addresses](../concepts/address-allocation.md#when-an-address-changes) when the Service needs addresses again. Upstream MetalLB ignores it."
     case .addressCount:
       "Requests several addresses of each IP family, from `\"1\"` to `\"16\"`. In layer 2 mode, MetalLB spreads the addresses across nodes, so that you can balance traffic with DNS. Cannot be combined with a request for specific addresses or with address sharing. Upstream MetalLB does not support this annotation."
     }
@@ -23,10 +27,26 @@ import Testing
     (
       "metallb.io/adopt", "on the ConfigMap `config`",
       "Set this to `\"true\"` to let the operator take over a ConfigMap that you created. The operator waits until every entry of the ConfigMap also exists as a custom resource. See [AddressPool and the ConfigMap](../configuration/addresspool.md)."
-    )
+    ),
+    (
+      "metallb.io/force-takeover", "on the MetalLB resource",
+      "Set this to `\"true\"` to let the operator replace the workloads of another installation even if some of their settings are lost. See [Keep custom settings](../installation/migration.md#keep-custom-settings)."
+    ),
   ]
 
   private static let internalAnnotations: [Key] = [
+    (
+      "metallb.io/applied-hash", "on objects that the operator creates",
+      "A hash of the content that the operator applied, before admission policies changed it. If you remove this annotation, the operator applies the object again."
+    ),
+    (
+      "metallb.io/applied-image", "on DaemonSets and on the `speaker-image` Pods",
+      "The image that the operator specified, before admission policies changed it."
+    ),
+    (
+      "metallb.io/excluded-interfaces", "on speaker Pods",
+      "A hash of `spec.extensions.excludedInterfaces`. It restarts the speakers when the list changes."
+    ),
     (
       "metallb.io/question", "on ConfigurationState",
       "Contains a request from a command such as `metallb explain` to a speaker."
@@ -37,15 +57,23 @@ import Testing
     ),
     (
       "metallb.io/answers", "on ConfigurationState",
-      "Indicates that the speaker responds to such requests."
+      "Indicates that a 1.0.0 speaker responds to such requests. Later versions set the `acceptsQueries` condition instead."
     ),
     (
       "metallb.io/successors", "on ServiceL2Status",
       "Names the nodes that addresses move to next. `metallb rebalance` sets this annotation."
     ),
     (
-      "metallb.io/priority-class-refused", "on the speaker DaemonSet and the controller Deployment",
+      "metallb.io/priority-class-refused", "on the operator's DaemonSets and Deployments",
       "Records why the API server rejected the default priority class of the Pods."
+    ),
+    (
+      "metallb.io/cpu-request-rejected", "on the operator's DaemonSets and Deployments",
+      "Records why the API server rejected the default CPU request of the Pods."
+    ),
+    (
+      "metallb.io/retry", "on the operator's DaemonSets and Deployments",
+      "The operator changes this annotation when the API server stops rejecting the Pods, so that Kubernetes creates them immediately."
     ),
   ]
 

@@ -71,7 +71,7 @@ import Testing
         [
           (
             "DEPLOY_SERVICEMONITORS", standard(defaults.monitors == .services),
-            "Set to `true` to create ServiceMonitors. Cannot be combined with `DEPLOY_PODMONITORS`."
+            "Set to `true` to create ServiceMonitors. This value cannot be combined with `DEPLOY_PODMONITORS`. With `auto`, which the OpenShift manifest sets, the operator creates ServiceMonitors only if their CRD exists and PodMonitors are off."
           ),
           (
             "DEPLOY_PODMONITORS", standard(defaults.monitors == .pods),
@@ -80,6 +80,14 @@ import Testing
           (
             "DEPLOY_PROMETHEUSRULES", standard(defaults.hasPrometheusRules),
             "Set to `true` to create a PrometheusRule with the MetalLB alerts."
+          ),
+          (
+            "MONITOR_LABELS", nil,
+            "Additional labels for the ServiceMonitors or PodMonitors, in the format `key=value,key=value`. Set the labels by which your Prometheus selects monitors."
+          ),
+          (
+            "PROMETHEUSRULE_LABELS", nil,
+            "Additional labels for the PrometheusRule, in the format `key=value,key=value`."
           ),
           (
             "RUNBOOKS_URL", nil,
@@ -101,7 +109,7 @@ import Testing
           ),
           (
             "IGNORE_EXCLUDE_LB", standard(defaults.ignoresExclusionLabel),
-            "Set to `true` to also announce from nodes that have the `node.kubernetes.io/exclude-from-external-load-balancers` label. kubeadm sets this label on control plane nodes."
+            "Set to `true` to also announce from nodes that have the `node.kubernetes.io/exclude-from-external-load-balancers` label. kubeadm sets this label on control plane nodes. `spec.extensions.exclusionLabelPolicy` of the MetalLB resource takes precedence."
           ),
         ]
       ),

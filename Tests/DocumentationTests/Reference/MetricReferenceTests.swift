@@ -144,7 +144,7 @@ import Testing
   /// are described by their help text.
   private static let clearerTexts = [
     "metallb_k8s_client_config_stale_bool":
-      "1 while at least one configuration resource is invalid, and 0 otherwise.",
+      "1 while at least one configuration resource that affects this component is invalid, and 0 otherwise.",
     "metallb_k8s_client_updates_total":
       "Number of Kubernetes object updates that the component has processed.",
     "metallb_k8s_client_update_errors_total":
@@ -156,7 +156,7 @@ import Testing
     "metallb_layer2_responses_sent":
       "Number of ARP and NDP replies sent for an address that this node announces.",
     "metallb_layer2_gratuitous_sent":
-      "Number of gratuitous ARP and unsolicited NDP packets sent for an address.",
+      "Number of ARP and NDP packets sent to announce an address without a request.",
     "metallb_bgp_total_sent": "Number of BGP messages of all types sent.",
     "metallb_bgp_total_received": "Number of BGP messages of all types received.",
   ]

@@ -38,7 +38,19 @@ enum ReasonDescriptions {
     case .foreignIngress:
       "The status of the Service contains entries that belong to no pool. They usually come from another load balancer controller. The message includes a command that removes them."
     case .addressOfNode:
-      "The Service has the address of a node, so it captures traffic to that node on the ports of the Service. Request a different address unless you intend this."
+      "The Service has the address of a node, or a virtual IP that is configured on a node. No other node announces the Service, and it captures traffic to that address on its ports. Request a different address unless you intend this."
+    case .addressOfAPIServer:
+      "The Service has an address of the API server, which can cut off the nodes from the control plane. Request a different address unless you intend this."
+    case .addressInServiceNetwork:
+      "The Service has an address in the Service network, where it can collide with a cluster IP. Request a different address unless you intend this."
+    case .statusOverwritten:
+      "Another controller keeps overwriting the status or the pool annotation of the Service. The message explains how to resolve the conflict."
+    case .addressNotAnnounced:
+      "An address in `spec.externalIPs`, or in the status of a Service of another class, is not announced. The message names the cause and the fix. See [Gateway API](../configuration/gateway-api.md)."
+    case .retentionOverridden:
+      "The Service received an address that was retained for a deleted Service, because it requested the address or the pool was full."
+    case .invalidAnnotation:
+      "The `metallb.io/last-addresses` annotation is malformed and is ignored. The controller maintains this annotation, so remove it from your manifest."
     case .internalError:
       "An assigned address does not belong to any known pool. This indicates a bug in MetalLB."
     }
@@ -49,7 +61,7 @@ enum ReasonDescriptions {
     case .nodeAssigned:
       (
         .service, "Normal",
-        "A node started to announce the Service. The message names the node and the protocol."
+        "A node started to announce the Service. The message names the node and the protocol. In BGP mode, the event is recorded after the node has sent a route to at least one peer."
       )
     case .serviceWithdrawn:
       (
@@ -79,7 +91,7 @@ enum ReasonDescriptions {
     case .addressInUse:
       (
         .service, "Warning",
-        "Another host on the network already uses the newly assigned address, so the speaker does not announce it. The controller quarantines the address. Remove the address from the pool, or reconfigure the other host."
+        "Another host on the network already uses the newly assigned address, so the speaker does not announce it. The controller quarantines the address and assigns another. If the Service requested the address, the speaker announces it as soon as the other host releases it. Remove the address from the pool, or reconfigure the other host."
       )
     case .addressConflict:
       (
@@ -128,6 +140,16 @@ enum ReasonDescriptions {
         .node, "Warning",
         "The node's kernel responds to ARP requests for Service addresses, so clients might reach the wrong node. Run kube-proxy in nftables mode, or enable `strictARP` in IPVS mode."
       )
+    case .kubeProxyFailed:
+      (
+        .node, "Warning",
+        "kube-proxy on the node has lost its rules or is not responding. If the node no longer forwards traffic, other nodes take over its addresses. Restart kube-proxy on the node."
+      )
+    case .nodeNotServing:
+      (
+        .node, "Warning",
+        "The node's speaker is down and a Service no longer responds through the node, so other nodes take over its addresses without waiting for the speaker to return."
+      )
     case .hostRulesRemoved:
       (
         .node, "Warning",
@@ -135,6 +157,11 @@ enum ReasonDescriptions {
       )
     case .available:
       (.metalLB, "Normal", "The controller and the speakers became ready.")
+    case .imagePullTimedOut:
+      (
+        .metalLB, "Warning",
+        "Not every node pulled the new speaker image within five minutes. The operator restarts the speakers anyway."
+      )
     }
   }
 
@@ -235,10 +262,14 @@ enum ReasonDescriptions {
       "The ConfigMap or an AddressPool repeats the definition of another resource. MetalLB treats the two as one."
     case .doubtfulAddresses:
       "A pool contains addresses that clients are unlikely to reach, or a CIDR block that is written with a host address."
+    case .poolReplaced:
+      "Another pool names this pool in `spec.extensions.replaces`, so this pool has no effect. Delete it."
     case .occupiedAddresses:
-      "A pool contains addresses of nodes, Pods, or cluster IPs."
+      "A pool contains addresses of nodes or the API server, or overlaps the Pod network or the Service network."
     case .differentOwnership:
       "Two L2Advertisements for the same Services differ in `ownership`, `addressResolution`, or `floatingIPHook`."
+    case .emptyPassword:
+      "The Secret that a BGPPeer refers to has an empty password, so the session does not use TCP MD5 authentication."
     case .portTaken:
       "Another process on a node uses a port that BGP or BFD needs."
     case .nothingMovesAddresses:
@@ -258,6 +289,10 @@ enum ReasonDescriptions {
       "`True` while the operator waits for Pods to become ready."
     case .degraded:
       "`True` when a problem needs your attention. The reason and the message describe the problem."
+    case .reconciling:
+      "`True` while the operator is still working toward the spec. Helm and Flux keep waiting. The reason and the message are those of `Progressing`, or those of `Degraded` if the operator retries a failed step."
+    case .stalled:
+      "`True` when the rollout cannot finish until you fix the problem in the `Degraded` condition, whose reason and message it repeats. Helm and Flux treat the resource as failed."
     case .platformSupported:
       "`False` if MetalLB is not expected to work on this cluster, and `Unknown` if the operator cannot determine that. It is advisory and never blocks the installation."
     }
@@ -268,13 +303,26 @@ enum ReasonDescriptions {
   ) {
     switch reason {
     case .resourcesNotReady:
-      (.progressing, "Some Pods are not ready. The message names the workloads.")
+      (
+        .progressing,
+        "Some Pods are not ready. The message names the workloads, and shows why a Pod cannot be scheduled or started."
+      )
     case .failedToSync:
       (.degraded, "A request to the API server failed. The operator retries it.")
     case .noNodeSelected:
       (
         .degraded,
         "No node runs a speaker. Check `spec.nodeSelector` and `spec.speakerTolerations`."
+      )
+    case .podsRejected:
+      (
+        .degraded,
+        "The API server rejects the Pods of a workload, for example because of Pod Security, an SCC, a quota, a LimitRange or an unknown RuntimeClass. The message contains the API server's reason."
+      )
+    case .openShiftManifestRequired:
+      (
+        .degraded,
+        "The operator runs on OpenShift without permission to manage the speakers' SCC. Install the [OpenShift manifest](../installation/openshift.md)."
       )
     case .invalidSpec:
       (.degraded, "A field of the MetalLB resource is invalid. The message names the field.")
@@ -298,6 +346,26 @@ enum ReasonDescriptions {
       (
         .degraded,
         "No node can pull the new speaker image. The speakers continue to run the previous image."
+      )
+    case .takeoverBlocked:
+      (
+        .degraded,
+        "The workloads of another installation have settings that the MetalLB resource would not keep, so the operator leaves those workloads running. See [Keep custom settings](../installation/migration.md#keep-custom-settings)."
+      )
+    case .serviceAccountMissing:
+      (
+        .degraded,
+        "The ServiceAccount of running Pods was deleted. Apply the installation manifest again, and the operator restarts the Pods."
+      )
+    case .conflictingWriter:
+      (
+        .degraded,
+        "Another client, such as a GitOps tool, keeps changing or deleting an object that the operator manages. The operator restores the object less and less often, down to once a minute."
+      )
+    case .progressDeadlineExceeded:
+      (
+        .degraded,
+        "A rollout has made no progress for ten minutes. The message names the workloads that are not ready."
       )
     case .nodeFailureUnavailable:
       (
@@ -337,6 +405,11 @@ enum ReasonDescriptions {
       (
         .platformSupported,
         "OpenShift IP failover runs in the cluster. It is incompatible with MetalLB."
+      )
+    case .statusOverwritten:
+      (
+        .platformSupported,
+        "Another load balancer controller, such as MicroShift's, keeps overwriting the status of Services. Disable it, or set `spec.loadBalancerClass`."
       )
     case .serviceLBPresent:
       (
@@ -386,6 +459,10 @@ enum ReasonDescriptions {
     (
       "configReconcilerWarnings", ["LikelyMistakes", "NoWarnings"],
       "`True` if the speaker found likely mistakes. The message lists the warnings."
+    ),
+    (
+      "acceptsQueries", ["Supported"],
+      "Present if the speaker responds to queries from commands such as `metallb explain`. Upstream's speakers do not."
     ),
     (
       "refusedByFRR", ["RefusedByFRR"],

@@ -152,7 +152,7 @@ import Timekeeping
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
         ) { Fixture.bundle(of: $0) != nil }
         try await ready.gate.wait()
-        try await fixture.create("good")
+        try await fixture.createOnceAdmitted("good")
         let refusal = await #expect(throws: KubernetesError.self) {
           try await fixture.create("bad")
         }
@@ -186,6 +186,31 @@ import Timekeeping
         let authority = try #require(stored.authorities.first).pem
         #expect(try await fixture.bundle().contains(authority))
         #expect(ready.failures.withLock { $0.first } == "waiting for a certificate")
+      }
+    }
+  }
+
+  @Test func `Readiness returns when a forbidden update is no longer needed`() async throws {
+    try await withFixture { fixture in
+      let target = fixture.registration
+      let read = ["get", "list", "watch"]
+      let client = try await fixture.cluster.account(
+        "keeper",
+        [
+          PolicyRule(apiGroups: [""], resources: ["secrets"], verbs: read + ["create", "update"]),
+          PolicyRule(
+            apiGroups: [target.resource.group], resources: [target.resource.plural], verbs: read),
+        ])
+      let (states, continuation) = AsyncStream<Bool>.makeStream()
+      let keeper = CertificateKeeper(
+        secret: fixture.secret, names: ["localhost"], targets: [target], client: client,
+        logger: quiet, readiness: { continuation.yield($0 == nil) })
+      try await running([keeper]) { _ in
+        for await isReady in states where isReady { break }
+        try await fixture.register(port: 1)
+        for await isReady in states where !isReady { break }
+        try await fixture.cluster.client.delete(target.resource, target.name)
+        #expect(await states.contains(true))
       }
     }
   }
@@ -274,7 +299,7 @@ import Timekeeping
             fixture.registration.resource, fixture.registration.name, "the bundle is back"
           ) { Fixture.bundle(of: $0) == original }
         }
-        try await fixture.create("good")
+        try await fixture.createOnceAdmitted("good")
       }
     }
   }
@@ -334,7 +359,7 @@ import Timekeeping
         try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
         ) { Fixture.bundle(of: $0) != nil }
-        try await fixture.create("good")
+        try await fixture.createOnceAdmitted("good")
         let chains = Set(keepers.map { $0.served.certificates?.chain })
         #expect(chains == [try await fixture.stored().chain])
         let secret = try await fixture.cluster.client.get(
@@ -345,7 +370,7 @@ import Timekeeping
         ) { other in
           other.map { $0.metadata.uid != secret.metadata.uid && $0.data?.count == 4 } ?? false
         }
-        try await fixture.create("better")
+        try await fixture.createOnceAdmitted("better")
       }
     }
   }

@@ -37,6 +37,7 @@ import Testing
         #expect(
           states?.dropLast() == [
             "Available=True", "Upgradeable=True", "Progressing=False", "Degraded=False",
+            "Reconciling=False", "Stalled=False",
           ])
         #expect(states?.last?.hasPrefix("PlatformSupported=") == true)
       }
@@ -76,6 +77,13 @@ import Testing
     #expect(
       ImagePull.progress(states: [running, creating], speakers: 2, elapsed: ImagePull.limit)
         == .finished)
+    // The timeout does not roll out an image that no node has.
+    let initializing: JSONValue = ["waiting": ["reason": "PodInitializing"]]
+    #expect(
+      ImagePull.progress(
+        states: [Self.refused, initializing], speakers: 2, elapsed: ImagePull.limit)
+        == .failed("not found"))
+    #expect(ImagePull.progress(states: [], speakers: 2, elapsed: ImagePull.limit) == .finished)
   }
 
   @Test func `Speakers restart with a new image once their nodes have it`() async throws {
@@ -108,6 +116,32 @@ import Testing
           $0?.spec?.template.spec.containers?.first?.image == newer
         }
         try await fixture.cluster.eventuallyGone(DaemonSet.self, "speaker-image")
+      }
+    }
+  }
+
+  @Test(.needsClusterOfItsOwn)
+  func `The image is pulled only once while the speakers wait for frr-k8s`() async throws {
+    try await withOperatorFixture(isAlone: true) { fixture in
+      let (client, namespace) = (fixture.client, fixture.namespace)
+      func update(_ spec: JSONValue) async throws {
+        let generation = try await client.patch(
+          MetalLB.self, "metallb", namespace: namespace, .merge(["spec": spec])
+        ).metadata.generation
+        try await fixture.cluster.eventually(MetalLB.self, "metallb", "it is reconciled") {
+          $0?.status?.conditions?.first?.observedGeneration == generation
+        }
+      }
+      try await fixture.withOperator { try await fixture.installMetalLB() }
+      try await fixture.withOperator(["SPEAKER_IMAGE": "example.org/metallb:v2"]) {
+        try await update(["bgpBackend": "frr-k8s"])
+        let pull = try await fixture.eventuallyExists(DaemonSet.self, "speaker-image")
+        for node in ["a", "b"] {
+          try await fixture.createPod("pull-\(node)", of: pull, state: ["running": [:]])
+        }
+        try await update(["logLevel": "debug"])
+        let later = try await client.find(DaemonSet.self, "speaker-image", namespace: namespace)
+        #expect(later?.metadata.uid == pull.metadata.uid)
       }
     }
   }

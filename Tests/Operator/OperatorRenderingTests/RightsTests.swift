@@ -70,6 +70,8 @@ import Testing
       "Operator/MetalLBOperator/PredecessorObjects.swift", "ServiceMonitor"),
     "manager-account frrconfigurations.frrk8s.metallb.io": .source(
       "Operator/MetalLBOperator/FRRConfigurationSweep.swift", "FRRConfiguration.self"),
+    "manager-account customresourcedefinitions.apiextensions.k8s.io": .source(
+      "Operator/MetalLBOperator/FRRK8sDefinitions.swift", "CustomResourceDefinitions.resource"),
     "manager-account pods": .source(
       "Operator/MetalLBOperator/WebhookServerSettings.swift", "Pod.self"),
     "manager-account prometheusrules.monitoring.coreos.com": .source(
@@ -88,6 +90,10 @@ import Testing
       "Kubernetes/WebhookServer/InjectionTarget.swift", "validatingwebhookconfigurations"),
     "webhook-server customresourcedefinitions.apiextensions.k8s.io": .source(
       "Kubernetes/WebhookServer/InjectionTarget.swift", "customresourcedefinitions"),
+    "webhook-server servicecidrs.networking.k8s.io": .source(
+      "Configuration/ConfigurationWatch/ConfigurationSources+Reading.swift", "ServiceCIDR.self"),
+    "webhook-server endpointslices.discovery.k8s.io": .source(
+      "Configuration/ConfigurationWatch/ConfigurationSources+Reading.swift", "EndpointSlice.self"),
     "webhook-server daemonsets.apps": .source(
       "Configuration/ConfigurationWatch/ConfigurationSources+Reading.swift", "DaemonSet.self"),
     "controller services": .source(
@@ -97,6 +103,10 @@ import Testing
     "controller namespaces": .source(
       "Configuration/ConfigurationWatch/ConfigurationInformers.swift", "namespaces"),
     "controller nodes": .upstream,
+    "controller endpointslices.discovery.k8s.io": .source(
+      "Controller/MetalLBController/Informers.swift", "Informer<EndpointSlice>"),
+    "controller servicecidrs.networking.k8s.io": .source(
+      "Controller/MetalLBController/Informers.swift", "Informer<ServiceCIDR>"),
     "controller servicel2statuses.metallb.io": .source(
       "Controller/MetalLBController/Informers.swift", "Informer<ServiceL2Status>"),
     "controller pods": .upstream,
@@ -128,7 +138,7 @@ import Testing
     "speaker servicebgpstatuses.metallb.io": .upstream,
     "speaker servicebgpstatuses/status.metallb.io": .upstream,
     "speaker securitycontextconstraints.security.openshift.io": .source(
-      "Operator/OperatorRendering/SpeakerDaemonSet.swift", "openshift.io/required-scc"),
+      "Operator/OperatorRendering/SpeakerDaemonSet.swift", "requiredAnnotation"),
     "speaker daemonsets.apps": .source(
       "Speaker/MetalLBSpeaker/SpeakerEnding.swift", "DaemonSet.self"),
     "speaker bgpsessionstates.frrk8s.metallb.io": .source(

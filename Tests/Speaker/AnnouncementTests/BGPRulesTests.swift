@@ -199,6 +199,13 @@ extension ConfiguredBGPAdvertisement {
     BGPSituation("the address is that of this node", .announce(web)) {
       $0.cluster.nodeAddresses = .of("node1", "192.168.1.240")
     },
+    BGPSituation("the address is configured on another node", .withhold(.node(.addressOfOtherNode)))
+    {
+      $0.service?.configure(on: ["node2"])
+    },
+    BGPSituation("the address is configured on this node and another", .announce(web)) {
+      $0.service?.configure(on: ["node1", "node2"])
+    },
     BGPSituation("the exclusion is ignored", .announce(web)) {
       $0.cluster.nodes["node1"]?.labels[NodeFacts.exclusionLabel] = ""
       $0.rules.ignoresExclusionLabel = true
@@ -217,6 +224,18 @@ extension ConfiguredBGPAdvertisement {
     },
     BGPSituation("no endpoint", .withhold(.noEndpoints)) { $0.endpoints = .none },
     BGPSituation("no speaker is known to be alive", .announce(web)) { $0.cluster.members = [] },
+    BGPSituation("kube-proxy has failed", .leave(.node(.notServing))) {
+      $0.cluster.notServing = ["node1"]
+    },
+    BGPSituation("kube-proxy has failed on all nodes with an endpoint", .announce(web)) {
+      $0.service?.isLocal = true
+      $0.cluster.notServing = ["node1", "node2"]
+    },
+    BGPSituation("node is drained, and kube-proxy has failed on the others", .announce(web)) {
+      $0.advertisements = [.draining]
+      $0.cluster.nodes["node1"]?.drainTriggers = [.cordoned]
+      $0.cluster.notServing = ["node2", "node3"]
+    },
     BGPSituation("node is drained", .leave(.node(.draining))) {
       $0.advertisements = [.draining]
       $0.cluster.nodes["node1"]?.drainTriggers = [.cordoned]

@@ -15,10 +15,10 @@ import Testing
   private func withRouters(
     _ advertisement: BGPAdvertisement.Spec? = BGPAdvertisement.Spec(),
     peer: BGPPeer.Spec = BGPPeer.Spec(myASN: 64_500, peerASN: 64_501, peerAddress: "192.0.2.1"),
-    nodes: Int = 1, prepare: (Scene) async throws -> Void = { _ in },
+    nodes: Int = 1, routers: RecordedRouters = RecordedRouters(),
+    prepare: (Scene) async throws -> Void = { _ in },
     _ body: (Scene, RunningSpeaker<RecordedAnnouncer>, RecordedRouters) async throws -> Void
   ) async throws {
-    let routers = RecordedRouters()
     try await Scene.with(nodes: nodes, advertisement: nil) { scene in
       _ = try await scene.client.create(
         BGPPeer(metadata: ObjectMeta(name: "router", namespace: scene.namespace), spec: peer))
@@ -46,7 +46,7 @@ import Testing
       #expect(peer.name == "router")
       #expect(peer.localAS == 64_500)
       #expect(peer.remoteAS == .number(64_501))
-      #expect(peer.restartTime == .seconds(15))
+      #expect(peer.restartTime == .seconds(45))
 
       let status = try await scene.object(ServiceBGPStatus.self) { $0.status != nil }
       #expect(status.metadata.name.hasPrefix("bgp-"))
@@ -74,6 +74,23 @@ import Testing
       }
       try await scene.client.delete(EndpointSlice.self, "web-1", namespace: scene.namespace)
       try await routers.eventually { $0.routes[source] == nil }
+    }
+  }
+
+  @Test func `The nodeAssigned event is recorded only after a session is established`() async throws
+  {
+    let routers = RecordedRouters()
+    routers.setSession("router", failure: .rejected)
+    try await withRouters(routers: routers) { scene, _, _ in
+      try await routers.eventually { $0.hasAllRoutes && !$0.peers.isEmpty && !$0.routes.isEmpty }
+      // Events are written in order, so this event would follow a premature nodeAssigned event.
+      routers.setNextHop(missing: .ipv6, of: "router")
+      _ = try await scene.event("noNextHop")
+      let events = try await scene.client.list(Event.self, namespace: scene.namespace)
+      #expect(!events.items.contains { $0.reason == "nodeAssigned" })
+
+      routers.setSession("router", failure: nil)
+      #expect(try await scene.event("nodeAssigned").involvedObject.name == "web")
     }
   }
 
@@ -113,6 +130,19 @@ import Testing
         $0.status?.extensions?.lastError != session.status?.extensions?.lastError
       }
       #expect(refused.status?.extensions?.lastError?.contains("Bad Peer AS") == true)
+    }
+  }
+
+  @Test func `The BFD state is written with the same values as in frr-k8s`() async throws {
+    try await withRouters { scene, _, routers in
+      var session = try await scene.object(BGPSessionState.self) { $0.status != nil }
+      #expect(session.status?.bfdStatus == "N/A")
+      for (isUp, expected) in [(true, "Up"), (false, "Down")] {
+        let previous = session.status?.bfdStatus
+        routers.setPath(to: "router", isUp: isUp)
+        session = try await scene.object(BGPSessionState.self) { $0.status?.bfdStatus != previous }
+        #expect(session.status?.bfdStatus == expected)
+      }
     }
   }
 
@@ -186,6 +216,45 @@ import Testing
           metadata: ObjectMeta(name: "router", namespace: scene.namespace),
           type: "kubernetes.io/basic-auth", stringData: ["password": "very-secret\n"]))
       try await routers.eventually { $0.peers.first?.connection.password?.text == "very-secret" }
+    }
+  }
+
+  @Test func `An empty password Secret causes a warning, and the session uses no password`()
+    async throws
+  {
+    var peer = BGPPeer.Spec(myASN: 64_500, peerASN: 64_501, peerAddress: "192.0.2.1")
+    peer.passwordSecret = SecretReference(name: "router")
+    try await withRouters(
+      peer: peer,
+      prepare: { scene in
+        _ = try await scene.client.create(
+          Secret(
+            metadata: ObjectMeta(name: "router", namespace: scene.namespace),
+            type: "kubernetes.io/basic-auth", stringData: ["password": ""]))
+      }
+    ) { scene, _, routers in
+      let state = try await scene.object(ConfigurationState.self) { $0.status?.conditions != nil }
+      try #require(state.status?.result == "Valid")
+      _ = try await scene.object(ConfigurationState.self) {
+        $0.status?.conditions?.last?.reason == "LikelyMistakes"
+      }
+      try await routers.eventually { !$0.peers.isEmpty }
+      #expect(routers.current.peers.map(\.connection.password) == [nil])
+    }
+  }
+
+  @Test func `An invalid peer is reported only while it selects the speaker's node`() async throws {
+    var peer = BGPPeer.Spec(myASN: 64_500, peerASN: 64_501, peerAddress: "192.0.2.1")
+    peer.bfdProfile = "missing"
+    peer.nodeSelectors = [LabelSelector(matchLabels: ["rack": "other"])]
+    try await withRouters(peer: peer) { scene, speaker, _ in
+      let state = try await scene.object(ConfigurationState.self) { $0.status?.conditions != nil }
+      #expect(state.status?.result == "Valid")
+      #expect(speaker.registry.render().contains("metallb_k8s_client_config_stale_bool 0"))
+
+      try await scene.label(speaker.node, ["rack": "other"])
+      _ = try await scene.object(ConfigurationState.self) { $0.status?.result == "Invalid" }
+      #expect(speaker.registry.render().contains("metallb_k8s_client_config_stale_bool 1"))
     }
   }
 
@@ -289,11 +358,25 @@ import Testing
           DaemonSet.self, daemonSet.metadata.name, namespace: scene.namespace,
           .merge(["spec": ["template": ["metadata": ["annotations": ["a": "b"]]]]]))
       }
-    ) { _, _, routers in
+    ) { scene, speaker, routers in
       try await routers.eventually { $0.hasAllRoutes && !$0.routes.isEmpty }
+      try await scene.client.delete(Pod.self, "speaker-\(speaker.node)", namespace: scene.namespace)
       ended = routers
     }
     #expect(ended?.current.ending == (isOld ? .restart : .drain))
+  }
+
+  @Test(arguments: [true, false])
+  func `A speaker that is stopped without the deletion of its Pod drains its routes`(
+    isDeleted: Bool
+  ) async throws {
+    let routers = RecordedRouters()
+    try await withRouters(nodes: 2, routers: routers) { scene, speaker, _ in
+      try await routers.eventually { $0.hasAllRoutes && !$0.routes.isEmpty }
+      guard isDeleted else { return }
+      try await scene.client.delete(Pod.self, "speaker-\(speaker.node)", namespace: scene.namespace)
+    }
+    #expect(routers.current.ending == (isDeleted ? .restart : .drain))
   }
 
   // MARK: Declined aggregates

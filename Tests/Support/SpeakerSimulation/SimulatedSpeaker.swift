@@ -28,17 +28,21 @@ struct SimulatedSpeaker {
     case wake
     case look([NamespacedName])
     case joinIsOver
-    /// A speaker that is missing from gossip is now proven alive.
+    /// A speaker that is missing from gossip is now proven alive, or is no longer awaited.
     case proof
+    /// A restarted speaker no longer counts as starting.
+    case tenure
     /// A version of the API server's state has arrived.
     case services(version: Int)
     /// The process completes a graceful shutdown.
     case terminate
+    case serving(SimulatedServingChecks.Step)
 
     var isGossip: Bool {
       switch self {
       case .datagram, .timer, .accept, .bytes, .closed, .answer: true
-      case .frame, .wake, .look, .joinIsOver, .proof, .services, .terminate: false
+      case .frame, .wake, .look, .joinIsOver, .proof, .tenure, .services, .terminate, .serving:
+        false
       }
     }
   }
@@ -60,7 +64,11 @@ struct SimulatedSpeaker {
   var memory = PeerMemory()
   /// The simulated API server detects a dead node after five seconds.
   var lost = LostSpeakers(noticeTime: .seconds(6))
+  /// Nil until the first join attempt has finished.
+  var startup: StartupWait?
+  var tenure = SpeakerMetadata.Tenure.settled
   var ownership: Layer2Ownership
+  var checks = SimulatedServingChecks()
   var services: [NamespacedName: SimulatedService] = [:]
   var version = 0
   /// The nodes whose speaker is ready, according to the last update from the API server.

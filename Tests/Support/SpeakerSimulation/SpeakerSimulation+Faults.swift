@@ -9,6 +9,9 @@ extension SpeakerSimulation {
 
   /// Starts the process of a node.
   package mutating func boot(_ index: Int) throws(Memberlist.ConfigurationError) {
+    // The first process of a node represents a speaker that has been running for a long time.
+    let isRestart = isGraceful && speakers[index].process > 0
+    speakers[index].tenure = isRestart ? .starting : .settled
     let node = speakers[index]
     var configuration = Memberlist.Configuration(name: node.name, address: node.address)
     configuration.parameters = parameters
@@ -18,6 +21,7 @@ extension SpeakerSimulation {
       name: node.name, address: node.address, hardwareAddress: node.hardwareAddress)
     fresh.process = node.process + 1
     fresh.power = .running
+    fresh.tenure = node.tenure
     fresh.core = core
     fresh.version = version
     fresh.services = services
@@ -35,7 +39,9 @@ extension SpeakerSimulation {
           speakers[other].hardwareAddress, has: Self.nodeAddress(other))
       }
     }
+    if isRestart { schedule(.tenure, at: index, after: TenureClock.start) }
     schedule(.joinIsOver, at: index, after: Self.joinTimeout)
+    if workloads != nil { schedule(.serving(.checkProxy), at: index, after: .zero) }
     plan(.readiness(index), after: .seconds(1))
     tell(index) { core, now, generator in core.start(now: now, using: &generator) }
     tell(index) { core, now, generator in core.setPeers(peers, now: now, using: &generator) }
@@ -160,6 +166,7 @@ extension SpeakerSimulation {
 
   package mutating func heal() {
     let (down, missing) = (network.downLinks, network.missingInterfaces)
+    for index in network.notReadyNodes.sorted() { plan(.readiness(index), after: .seconds(1)) }
     network.heal()
     for index in down.sorted() { setLink(of: index, isUp: true) }
     for index in missing.sorted() { setInterface(of: index, isPresent: true) }
@@ -177,7 +184,7 @@ extension SpeakerSimulation {
   }
 
   /// Returns a member's gossip metadata, which reflects whether its interface works.
-  private func metadata(of index: Int) -> [UInt8] {
+  func metadata(of index: Int) -> [UInt8] {
     var metadata = SpeakerMetadata(
       version: "simulated",
       capabilities: isGraceful ? .known : .known.subtracting([.nodeQuestions, .gracefulRestart]),
@@ -185,6 +192,9 @@ extension SpeakerSimulation {
       hardwareAddresses: [speakers[index].hardwareAddress])
     metadata.links = LinkAddresses(
       network.isOnLink(index) ? ["eth0": speakers[index].hardwareAddress] : [:])
+    metadata.serving = speakers[index].checks.status
+    metadata.tenure = speakers[index].tenure
+    metadata.linkAddresses = announcedLinks(of: index).addresses
     return metadata.encoded
   }
 }

@@ -45,6 +45,12 @@ extension SpeakerSimulation {
       speakers[index].isSettled = true
       speakers[index].hasMemberNews = true
     case .proof: speakers[index].hasMemberNews = true
+    case .tenure:
+      speakers[index].tenure = .settled
+      let metadata = metadata(of: index)
+      tell(index) { core, now, generator in
+        (try? core.setMetadata(metadata, now: now, using: &generator)) ?? []
+      }
     case .services(let version):
       guard version > speakers[index].version else { return }
       let changed = services.filter { speakers[index].services[$0.key] != $0.value }.keys.sorted()
@@ -59,12 +65,15 @@ extension SpeakerSimulation {
       speakers[index].version = version
       speakers[index].services = services
       look(at: changed, index)
+    case .serving(let step): perform(step, at: index)
     case .terminate:
       let (commands, _) = speakers[index].ownership.stop()
       perform(commands, at: index)
       kill(index)
       return
     }
+    updateSuspects(index)
+    publishServingStatus(index)
     // Gossip that does not change the membership affects no other component.
     if occurrence.isGossip, !speakers[index].hasMemberNews { return }
     settle(index)
@@ -77,12 +86,18 @@ extension SpeakerSimulation {
     guard speakers[index].core != nil else { return }
     if speakers[index].hasMemberNews {
       speakers[index].hasMemberNews = false
-      let metadata = presentMetadata(index)
+      var metadata = presentMetadata(index)
+      updateLinkAddresses(index, metadata: metadata)
+      let running = Set(speakers[index].readyNodes.map { speakers[$0].name })
+      for name in partitioned(from: index).subtracting(running) { metadata[name] = nil }
       updatePeers(index, metadata: metadata)
-      var view = clusterView(of: index, metadata)
-      speakers[index].lost.note(
-        running: Set(speakers[index].readyNodes.map { speakers[$0].name }), members: metadata.keys,
-        now: now)
+      updateAbsences(index, metadata: metadata)
+      let members = awaitingStarts(index, metadata)
+      var view = clusterView(of: index, members)
+      // As in the speaker, tenures are ignored without `ownership: Balanced`.
+      view.tenures = [:]
+      view.partitioned = partitioned(from: index).intersection(view.members)
+      speakers[index].lost.note(running: running, members: metadata.keys, now: now)
       view.cutOff = speakers[index].lost.proven(now: now)
       if let next = speakers[index].lost.next(after: now) {
         schedule(.proof, at: index, after: next - now)
@@ -164,31 +179,59 @@ extension SpeakerSimulation {
     return told.merging(silent.map { ($0.name, []) }) { told, _ in told }
   }
 
+  /// Adds the speakers that a new speaker waits for. Upstream's speakers do not wait.
+  private mutating func awaitingStarts(
+    _ index: Int, _ metadata: [String: [UInt8]]
+  ) -> [String: [UInt8]] {
+    if isGraceful, speakers[index].isSettled, speakers[index].startup == nil {
+      let starting = speakers.indices.filter {
+        speakers[$0].power != .off && !speakers[index].readyNodes.contains($0)
+      }
+      speakers[index].startup = StartupWait(for: Set(starting.map { speakers[$0].name }), now: now)
+      schedule(.proof, at: index, after: StartupWait.timeout)
+    }
+    return speakers[index].startup?.members(metadata, own: speakers[index].name, now: now)
+      ?? metadata
+  }
+
   private func clusterView(of index: Int, _ metadata: [String: [UInt8]]) -> ClusterView {
     let facts = Dictionary(uniqueKeysWithValues: speakers.map { ($0.name, NodeFacts()) })
     guard speakers[index].isSettled else { return ClusterView(nodes: facts) }
+    let restarting =
+      speakers[index].startup?.restarting(
+        among: speakers[index].core?.earlierDepartures ?? [:], members: presentMetadata(index),
+        now: now) ?? [:]
     return ClusterView(
-      nodes: facts, metadata: metadata, memory: speakers[index].memory,
-      absentees: absentees(of: index))
+      nodes: facts, metadata: metadata.merging(restarting) { $1 }, memory: speakers[index].memory,
+      absentees: absentees(of: index).union(restarting.keys),
+      suspects: speakers[index].checks.suspects)
   }
 
   /// Returns the members that are silent in gossip but whose kernels respond.
   func absentees(of index: Int) -> Set<String> {
     Set((speakers[index].core?.verdicts ?? [:]).filter(\.value.isPresent).keys)
+      .subtracting(partitioned(from: index))
   }
 
   private mutating func look(at keys: [NamespacedName], _ index: Int) {
     guard let view = speakers[index].lastView, speakers[index].isSettled else { return }
     for key in keys {
       let service = speakers[index].services[key]
-      let facts = service.map { ServiceFacts(key: key, addresses: [$0.address]) }
-      let endpoints = UsableEndpoints(exist: service?.hasEndpoint ?? false, nodes: [])
+      var facts = service.map { ServiceFacts(key: key, addresses: [$0.address]) }
+      var endpoints = UsableEndpoints(exist: service?.hasEndpoint ?? false, nodes: [])
+      if workloads != nil {
+        facts?.isLocal = true
+        facts?.ports = .init(tcp: 80, healthCheck: 30_000)
+        endpoints.nodes = Set(speakers.map(\.name))
+      }
+      let situation = ServiceSituation(
+        key, facts, endpoints: endpoints, configuration: configuration)
       let change = speakers[index].ownership.reconcile(
-        ServiceSituation(key, facts, endpoints: endpoints, configuration: configuration),
-        cluster: view,
+        situation, cluster: view,
         interfaces: LocalInterfaces(
           network.missingInterfaces.contains(index) ? [:] : ["eth0": .answers([.ipv4])]), now: now)
       perform(change?.commands ?? [], at: index)
+      updateTarget(situation, view, index)
       if change?.checksAnswers == true {
         schedule(.look([key]), at: index, after: Layer2Ownership.answerTime)
       }

@@ -30,6 +30,8 @@ package struct InstalledParts: Sendable, Hashable {
   package private(set) var loadBalancerClass: String?
   /// Whether speakers also announce from nodes that are excluded from external load balancers.
   package private(set) var ignoresExclusionLabel = false
+  /// The port on which speakers gossip, or nil if it is not set explicitly.
+  private(set) var gossipPort: String?
   /// The value of `METALLB_BGP_TYPE`.
   package private(set) var bgpType = ""
 
@@ -42,7 +44,7 @@ package struct InstalledParts: Sendable, Hashable {
     for deployment in (deployments ?? []).sorted(by: { $0.metadata.name < $1.metadata.name }) {
       let containers = deployment.spec?.template.spec.containers ?? []
       let name: String
-      if deployment.metadata.labels["control-plane"] == "controller-manager" {
+      if deployment.metadata.isOperator {
         name = "operator"
       } else if deployment.metadata.isComponent("controller") {
         name = "controller"
@@ -63,6 +65,9 @@ package struct InstalledParts: Sendable, Hashable {
       if isSpeaker {
         let speaker = containers.first { $0.name == "speaker" || $0.name == "metallb-speaker" }
         make = speaker?.isUpstreamSpeaker == true ? .upstream : .ours
+        gossipPort =
+          containers.argument("ml-bindport")
+          ?? speaker?.env?.first { $0.name == "METALLB_ML_BIND_PORT" }?.value
         ignoresExclusionLabel = containers.hasFlag("ignore-exclude-lb")
         bgpType = speaker?.env?.first { $0.name == "METALLB_BGP_TYPE" }?.value ?? ""
       }
@@ -81,6 +86,13 @@ package struct InstalledParts: Sendable, Hashable {
       (order.firstIndex(of: $0.name) ?? 0, $0.object)
         < (order.firstIndex(of: $1.name) ?? 0, $1.object)
     }
+  }
+
+  /// Changes the settings to those of an installation of this version.
+  mutating func migrate(loadBalancerClass: String, ignoresExclusionLabel: Bool) {
+    make = .ours
+    self.loadBalancerClass = loadBalancerClass
+    self.ignoresExclusionLabel = ignoresExclusionLabel
   }
 
   package subscript(name: String) -> Part? { parts.first { $0.name == name } }
@@ -113,7 +125,21 @@ extension SourceReader {
 extension ObjectMeta {
   /// Matches the labels of the manifests and the operator, or those of the chart.
   fileprivate func isComponent(_ name: String) -> Bool {
-    labels["component"] == name || labels["app.kubernetes.io/component"] == name
+    guard labels["component"] == name || labels["app.kubernetes.io/component"] == name else {
+      return false
+    }
+    // Many other applications have a component named `controller`.
+    let names = [
+      self.name, labels["app"], labels["app.kubernetes.io/name"], labels["helm.sh/chart"],
+    ]
+    return name != "controller" || names.contains { $0?.contains("metallb") == true }
+  }
+
+  /// Whether this is the operator's Deployment or one of its Pods. Upstream's operator and version 1.0.0 have only the
+  /// label `control-plane`, which many other operators also use.
+  var isOperator: Bool {
+    labels["app"] == "metallb" && labels["component"] == "operator"
+      || labels["control-plane"] == "controller-manager" && name.contains("metallb")
   }
 }
 

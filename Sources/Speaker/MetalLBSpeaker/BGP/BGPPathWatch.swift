@@ -36,8 +36,14 @@ final class BGPPathWatch: ServiceLifecycle.Service {
   /// address.
   func refresh() {
     let addresses = Dictionary(speaker.peers.map { ($0.name, $0.address) }) { first, _ in first }
-    let watched = sessions.peers.compactMap { peer in
-      SessionSettings(peer, address: addresses[peer.name] ?? nil).map { (peer.name, $0) }
+    let keys = state.withLock(\.settings).map(\.key)
+    let watched = sessions.peers.compactMap { peer -> (String, SessionSettings)? in
+      // A renamed peer has no status yet, but its BFD session must stay up.
+      let previous = keys.first {
+        $0.interface.map(ConfiguredPeer.Endpoint.interface) == peer.endpoint
+      }
+      return SessionSettings(peer, address: addresses[peer.name] ?? previous?.peer)
+        .map { (peer.name, $0) }
     }
     let isNew = state.withLock { state in
       let settings = watched.map(\.1)
@@ -48,7 +54,7 @@ final class BGPPathWatch: ServiceLifecycle.Service {
     if isNew { paths.setSessions(watched.map(\.1)) }
   }
 
-  /// `up` or `down`, as in objects of frr-k8s; nil for a peer whose path is not watched.
+  /// Returns `up` or `down`, or nil if BFD does not monitor the path to the peer.
   func status(of peer: String) -> String? {
     guard let key = key(of: peer) else { return nil }
     return paths.states.first { $0.key == key }?.state == .up ? "up" : "down"

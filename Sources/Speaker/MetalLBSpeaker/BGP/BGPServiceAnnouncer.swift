@@ -15,9 +15,11 @@ import Timekeeping
 final class BGPServiceAnnouncer: Sendable {
   private struct State {
     var announcements: BGPAnnouncements
+    /// The Services whose `nodeAssigned` event is delayed until a peer has been sent one of their routes.
+    var pendingEvents: Set<NamespacedName> = []
     var isStopped = false
-    /// The announced Services that other nodes also announce. Set during shutdown.
-    var shared: Set<NamespacedName> = []
+    /// The last view in which this node is a member. Set during shutdown.
+    var lastView: SpeakerView?
   }
 
   private let speaker: any RouteAnnouncing
@@ -98,26 +100,33 @@ final class BGPServiceAnnouncer: Sendable {
     }
   }
 
+  /// Records the pending `nodeAssigned` events of Services whose routes have been sent to a peer.
+  func recordEvents(forAdvertised advertised: [NamespacedName]) {
+    let due = state.withLock { state in
+      advertised.compactMap { state.pendingEvents.remove($0) }
+    }
+    for service in due { news.recordNodeAssigned(on: services[service]) }
+  }
+
   // MARK: Shutdown
 
   /// Stops making new announcements. Existing routes remain until the sessions close.
   ///
   /// - Parameter view: The last view in which this node is a member.
   func leave(_ view: SpeakerView?) {
-    state.withLock { $0.isStopped = true }
-    guard let view,
-      NodeDeparture(of: view.cluster.nodes[view.node], isReplaced: false) == .leaves
-    else { return }
-    let rules = state.withLock(\.announcements.rules)
-    let shared = announced.filter { service in
-      rules.isAnnouncedElsewhere(
-        informers.situation(of: service, in: view, loadBalancerClass), cluster: view.cluster)
-    }
-    state.withLock { $0.shared = Set(shared) }
+    state.withLock { ($0.isStopped, $0.lastView) = (true, view) }
   }
 
-  /// The Services whose routes may be withdrawn on shutdown because other nodes also announce them.
-  var shared: Set<NamespacedName> { state.withLock(\.shared) }
+  /// Returns the Services whose routes may be withdrawn on shutdown because other nodes also announce them.
+  func sharedServices() -> Set<NamespacedName> {
+    let (view, rules) = state.withLock { ($0.lastView, $0.announcements.rules) }
+    guard let view else { return [] }
+    return Set(
+      announced.filter { service in
+        rules.isAnnouncedElsewhere(
+          informers.situation(of: service, in: view, loadBalancerClass), cluster: view.cluster)
+      })
+  }
 
   /// Asks routers to prefer other nodes for some Services.
   func drain(_ services: Set<NamespacedName>) {
@@ -166,6 +175,7 @@ final class BGPServiceAnnouncer: Sendable {
     let before = change.before?.announcement?.addresses ?? []
     let addresses = change.outcome.announcement?.addresses ?? []
     news.count(key, from: before, to: addresses)
+    if addresses.isEmpty { state.withLock { _ = $0.pendingEvents.remove(key) } }
     switch change.outcome {
     case .announced(let announcement):
       if !announcement.ignoredEntries.isEmpty,
@@ -176,7 +186,8 @@ final class BGPServiceAnnouncer: Sendable {
       let lost = before.filter { !addresses.contains($0) }
       if !lost.isEmpty { news.noteWithdrawal(key, lost, reason: AnnouncementNews.addressChanged) }
       guard before != addresses else { return }
-      news.tellAnnounced(key, addresses, pool: announcement.pool, service)
+      news.logAnnounced(key, addresses, pool: announcement.pool)
+      state.withLock { _ = $0.pendingEvents.insert(key) }
     case .leaving(_, let reason, _):
       guard case .announced = change.before else { return }
       news.noteLeaving(key, addresses, reason: "\(reason)")

@@ -1,3 +1,4 @@
+import Layer2Transport
 import ServiceLifecycle
 import Timekeeping
 
@@ -5,8 +6,11 @@ import Timekeeping
 struct AnnouncingLinks: ServiceLifecycle.Service {
   let announcer: any AddressAnnouncing
   let serviceAnnouncer: ServiceAnnouncer
-  let gossip: SpeakerGossip
+  let publisher: InterfacePublisher
+  let time: TimeSource
   let check: ConfigurationCheck
+  let view: ViewFollower
+  let reporter: NodeAddressReporter
   private let known = Gate()
 
   /// Returns once the interfaces have been read.
@@ -17,8 +21,11 @@ struct AnnouncingLinks: ServiceLifecycle.Service {
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask {
           for await _ in announcer.interfaceChanges {
+            let kernel = announcer.kernelAddresses
+            view.update(kernel)
+            reporter.report(kernel.configured)
             known.open()
-            gossip.tell { $0.tell(announcer.interfaces) }
+            publisher.publish(now: time.now)
             check.schedule()
             serviceAnnouncer.noteInterfaceChange()
           }

@@ -38,7 +38,7 @@ extension Layer2Advertiser {
     let selection = subject?.service.layer2Interfaces ?? .all
     let families = subject.map { Set($0.service.addresses.map(\.family)) }
     let links = announcer.interfaces.compactMap(\.responderInterface).filter { link in
-      link.hasCarrier && selection.contains(link.name)
+      link.hasCarrier && link.isSelected(by: selection)
         && families.map { !$0.isDisjoint(with: link.families) } ?? true
     }.map { link in
       SpeakerAnswer.Link(
@@ -46,11 +46,14 @@ extension Layer2Advertiser {
         networks: networks[link.name, default: []].map(\.description))
     }
     let outcome = subject.flatMap { serviceAnnouncer.outcome(of: $0.service.facts.key) }
+    // A node that is partitioned or whose speaker is away keeps its addresses, but gossip does not reach it.
+    let members = view.cluster.members.subtracting(view.cluster.away.keys)
+      .subtracting(view.cluster.partitioned)
     var state = SpeakerAnswer.State(
       outcome: outcome?.word, reason: outcome?.reason?.word, links: links,
-      members: view.cluster.members.count)
+      members: members.count)
     state.explanation = outcome?.reason?.sentence
-    let unseen = Set(view.cluster.nodes.keys).subtracting(view.cluster.members).sorted()
+    let unseen = Set(view.cluster.nodes.keys).subtracting(members).sorted()
     state.unseen = unseen.isEmpty ? nil : Array(unseen.prefix(50))
     if let subject {
       let sent = announcer.sentFrames(about: subject.service.addresses)

@@ -39,7 +39,9 @@ struct Layer2Advertiser: Advertiser {
   private let links: AnnouncingLinks
   private let writer: NodeStatusWriter<ServiceL2Status>
   private let owners: OwnerWatcher
+  private let prober: ServingProber
   private let tenure: TenureTeller
+  private let linkPublisher: AnnouncedLinkPublisher
   private let firstPass = Gate()
 
   init(_ context: AdvertiserContext, announcer: any AddressAnnouncing) {
@@ -64,11 +66,17 @@ struct Layer2Advertiser: Advertiser {
       news: news, time: time)
     let writer = NodeStatusWriter(
       statuses, source: serviceAnnouncer, after: firstPass, context)
+    let reporter = NodeAddressReporter(context)
+    let publisher = InterfacePublisher(
+      announcer: announcer, gossipAddress: options.gossip?.bindAddress, time: time,
+      send: { interfaces in gossip.tell { $0.tell(interfaces) } })
     let links = AnnouncingLinks(
-      announcer: announcer, serviceAnnouncer: serviceAnnouncer, gossip: gossip,
-      check: context.check)
+      announcer: announcer, serviceAnnouncer: serviceAnnouncer, publisher: publisher, time: time,
+      check: context.check, view: view, reporter: reporter)
     let owners = OwnerWatcher(announcer: announcer, metrics: metrics, time: time)
+    let prober = ServingProber(context, announcer: announcer)
     let tenure = TenureTeller(gossip: gossip, time: time)
+    let linkPublisher = AnnouncedLinkPublisher(context, announcer: announcer)
     let strictARPCheck = StrictARPCheck(
       node: options.nodeName, loadBalancerClass: options.handledClass, informers: informers,
       announcer: announcer, recorder: context.recorder, time: time, logger: logger)
@@ -89,10 +97,21 @@ struct Layer2Advertiser: Advertiser {
 
     services =
       writer.services + [
+        reporter,
         links,
+        Controller(
+          name: "interfacePublisher", queue: publisher.queue, logger: logger,
+          reconcile: { _ in
+            publisher.publish(now: time.now)
+            return .done
+          }),
         Controller(
           name: "tenure", queue: tenure.queue, logger: logger,
           reconcile: { _ in tenure.reconcile() }),
+        Controller(
+          name: "announcedLinks", queue: linkPublisher.queue, logger: logger,
+          ready: { try await links.waitUntilKnown() },
+          reconcile: { _ in try linkPublisher.reconcile() }),
         Controller(
           name: "owners", queue: serviceAnnouncer.ownersQueue, logger: logger,
           reconcile: { _ in
@@ -119,7 +138,7 @@ struct Layer2Advertiser: Advertiser {
             try await links.waitUntilKnown()
           },
           reconcile: { _ in strictARPCheck.reconcile() }),
-      ]
+      ] + prober.services
     self.announcer = announcer
     self.moves = moves
     self.serviceAnnouncer = serviceAnnouncer
@@ -129,7 +148,9 @@ struct Layer2Advertiser: Advertiser {
     self.links = links
     self.writer = writer
     self.owners = owners
+    self.prober = prober
     self.tenure = tenure
+    self.linkPublisher = linkPublisher
   }
 
   func waitUntilReady() async throws {
@@ -139,9 +160,11 @@ struct Layer2Advertiser: Advertiser {
 
   func follow(_ view: SpeakerView) {
     tenure.note(hasCompany: view.hasOtherMembers)
+    linkPublisher.schedule()
     // Settle the owners before Services are reconciled, so that each Service is reconciled only once.
     serviceAnnouncer.settleOwners(view.cluster)
-    announcer.setPeers(view.memory.peers(of: view.node, nodes: view.addresses))
+    let nodes = view.addresses.filter { !view.nodesWithoutSpeaker.contains($0.key) }
+    announcer.setPeers(view.memory.peers(of: view.node, nodes: nodes))
   }
 
   func reconcile(_ service: ServiceSituation, in view: SpeakerView) -> AdvertiserAnswer {
@@ -149,7 +172,9 @@ struct Layer2Advertiser: Advertiser {
   }
 
   func review(_ service: ServiceSituation, in view: SpeakerView) {
-    owners.follow(service, owner: serviceAnnouncer.review(service, cluster: view.cluster))
+    let owner = serviceAnnouncer.review(service, cluster: view.cluster)
+    owners.follow(service, owner: owner)
+    prober.follow(service, owner: owner, in: view.cluster)
   }
 
   func finishFirstPass() {

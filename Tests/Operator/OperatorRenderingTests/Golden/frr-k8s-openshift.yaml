@@ -662,6 +662,7 @@ spec:
         effect: NoSchedule
       priorityClassName: system-cluster-critical
       securityContext:
+        runAsUser: 65534
         runAsNonRoot: true
       containers:
       - name: frr-k8s-statuscleaner
@@ -721,6 +722,10 @@ spec:
         secret:
           secretName: frr-k8s-webhook-server-cert
           defaultMode: 420
+  strategy:
+    type: RollingUpdate
+    rollingUpdate:
+      maxUnavailable: 1
 ---
 apiVersion: apps/v1
 kind: DaemonSet
