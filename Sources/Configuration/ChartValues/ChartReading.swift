@@ -90,8 +90,8 @@ struct ChartReading {
     if let kind = monitors.first { options.environment["MONITOR_LABELS"] = labels(of: kind) }
     if hasPrometheusRules {
       options.environment["PROMETHEUSRULE_LABELS"] = labels(of: "prometheusRule")
+      options.environment["DEPLOY_PROMETHEUSRULES"] = "true"
     }
-    if hasPrometheusRules { options.environment["DEPLOY_PROMETHEUSRULES"] = "true" }
     if ignoresExclusionLabel { options.environment["IGNORE_EXCLUDE_LB"] = "true" }
     if monitors == ["serviceMonitor"] { options.environment["DEPLOY_SERVICEMONITORS"] = "true" }
     if monitors == ["podMonitor"] { options.environment["DEPLOY_PODMONITORS"] = "true" }

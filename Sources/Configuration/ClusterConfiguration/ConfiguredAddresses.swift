@@ -24,10 +24,10 @@ package struct ConfiguredAddresses: Sendable, Hashable {
   /// Reads the speakers' reports. Reports about Nodes that no longer exist are ignored.
   package init(_ states: some Sequence<ConfigurationState>, nodes: some Sequence<Node>) {
     self.nodes = Set(nodes.map(\.metadata.name))
-    let prefix = "speaker-"
-    for state in states where state.metadata.name.hasPrefix(prefix) {
-      let node = String(state.metadata.name.dropFirst(prefix.count))
-      guard let addresses = state.status?.extensions?.nodeAddresses, exists(node) else { continue }
+    for state in states {
+      guard let node = state.speakerNode, exists(node),
+        let addresses = state.status?.extensions?.nodeAddresses
+      else { continue }
       reportingNodes.insert(node)
       for address in addresses.compactMap({ IPAddress($0) }) {
         holders[address, default: []].insert(node)

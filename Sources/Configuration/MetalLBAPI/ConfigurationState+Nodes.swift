@@ -2,6 +2,12 @@ import KubernetesAPI
 
 /// Conditions that speakers report about their nodes. Each is present only while it applies.
 extension ConfigurationState {
+  /// The node of the speaker that this object describes, or nil for other components.
+  package var speakerNode: String? {
+    let prefix = "speaker-"
+    return metadata.name.hasPrefix(prefix) ? String(metadata.name.dropFirst(prefix.count)) : nil
+  }
+
   /// The type of the condition that a speaker adds while FRR rejects its configuration.
   package static let refusedByFRR = "refusedByFRR"
   /// The type of the condition that a speaker adds while `hostRules` is enabled but the node has no host rules.

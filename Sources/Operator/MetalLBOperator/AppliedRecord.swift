@@ -26,10 +26,12 @@ enum AppliedRecord {
     let manager = FieldManager.objects
     // Objects that earlier versions applied have no annotations, and are not rewritten only to add them.
     if AppliedState.isCurrent(live.value, desired: object.value, manager: manager) { return true }
-    guard live.metadata.annotations[hashAnnotation].map({ $0 == hash(of: object) }) ?? wasApplied
-    else { return false }
-    // Compare only the ownership of the fields, by substituting the applied values for the stored values.
     let applied = annotated(object)
+    let hash = applied[path: ["metadata", "annotations", hashAnnotation]]?.stringValue
+    guard live.metadata.annotations[hashAnnotation].map({ $0 == hash }) ?? wasApplied else {
+      return false
+    }
+    // Compare only the ownership of the fields, by substituting the applied values for the stored values.
     var unmutated = applied
     let path = ["metadata", "managedFields"]
     unmutated[path: path] = live.value[path: path]

@@ -28,8 +28,7 @@ struct LiveWorkload: Sendable, Hashable {
   init(_ daemonSet: DaemonSet) {
     let (name, status) = (daemonSet.metadata.name, daemonSet.status)
     metadata = daemonSet.metadata
-    key = ObjectKey(
-      DaemonSet.resource, NamespacedName(namespace: daemonSet.metadata.namespace ?? "", name: name))
+    key = ObjectKey(DaemonSet.resource, daemonSet.namespacedName)
     template = daemonSet.spec?.template
     desired = status?.desiredNumberScheduled ?? 0
     created = status?.currentNumberScheduled ?? 0
@@ -41,9 +40,7 @@ struct LiveWorkload: Sendable, Hashable {
   init(_ deployment: Deployment) {
     let (name, status) = (deployment.metadata.name, deployment.status)
     metadata = deployment.metadata
-    key = ObjectKey(
-      Deployment.resource,
-      NamespacedName(namespace: deployment.metadata.namespace ?? "", name: name))
+    key = ObjectKey(Deployment.resource, deployment.namespacedName)
     template = deployment.spec?.template
     desired = deployment.spec?.replicas ?? 1
     created = status?.updatedReplicas ?? 0

@@ -56,7 +56,7 @@ package enum NodeRefusal: Sendable, Hashable, CaseIterable {
         "someFamiliesOnly", "the node cannot announce all of the Service's IP families", .repairNode
       )
     case .draining:
-      ReasonRow("draining", bgp: "nodeDraining", "the node is being drained", .endDrain)
+      ReasonRow("draining", bgp: "nodeDraining", "the node is being drained", .repairNode)
     case .addressOfOtherNode:
       ReasonRow("addressOfOtherNode", "the address belongs to another node", .editPool)
     }

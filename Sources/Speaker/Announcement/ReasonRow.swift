@@ -13,7 +13,7 @@
 package struct ReasonRow: Sendable, Hashable {
   /// How to fix the problem. `explain` prints the commands for the reason that applies to the most nodes.
   package enum Remedy: Sendable, Hashable {
-    case editAdvertisement, editPool, removeExclusionLabel, repairSpeaker, repairNode, endDrain
+    case editAdvertisement, editPool, removeExclusionLabel, repairSpeaker, repairNode
     /// Set `externalTrafficPolicy: Cluster`.
     case useAllNodes
   }

@@ -122,6 +122,9 @@ package struct Memberlist: Sendable {
     table.all.map(\.member) + watch.retainedMembers.filter { table[$0.name] == nil }
   }
 
+  /// Returns whether the named member is alive and not suspected.
+  package func isAlive(_ name: String) -> Bool { table[name]?.member.state == .alive }
+
   /// 0 when this node seems healthy, higher when its own probes fail.
   package var healthScore: Int { awareness.score }
 

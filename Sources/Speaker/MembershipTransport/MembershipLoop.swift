@@ -254,9 +254,7 @@ actor MembershipLoop {
   private func perform(_ actions: [Memberlist.Action]?) {
     for action in actions ?? [] { perform(action) }
     // The state machine reports no event when a member refutes a suspicion, but the suspicion is part of the view.
-    let isRefuted =
-      !suspects.isEmpty
-      && core?.members.contains { $0.state == .alive && suspects.contains($0.name) } == true
+    let isRefuted = suspects.contains { core?.isAlive($0) == true }
     guard !news.isEmpty || isRefuted else { return }
     publish()
   }

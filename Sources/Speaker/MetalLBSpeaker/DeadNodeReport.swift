@@ -1,5 +1,4 @@
 import Announcement
-import ConfigurationWatch
 import ControllerRuntime
 import KubernetesAPI
 import KubernetesClient
@@ -25,9 +24,7 @@ final class DeadNodeReport: ServiceLifecycle.Service {
     _ options: SpeakerOptions, states: Informer<ConfigurationState>, gossip: SpeakerGossip,
     client: APIClient, time: TimeSource, logger: Logger
   ) {
-    name = NamespacedName(
-      namespace: options.namespace,
-      name: ConfigurationStateWriter.Component.speaker(node: options.nodeName).name)
+    name = options.stateName
     self.states = states
     self.client = client.timeout(.seconds(4))
     self.logger = logger
@@ -55,12 +52,8 @@ final class DeadNodeReport: ServiceLifecycle.Service {
       return .done
     }
     do {
-      // With upstream's schema, the API server prunes this field.
-      _ = try await client.patch(
-        ConfigurationState.resource, name.name, namespace: name.namespace,
-        .merge([
-          "status": ["extensions": ["deadNodes": nodes.isEmpty ? .null : .strings(nodes)]]
-        ]), subresource: "status")
+      try await client.patchStateExtension(
+        "deadNodes", to: nodes.isEmpty ? .null : .strings(nodes), of: name)
     } catch let error as KubernetesError where error.isNotFound {
       return .done
     }

@@ -26,9 +26,7 @@ final class NodeAddressReporter: ServiceLifecycle.Service {
   private let addresses = Mutex<[String]?>(nil)
 
   init(_ context: AdvertiserContext) {
-    name = NamespacedName(
-      namespace: context.options.namespace,
-      name: ConfigurationStateWriter.Component.speaker(node: context.options.nodeName).name)
+    name = context.options.stateName
     states = context.informers.states
     client = context.client
     logger = context.logger
@@ -55,11 +53,7 @@ final class NodeAddressReporter: ServiceLifecycle.Service {
       addresses != state.status?.extensions?.nodeAddresses
     else { return .done }
     do {
-      // With upstream's schema, the API server prunes this field.
-      _ = try await client.patch(
-        ConfigurationState.resource, name.name, namespace: name.namespace,
-        .merge(["status": ["extensions": ["nodeAddresses": .strings(addresses)]]]),
-        subresource: "status")
+      try await client.patchStateExtension("nodeAddresses", to: .strings(addresses), of: name)
     } catch let error as KubernetesError where error.isNotFound || error.isForbidden {
       // ``ConfigurationStateWriter`` recreates the object and logs a missing permission.
     }

@@ -1,5 +1,4 @@
 import Announcement
-import ConfigurationWatch
 import ControllerRuntime
 import KubernetesAPI
 import KubernetesClient
@@ -36,9 +35,7 @@ final class ProxyFailureReporter: Sendable {
     client: APIClient, recorder: EventRecorder, time: TimeSource, logger: Logger
   ) {
     node = options.nodeName
-    name = NamespacedName(
-      namespace: options.namespace,
-      name: ConfigurationStateWriter.Component.speaker(node: options.nodeName).name)
+    name = options.stateName
     self.informers = informers
     self.gossip = gossip
     self.client = client.timeout(.seconds(4))
@@ -103,12 +100,8 @@ final class ProxyFailureReporter: Sendable {
       ["node": .string(entry.node), "reason": .string(entry.reason)]
     }
     do {
-      // With upstream's schema, the API server prunes this field.
-      _ = try await client.patch(
-        ConfigurationState.resource, name.name, namespace: name.namespace,
-        .merge([
-          "status": ["extensions": ["kubeProxyFailures": list.isEmpty ? .null : .array(list)]]
-        ]), subresource: "status")
+      try await client.patchStateExtension(
+        "kubeProxyFailures", to: list.isEmpty ? .null : .array(list), of: name)
     } catch let error as KubernetesError where error.isNotFound || error.isForbidden {
       return
     }

@@ -57,8 +57,10 @@ final class ProxyMonitor: Sendable {
       return
     }
     guard let service = informers.services.store[key], service.status != nil else { return }
-    let local = [old, new].map { ($0?.endpoints ?? []).filter { $0.nodeName == node } }
-    guard service.spec?.externalTrafficPolicy != "Local" || local[0] != local[1] else { return }
+    if service.spec?.externalTrafficPolicy == "Local" {
+      let local = [old, new].map { ($0?.endpoints ?? []).filter { $0.nodeName == node } }
+      guard local[0] != local[1] else { return }
+    }
     health.withLock { $0.recordChange(of: key) }
   }
 

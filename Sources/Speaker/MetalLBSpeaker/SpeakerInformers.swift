@@ -93,9 +93,9 @@ struct SpeakerInformers: Sendable {
     configuration = ConfigurationInformers(
       client: client, namespace: namespace, configMapName: options.configMapName, extent: extent,
       time: time, logger: logger)
-    let state = ConfigurationStateWriter.Component.speaker(node: options.nodeName).name
     states = Informer(
-      client: client, namespace: namespace, fieldSelector: "metadata.name=\(state)",
+      client: client, namespace: namespace,
+      fieldSelector: "metadata.name=\(options.stateName.name)",
       isOptional: true, time: time, logger: logger)
   }
 

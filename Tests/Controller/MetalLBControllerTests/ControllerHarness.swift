@@ -102,11 +102,8 @@ struct ControllerHarness: Sendable {
 
   /// Waits for an event with this reason. The suite's time limit bounds the wait.
   func event(_ reason: String, on name: String) async throws -> Event {
-    while true {
-      if let event = try await events(on: name).first(where: { $0.reason == reason }) {
-        return event
-      }
-      try await Task.sleep(for: .milliseconds(100))
+    try await cluster.firstResult(listing: Event.self) { events in
+      events.first { $0.involvedObject.name == name && $0.reason == reason }
     }
   }
 

@@ -10,12 +10,8 @@ import Testing
 struct RestoreTests {
   /// Waits until `count` Services have an address, and returns them.
   private func assigned(_ count: Int, _ harness: ControllerHarness) async throws -> [Service] {
-    while true {
-      let services = try await harness.client.list(
-        Service.self, namespace: harness.cluster.namespace
-      ).items
-      if services.count(where: { !$0.ingressIPs.isEmpty }) == count { return services }
-      try await Task.sleep(for: .milliseconds(200))
+    try await harness.cluster.firstResult(listing: Service.self) { services in
+      services.count(where: { !$0.ingressIPs.isEmpty }) == count ? services : nil
     }
   }
 

@@ -124,17 +124,9 @@ import Testing
 extension Scene {
   /// Waits for at least `count` events with the given reason and returns them.
   fileprivate func events(_ reason: String, count: Int) async throws -> [Event] {
-    while true {
-      let list = try await client.list(Event.self, namespace: namespace)
-      let found = list.items.filter { $0.reason == reason }
-      if found.count >= count { return found }
-      let events = try await client.watch(
-        Event.resource, namespace: namespace,
-        options: WatchOptions(resourceVersion: list.metadata.resourceVersion))
-      for try await event in events {
-        if case .bookmark = event { continue }
-        break
-      }
+    try await cluster.firstResult(listing: Event.self) { events in
+      let found = events.filter { $0.reason == reason }
+      return found.count >= count ? found : nil
     }
   }
 }

@@ -14,7 +14,7 @@ import Testing
   private func announceForOtherClass(_ scene: Scene, namespaceSelector: LabelSelector? = nil)
     async throws
   {
-    try await scene.client.retryingConflicts {
+    try await retryOnConflict {
       var pool = try await scene.client.get(IPAddressPool.self, "gold", namespace: scene.namespace)
       pool.spec.extensions = .init(announceForClasses: [Self.otherClass])
       pool.spec.serviceAllocation = namespaceSelector.map { .init(namespaceSelectors: [$0]) }

@@ -139,23 +139,12 @@ struct Scene {
   func statuses(
     _ what: String, where condition: ([ServiceL2Status]) -> Bool
   ) async throws -> [ServiceL2Status] {
-    let kind = ServiceL2Status.resource
-    while true {
-      let list = try await client.list(ServiceL2Status.self, namespace: namespace)
-      if condition(list.items) { return list.items }
-      let events = try await client.watch(
-        kind, namespace: namespace,
-        options: WatchOptions(resourceVersion: list.metadata.resourceVersion))
-      for try await event in events {
-        if case .bookmark = event { continue }
-        break
-      }
-    }
+    try await cluster.firstResult(listing: ServiceL2Status.self) { condition($0) ? $0 : nil }
   }
 }
 
 extension APIClient {
-  func retryingConflicts(_ body: () async throws -> Void) async throws {
+  fileprivate func retryingConflicts(_ body: () async throws -> Void) async throws {
     while true {
       do {
         return try await body()

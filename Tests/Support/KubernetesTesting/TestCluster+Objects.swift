@@ -79,6 +79,24 @@ extension TestCluster {
         """)
   }
 
+  /// Lists the objects of a kind in the test's namespace after every change, until `result` returns a value. Only the
+  /// suite's time limit bounds the wait.
+  package func firstResult<R: KubernetesResource, Value>(
+    listing type: R.Type, _ result: ([R]) -> Value?
+  ) async throws -> Value {
+    while true {
+      let list = try await client.list(type, namespace: namespace)
+      if let value = result(list.items) { return value }
+      let events = try await client.watch(
+        R.resource, namespace: namespace,
+        options: WatchOptions(resourceVersion: list.metadata.resourceVersion))
+      for try await event in events {
+        if case .bookmark = event { continue }
+        break
+      }
+    }
+  }
+
   /// Waits until the object no longer exists.
   package func eventuallyGone<R: KubernetesResource>(
     _ type: R.Type, _ name: String, namespace: String? = nil, within limit: Duration = .seconds(30)

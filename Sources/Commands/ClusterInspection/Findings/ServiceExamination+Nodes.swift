@@ -110,7 +110,7 @@ extension ServiceExamination {
       return [.nextStep("find out why the speaker is not running", command: command)]
     case .editPool:
       return address.pool.map { [commands.correct($0.source.reference)] } ?? []
-    case .repairNode, .endDrain: return [commands.inspect(node: first)]
+    case .repairNode: return [commands.inspect(node: first)]
     }
   }
 

@@ -202,9 +202,7 @@ final class PodMarker: ServiceLifecycle.Service {
 extension ConfigurationState {
   /// The speaker's node and the nodes that the speaker considers dead.
   fileprivate var report: (String, Set<String>)? {
-    let prefix = "speaker-"
-    guard metadata.name.hasPrefix(prefix) else { return nil }
-    return (String(metadata.name.dropFirst(prefix.count)), Set(status?.extensions?.deadNodes ?? []))
+    speakerNode.map { ($0, Set(status?.extensions?.deadNodes ?? [])) }
   }
 
   fileprivate mutating func dropUnread() {
