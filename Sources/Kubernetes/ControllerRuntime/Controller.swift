@@ -3,13 +3,6 @@ internal import KubernetesClient
 package import Logging
 internal import ServiceLifecycle
 
-/// The next step after a successful reconcile.
-package enum ReconcileResult: Sendable, Hashable {
-  case done
-  /// Reconcile the key again after this time, even without a change.
-  case requeue(after: Duration)
-}
-
 /// A control loop whose workers take keys from a queue and reconcile them.
 ///
 /// Reconciliation is level-based: it receives a key, reads the current state from stores and the API, and writes the
