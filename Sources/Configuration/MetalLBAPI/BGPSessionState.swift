@@ -11,11 +11,35 @@ package struct BGPSessionState: KubernetesResource {
   package var metadata: ObjectMeta
   package var status: Status?
 
+  /// The name of a BGP session state (RFC 4271 §8.2.2). Other values, such as FRR's `Clearing`, are preserved.
+  package struct BGPStatus: RawRepresentable, Codable, Sendable, Hashable {
+    package static let idle = Self(rawValue: "Idle")
+    package static let connect = Self(rawValue: "Connect")
+    package static let active = Self(rawValue: "Active")
+    package static let openSent = Self(rawValue: "OpenSent")
+    package static let openConfirm = Self(rawValue: "OpenConfirm")
+    package static let established = Self(rawValue: "Established")
+
+    package let rawValue: String
+
+    package init(rawValue: String) { self.rawValue = rawValue }
+  }
+
+  /// The name of a BFD session state (RFC 5880 §4.1). Other values that frr-k8s writes are preserved.
+  package struct BFDStatus: RawRepresentable, Codable, Sendable, Hashable {
+    package static let up = Self(rawValue: "Up")
+    package static let down = Self(rawValue: "Down")
+    /// The session does not use BFD.
+    package static let notApplicable = Self(rawValue: "N/A")
+
+    package let rawValue: String
+
+    package init(rawValue: String) { self.rawValue = rawValue }
+  }
+
   package struct Status: Codable, Sendable, Hashable {
-    /// A state of RFC 4271 §8.2.2: `Established`, …
-    package var bgpStatus: String?
-    /// `Up`, `Down`, …, or `N/A` without BFD.
-    package var bfdStatus: String?
+    package var bgpStatus: BGPStatus?
+    package var bfdStatus: BFDStatus?
     package var node: String?
     package var peer: String?
     package var vrf: String?
@@ -56,7 +80,7 @@ extension SpeakerAnswer.Session {
     guard let state = status.bgpStatus else { return nil }
     let extensions = status.extensions
     self.init(peer: peer, state: state, since: extensions?.since)
-    bfd = status.bfdStatus.flatMap { $0 == "N/A" ? nil : $0.lowercased() }
+    bfd = status.bfdStatus.flatMap { BFDState($0) }
     bfdError = extensions?.bfdError
     pendingSettings = extensions?.pendingSettings
   }

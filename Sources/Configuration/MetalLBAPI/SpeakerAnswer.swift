@@ -149,15 +149,31 @@ package struct SpeakerAnswer: Codable, Sendable, Hashable {
 
   /// One BGP session of the node. To add a field, add a row to `SessionDetail.all`.
   package struct Session: Codable, Sendable, Hashable {
+    /// A ``BGPSessionState/BFDStatus`` in lowercase.
+    package struct BFDState: RawRepresentable, Codable, Sendable, Hashable {
+      package static let up = Self(rawValue: "up")
+      package static let down = Self(rawValue: "down")
+      package static let initializing = Self(rawValue: "init")
+
+      package let rawValue: String
+
+      package init(rawValue: String) { self.rawValue = rawValue }
+
+      /// Returns nil if the session does not use BFD.
+      package init?(_ status: BGPSessionState.BFDStatus) {
+        guard status != .notApplicable else { return nil }
+        rawValue = status.rawValue.lowercased()
+      }
+    }
+
     /// The name of the BGPPeer.
     package var peer: String
-    /// One of the six states of RFC 4271 §8.2.2.
-    package var state: String
+    package var state: BGPSessionState.BGPStatus
     package var since: Timestamp?
     /// The number of prefixes that were announced to the peer.
     package var sent: Int?
-    /// `up`, `down` or absent without BFD.
-    package var bfd: String?
+    /// Nil if the session does not use BFD.
+    package var bfd: BFDState?
     /// The local reason why BFD cannot monitor the path.
     package var bfdError: String?
     /// An object with display-only fields, under the keys of `SessionDetail`.
@@ -167,7 +183,7 @@ package struct SpeakerAnswer: Codable, Sendable, Hashable {
     /// Settings that have changed and take effect with the next session, such as `password`.
     package var pendingSettings: [String]?
 
-    package init(peer: String, state: String, since: Timestamp? = nil) {
+    package init(peer: String, state: BGPSessionState.BGPStatus, since: Timestamp? = nil) {
       self.peer = peer
       self.state = state
       self.since = since

@@ -69,7 +69,7 @@ extension Journey {
       let sessions = try await client.list(
         BGPSessionState.self, namespace: objects.operatorNamespace
       ).items
-      let watched = sessions.count { $0.status?.bfdStatus == "Up" }
+      let watched = sessions.count { $0.status?.bfdStatus == .up }
       if watched == session.topology.nodes.count { return }
       guard ContinuousClock.now < end else {
         throw JourneyError.timedOut(

@@ -5,7 +5,7 @@ package enum Action: Hashable, Sendable {
   case send(ControlPacket, session: UInt32, kind: SessionKind)
   /// Send an echo packet, which the peer loops back. See ``EchoFrame``.
   case sendEcho(session: UInt32)
-  case report(SessionReport)
+  case report(SessionTransition)
   /// The session was removed, so close its socket.
   case close(session: UInt32)
 }

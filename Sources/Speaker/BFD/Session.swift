@@ -135,7 +135,7 @@ struct Session: Sendable {
   /// The state machine of §6.8.6.
   private mutating func react(
     to received: BFDSessionState, now: Instant
-  ) -> SessionReport.Event? {
+  ) -> SessionTransition.Event? {
     switch (sessionState, received) {
     case (.down, .down):
       enter(.initialize, now: now)
@@ -260,12 +260,12 @@ struct Session: Sendable {
         ? max(settings.echoInterval.wholeMicroseconds, remote.minEchoRxInterval) : nil, now: now)
   }
 
-  private mutating func report(_ event: SessionReport.Event, into actions: inout [Action]) {
+  private mutating func report(_ event: SessionTransition.Event, into actions: inout [Action]) {
     switch event {
     case .up: counters.upEvents += 1
     case .down: counters.downEvents += 1
     }
-    actions.append(.report(SessionReport(settings.key, event)))
+    actions.append(.report(SessionTransition(settings.key, event)))
   }
 
   // MARK: Echoes

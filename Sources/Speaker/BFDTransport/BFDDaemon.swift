@@ -45,7 +45,7 @@ package final class BFDDaemon: Service {
   let configuration: Configuration
   private let logger: Logger
   private let metricsFactory: any MetricsFactory
-  let reportContinuation: AsyncStream<SessionReport>.Continuation
+  let reportContinuation: AsyncStream<SessionTransition>.Continuation
   let observationContinuation: AsyncStream<Observation>.Continuation
   private let observations: AsyncStream<Observation>
   let problemContinuation: AsyncStream<Void>.Continuation
@@ -59,7 +59,7 @@ package final class BFDDaemon: Service {
   ///
   /// The stream supports one consumer and finishes when ``run()`` returns. It drops the oldest reports if the consumer
   /// falls thousands behind. ``states`` always has the current state.
-  package let reports: AsyncStream<SessionReport>
+  package let reports: AsyncStream<SessionTransition>
 
   /// Creates the daemon. Throws if the process is out of file descriptors.
   package init(

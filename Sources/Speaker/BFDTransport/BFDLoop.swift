@@ -148,7 +148,7 @@ final class BFDLoop {
 
   private func perform() {
     guard !actions.isEmpty else { return }
-    var reports: [SessionReport] = []
+    var reports: [SessionTransition] = []
     for action in actions {
       switch action {
       case .send(let packet, let session, let kind):

@@ -5,7 +5,7 @@ import NetworkAddresses
 
 /// An event from the BFD thread, for logs and metrics.
 enum Observation: Sendable {
-  case report(SessionReport)
+  case report(SessionTransition)
   case statuses([SessionStatus], dropped: [DroppedPacket: Int])
   /// The process lacks the capability for real-time scheduling.
   case missingRight(String)
@@ -34,7 +34,7 @@ struct BFDObserver {
     }
   }
 
-  private func log(_ report: SessionReport) {
+  private func log(_ report: SessionTransition) {
     switch report.event {
     case .up:
       logger.info("BFD session is up", metadata: [LogKey.peer: "\(report.key.peer)"])

@@ -1,3 +1,5 @@
+import MetalLBAPI
+
 /// Brings up sessions that FRR 10.2 and 10.3 would never start.
 ///
 /// These releases delay a BGP session until BFD is up. A router that accepts dynamic neighbors from a range starts BFD
@@ -43,7 +45,7 @@ package struct BFDStandoff: Sendable {
     for neighbor in Self.neighbors(in: text) {
       let key = [neighbor.vrf, neighbor.name]
       guard let session = known[key] else { continue }
-      let isUp = session.state == "Established"
+      let isUp = session.state == .established
       switch phases[key] ?? .waiting(since: now) {
       case .released(let since):
         guard isUp || now - since >= Self.attempt else {

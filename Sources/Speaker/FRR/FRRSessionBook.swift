@@ -1,5 +1,6 @@
 package import BGP
 package import ClusterConfiguration
+import MetalLBAPI
 import NetworkAddresses
 
 /// Tracks the sessions that FRR runs for a speaker, and derives events from successive reports.
@@ -55,7 +56,7 @@ extension FRRSessionBook.Entry {
     _ session: FRRSessionState, of peer: ConfiguredPeer, before: Self?,
     now: ContinuousClock.Instant, sinceEpoch: Duration
   ) {
-    let state = SessionState(rawValue: session.state) ?? .idle
+    let state = SessionState(rawValue: session.state.rawValue) ?? .idle
     establishedAt = session.establishedAt
     // FRR derives this time from the session's uptime, so it can be off by a second.
     if let known = before?.establishedAt, let new = establishedAt, abs(known - new) <= 2 {

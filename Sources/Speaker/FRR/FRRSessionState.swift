@@ -7,8 +7,7 @@ package struct FRRSessionState: Codable, Sendable, Hashable {
   package var neighbor: String
   /// The VRF, or an empty string for the default VRF.
   package var vrf: String
-  /// A state of RFC 4271 §8.2.2.
-  package var state: String
+  package var state: BGPSessionState.BGPStatus
   /// When the session was established, in seconds since the Unix epoch. Nil if it is down or the time is unknown.
   package var establishedAt: Int64?
   /// FRR's description of why the session is down or why it was last reset.
@@ -16,7 +15,7 @@ package struct FRRSessionState: Codable, Sendable, Hashable {
   /// Whether BFD reports the path as up, or nil if BFD is not enabled.
   package var isPathUp: Bool?
 
-  package init(neighbor: String, vrf: String = "", state: String) {
+  package init(neighbor: String, vrf: String = "", state: BGPSessionState.BGPStatus) {
     self.neighbor = neighbor
     self.vrf = vrf
     self.state = state
@@ -30,9 +29,9 @@ package struct FRRSessionState: Codable, Sendable, Hashable {
     // frr-k8s formats an IPv6 address as a label value: fully expanded, with dashes instead of colons.
     let address = IPAddress(peer.replacing("-", with: ":"))
     self.init(neighbor: address.map { "\($0)" } ?? peer, vrf: status.vrf ?? "", state: state)
-    switch status.bfdStatus?.lowercased() {
-    case "up": isPathUp = true
-    case "down", "init": isPathUp = false
+    switch status.bfdStatus.flatMap({ SpeakerAnswer.Session.BFDState($0) }) {
+    case .up?: isPathUp = true
+    case .down?, .initializing?: isPathUp = false
     default: break
     }
   }

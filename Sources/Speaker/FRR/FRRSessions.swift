@@ -1,4 +1,5 @@
 internal import KubernetesAPI
+package import MetalLBAPI
 
 /// The sessions of bgpd and bfdd, from the JSON of `vtysh`.
 package struct FRRSessions: Sendable, Hashable {
@@ -10,13 +11,12 @@ package struct FRRSessions: Sendable, Hashable {
     package var neighbor: String
     /// The neighbor's address, once it is known.
     package var address: String?
-    /// A state of RFC 4271 §8.2.2.
-    package var state: String
+    package var state: BGPSessionState.BGPStatus
     /// When the session was established, in seconds since the Unix epoch.
     package var establishedAt: Int64?
     /// Why there is no session, or why the last one ended.
     package var lastReset: String?
-    package var isUp: Bool { state == "Established" }
+    package var isUp: Bool { state == .established }
     /// The number of prefixes advertised to the peer, across all families.
     package var announcedPrefixes: Int64
     /// The message counters, keyed by metric name without the prefix.
@@ -74,7 +74,7 @@ package struct FRRSessions: Sendable, Hashable {
     let address = neighbor["hostForeign"]?.stringValue
     return BGPSession(
       peer: isAddress ? "\(text):\(port)" : name, vrf: vrf, neighbor: name,
-      address: address == "Unknown" ? nil : address, state: state,
+      address: address == "Unknown" ? nil : address, state: .init(rawValue: state),
       establishedAt: neighbor["bgpTimerUpEstablishedEpoch"]?.integerValue,
       lastReset: lastReset(neighbor),
       announcedPrefixes: families.reduce(0) { sum, family in

@@ -276,7 +276,7 @@ extension ExplainedFault {
         $0.pools = [ShopCluster.pool("gold", ["192.0.2.0/28", "2001:db8::/120"])]
         $0.service = ShopCluster.service("web", ["192.0.2.8", "2001:db8::8"])
         $0.useRouter()
-        $0.sessions = [ShopCluster.session("Established", on: "worker-1")]
+        $0.sessions = [ShopCluster.session(.established, on: "worker-1")]
       },
       check: "router-a", reason: .familyNotCarried, mentions: ["IPv6", "dualStackAddressFamily"],
       commands: ["kubectl -n metallb-system edit bgppeer router-a"]),
@@ -286,7 +286,7 @@ extension ExplainedFault {
         $0.useRouter()
         $0.bgpStatuses = []
         $0.sessions = ["worker-1", "worker-2", "worker-3"].map {
-          ShopCluster.session("Active", on: $0, error: "connection refused")
+          ShopCluster.session(.active, on: $0, error: "connection refused")
         }
       },
       check: "router-a", reason: .sessionDown, mentions: ["connection refused"]),

@@ -31,7 +31,7 @@ import Testing
 
   private static let routed = ShopCluster {
     $0.useRouter()
-    $0.sessions = $0.nodes.map { ShopCluster.session("Established", on: $0.metadata.name) }
+    $0.sessions = $0.nodes.map { ShopCluster.session(.established, on: $0.metadata.name) }
   }
 
   private static func wire(

@@ -39,7 +39,7 @@ import Testing
     let explanation = ShopCluster {
       $0.useRouter()
       $0.sessions = ["worker-1", "worker-2", "worker-3"].map {
-        ShopCluster.session("Established", on: $0)
+        ShopCluster.session(.established, on: $0)
       }
     }.explain()
     #expect(explanation.checks.filter(\.isSession).map(\.state) == [.ok])
@@ -281,7 +281,7 @@ import Testing
     let cluster = ShopCluster {
       $0.useRouter()
       $0.sessions = ["worker-1", "worker-2", "worker-3"].map {
-        ShopCluster.session("Established", on: $0)
+        ShopCluster.session(.established, on: $0)
       }
     }
     func explain(_ outcome: WireProof.Attempt.Outcome) -> ServiceExplanation {
@@ -367,7 +367,7 @@ import Testing
     let explanation = ShopCluster {
       $0.useRouter()
       $0.sessions = ["worker-1", "worker-2", "worker-3"].map {
-        ShopCluster.session("Active", on: $0, seconds: seconds)
+        ShopCluster.session(.active, on: $0, seconds: seconds)
       }
     }.explain()
     #expect(explanation.isConverging == isConverging)
@@ -377,7 +377,7 @@ import Testing
   @Test func `JSON output lists the sessions over which a Service is advertised`() {
     let json = ShopCluster {
       $0.useRouter()
-      $0.sessions = [ShopCluster.session("Established", on: "worker-2")]
+      $0.sessions = [ShopCluster.session(.established, on: "worker-2")]
     }.explain().json
     let peers = json["peers"]?.arrayValue ?? []
     #expect(peers.map { $0["node"] } == ["worker-1", "worker-2", "worker-3"])
@@ -386,14 +386,14 @@ import Testing
   }
 
   @Test func `The speaker's own error is preferred as the reason why a session is down`() {
-    var session = SpeakerAnswer.Session(peer: "router-a", state: "Active")
+    var session = SpeakerAnswer.Session(peer: "router-a", state: .active)
     session.error = .init(code: 2, subcode: 2, message: "Bad Peer AS")
     let told = answer { $0.peers = [session] }
     let explanation = ShopCluster {
       $0.useRouter()
       $0.bgpStatuses = []
       $0.sessions = ["worker-1", "worker-2", "worker-3"].map {
-        ShopCluster.session("Active", on: $0, error: "the peer closes connections")
+        ShopCluster.session(.active, on: $0, error: "the peer closes connections")
       }
     }.explain(WireProof(silence: .nobody, answers: ["worker-2": told]))
     let check = explanation.checks.first { $0.isSession }
@@ -411,7 +411,7 @@ import Testing
           metadata: ObjectMeta(name: "router-b", namespace: ShopCluster.namespace),
           spec: .init(myASN: 64_500, peerASN: 64_512, peerAddress: "10.0.0.2")))
       $0.sessions = ["worker-1", "worker-2", "worker-3"].map {
-        ShopCluster.session("Active", on: $0)
+        ShopCluster.session(.active, on: $0)
       }
     }.explain()
     #expect(explanation.checks.filter(\.isSession).map(\.state) == [.warning, .unknown])

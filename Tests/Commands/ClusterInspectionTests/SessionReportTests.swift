@@ -24,11 +24,11 @@ import Testing
 
   /// Returns a speaker's response about its session.
   private func answer(
-    _ state: String, error: SpeakerAnswer.SessionError? = nil, seconds: Int = 240
+    _ state: BGPSessionState.BGPStatus, error: SpeakerAnswer.SessionError? = nil, seconds: Int = 240
   ) -> SpeakerAnswer {
     var session = SpeakerAnswer.Session(
       peer: "router-a", state: state, since: ShopCluster.now.advanced(by: .seconds(-seconds)))
-    session.sent = state == "Established" ? 8 : 0
+    session.sent = state == .established ? 8 : 0
     session.error = error
     var answer = SpeakerAnswer(id: "1")
     answer.peers = [session]
@@ -39,20 +39,20 @@ import Testing
     let refusal = SpeakerAnswer.SessionError(code: 2, subcode: 2, message: "Bad Peer AS")
     let report = SessionReport(
       cluster(),
-      answers: ["worker-1": answer("Established"), "worker-2": answer("Active", error: refusal)])
+      answers: ["worker-1": answer(.established), "worker-2": answer(.active, error: refusal)])
     #expect(report.result == .broken)
     try expectGolden(report.text(), "peers-down.txt")
   }
 
   @Test func `Established sessions are healthy`() throws {
     let report = SessionReport(
-      cluster(), answers: ["worker-1": answer("Established"), "worker-2": answer("Established")])
+      cluster(), answers: ["worker-1": answer(.established), "worker-2": answer(.established)])
     #expect(report.result == .works)
     try expectGolden(report.text(), "peers.txt")
   }
 
   @Test func `JSON output has the session details, and the wide table has more columns`() throws {
-    var answer = answer("Active", error: .init(code: 2, subcode: 3, message: "Bad BGP Identifier"))
+    var answer = answer(.active, error: .init(code: 2, subcode: 3, message: "Bad BGP Identifier"))
     answer.peers?[0].details = ["holdTime": 90]
     let report = SessionReport(cluster(), answers: ["worker-1": answer])
     let step = try #require(report.sessions.first?.nextStep)
@@ -68,7 +68,7 @@ import Testing
   }
 
   @Test func `Routes that did not fit into a response are counted`() throws {
-    var answer = answer("Established")
+    var answer = answer(.established)
     answer.peers?[0].routes = [.init(prefix: "192.0.2.3/32", nextHop: "10.0.0.11")]
     let report = SessionReport(cluster(), answers: ["worker-1": answer])
     #expect(report.routesText().contains("1 of 8"))
@@ -103,7 +103,7 @@ import Testing
 
   @Test(arguments: faults) func `Session errors are described in readable text`(fault: Fault) {
     let answers = [
-      "worker-1": answer("Established"), "worker-2": answer("Active", error: fault.error),
+      "worker-1": answer(.established), "worker-2": answer(.active, error: fault.error),
     ]
     let report = SessionReport(cluster(), answers: answers)
     #expect(report.sessions.last?.lastError?.contains(fault.text) == true)
@@ -113,7 +113,7 @@ import Testing
   @Test func `The errors and their fixes match the golden file`() throws {
     let sections = Self.faults.map { fault in
       let session = SessionReport(
-        cluster(), answers: ["worker-1": answer("Active", error: fault.error)]
+        cluster(), answers: ["worker-1": answer(.active, error: fault.error)]
       ).sessions.first
       return "\(session?.lastError ?? "")\n"
         + (session?.nextStep.map { "  next step: \($0)\n" } ?? "")
@@ -125,7 +125,7 @@ import Testing
     var cluster = cluster(change)
     cluster.nodes?[0].status?.addresses = [NodeAddress(type: "InternalIP", address: "10.0.0.11")]
     let error = SpeakerAnswer.SessionError(message: SpeakerAnswer.SessionError.noReply)
-    return SessionReport(cluster, answers: ["worker-1": answer("Active", error: error)])
+    return SessionReport(cluster, answers: ["worker-1": answer(.active, error: error)])
       .sessions.first?.nextStep
   }
 
@@ -146,7 +146,7 @@ import Testing
   }
 
   @Test func `A password that takes effect with the next session is shown`() {
-    var answer = answer("Established")
+    var answer = answer(.established)
     answer.peers?[0].pendingSettings = ["password"]
     let session = SessionReport(cluster(), answers: ["worker-1": answer]).sessions.first
     #expect(session?.lastError?.contains("password") == true)
@@ -174,7 +174,7 @@ import Testing
 
   @Test func `The last state that a dead node reported is ignored`() {
     var state = BGPSessionState.Status()
-    (state.node, state.peer, state.bgpStatus) = ("worker-1", "router-a", "Established")
+    (state.node, state.peer, state.bgpStatus) = ("worker-1", "router-a", .established)
     let cluster = { (isReady: Bool) in
       var knowledge = self.cluster()
       knowledge.sessions = .found([BGPSessionState(metadata: ObjectMeta(name: "a"), status: state)])
@@ -192,7 +192,7 @@ import Testing
   @Test func `The recorded state of a speaker that is not ready or does not respond is ignored`() {
     var shop = ShopCluster {
       $0.useRouter()
-      $0.sessions = $0.nodes.map { ShopCluster.session("Established", on: $0.metadata.name) }
+      $0.sessions = $0.nodes.map { ShopCluster.session(.established, on: $0.metadata.name) }
     }
     #expect(SessionReport(shop.cluster).result == .works)
     let silent = SessionReport(shop.cluster, silences: ["worker-1": .noAnswer, "worker-2": .busy])
@@ -215,7 +215,7 @@ import Testing
   }
 
   @Test func `A session that has just started is not yet a failure`() {
-    let answers = ["worker-1": answer("Active", seconds: 2), "worker-2": answer("Established")]
+    let answers = ["worker-1": answer(.active, seconds: 2), "worker-2": answer(.established)]
     #expect(SessionReport(cluster(), answers: answers).result == .unclear)
   }
 

@@ -166,7 +166,7 @@ struct ShopCluster {
   ///
   /// - Parameter seconds: the age of the state.
   static func session(
-    _ state: String, on node: String, error: String? = nil, seconds: Int = 240
+    _ state: BGPSessionState.BGPStatus, on node: String, error: String? = nil, seconds: Int = 240
   ) -> BGPSessionState {
     var status = BGPSessionState.Status()
     (status.node, status.peer, status.bgpStatus) = (node, "10.0.0.1", state)

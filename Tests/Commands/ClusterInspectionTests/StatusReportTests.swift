@@ -373,10 +373,10 @@ import Testing
   }
 
   @Test(
-    arguments: [(nil, .looksRight), ("Established", .works), ("Active", .broken)]
-      as [(String?, InspectionResult)])
+    arguments: [(nil, .looksRight), (.established, .works), (.active, .broken)]
+      as [(BGPSessionState.BGPStatus?, InspectionResult)])
   func `Without BGP status objects, the announcing nodes are derived from the rules and sessions`(
-    state: String?, result: InspectionResult
+    state: BGPSessionState.BGPStatus?, result: InspectionResult
   ) throws {
     let cluster = ShopCluster {
       $0.useRouter()
@@ -394,7 +394,7 @@ import Testing
     let row = try #require(survey.rows.first)
     #expect(row.owners == (result != .broken ? ["worker-1", "worker-2", "worker-3"] : []))
     let text = report.text(commands: PastedCommands())
-    let cell = state.map { $0 == "Active" ? "0/1" : "1/1" } ?? "unknown"
+    let cell = state.map { $0 == .active ? "0/1" : "1/1" } ?? "unknown"
     #expect(text.contains("worker-1  ready    0          \(cell)\n"), "\(text)")
   }
 

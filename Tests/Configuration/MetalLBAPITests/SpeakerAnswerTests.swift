@@ -3,7 +3,7 @@ import Testing
 
 @Suite struct SpeakerAnswerTests {
   @Test func `A response with too many routes keeps the first ones`() throws {
-    var sessions = ["a", "b"].map { SpeakerAnswer.Session(peer: $0, state: "Established") }
+    var sessions = ["a", "b"].map { SpeakerAnswer.Session(peer: $0, state: .established) }
     for index in sessions.indices {
       sessions[index].sent = 1_000
       sessions[index].routes = (0..<1_000).map {
@@ -23,7 +23,7 @@ import Testing
 
   @Test func `A response that cannot be shortened further is sent unchanged`() {
     var answer = SpeakerAnswer(id: String(repeating: "a", count: SpeakerAnswer.limit))
-    answer.peers = [SpeakerAnswer.Session(peer: "a", state: "Idle")]
+    answer.peers = [SpeakerAnswer.Session(peer: "a", state: .idle)]
     #expect(answer.text.utf8.count > SpeakerAnswer.limit)
   }
 }

@@ -76,7 +76,7 @@ extension [Action] {
     compactMap { if case .send(let packet, _, _) = $0 { packet } else { nil } }
   }
 
-  fileprivate var events: [SessionReport.Event] {
+  fileprivate var events: [SessionTransition.Event] {
     compactMap { if case .report(let report) = $0 { report.event } else { nil } }
   }
 }
@@ -88,7 +88,7 @@ struct SessionTests {
     var from: BFDSessionState
     var received: BFDSessionState
     var to: BFDSessionState
-    var event: SessionReport.Event?
+    var event: SessionTransition.Event?
     var diagnostic: Diagnostic = .none
 
     var testDescription: String { "\(from) receives \(received)" }
@@ -406,7 +406,7 @@ struct SessionTests {
     bench.advance()
     bench.session.receivedEcho(now: bench.now)
     let returned = bench.now
-    var events: [SessionReport.Event] = []
+    var events: [SessionTransition.Event] = []
     while events.isEmpty {
       bench.receive(.up, echo: 20_000)
       events = bench.advance().events

@@ -23,7 +23,7 @@ struct Simulation {
   struct Event {
     var time: Instant
     var end: Int
-    var event: SessionReport.Event
+    var event: SessionTransition.Event
     /// The time since the last packet from the other end.
     var silence: Duration
   }

@@ -109,7 +109,7 @@ struct ReplayTests {
   private func replay(
     _ name: String, to address: String, from begin: Double, until end: Double,
     _ change: (inout SessionSettings) -> Void = { _ in }
-  ) throws -> [(seconds: Double, event: SessionReport.Event)] {
+  ) throws -> [(seconds: Double, event: SessionTransition.Event)] {
     let packets = try BFDRecording(name).datagrams.filter {
       "\($0.destination)" == address && $0.time >= .seconds(begin)
     }
@@ -123,7 +123,7 @@ struct ReplayTests {
     var generator = SeededGenerator(seed: 1)
     var session = Session(
       settings, localDiscr: try #require(named.first { $0 != 0 }), now: start + .seconds(begin))
-    var events: [(Double, SessionReport.Event)] = []
+    var events: [(Double, SessionTransition.Event)] = []
     func take(_ actions: [Action], _ now: ContinuousClock.Instant) {
       for case .report(let report) in actions {
         events.append(((now - start) / .seconds(1), report.event))

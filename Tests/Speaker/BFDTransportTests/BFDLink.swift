@@ -60,7 +60,7 @@ struct RunningSpeaker {
   }
 
   /// Waits for the next report.
-  func next() async -> SessionReport.Event? {
+  func next() async -> SessionTransition.Event? {
     for await report in speaker.reports { return report.event }
     return nil
   }

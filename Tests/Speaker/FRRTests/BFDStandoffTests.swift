@@ -1,3 +1,4 @@
+import MetalLBAPI
 import Testing
 
 @testable import FRR
@@ -18,7 +19,8 @@ import Testing
     """
 
   private func session(
-    _ state: String, path: Bool? = false, of neighbor: String = "192.0.2.1", vrf: String = ""
+    _ state: BGPSessionState.BGPStatus, path: Bool? = false, of neighbor: String = "192.0.2.1",
+    vrf: String = ""
   ) -> FRRSessionState {
     var session = FRRSessionState(neighbor: neighbor, vrf: vrf, state: state)
     session.isPathUp = path
@@ -27,35 +29,36 @@ import Testing
 
   @Test func `BFD is removed until the session is up`() {
     var standoff = BFDStandoff()
-    func step(_ state: String, path: Bool? = false, at now: Int64) -> [[String]] {
+    func step(_ state: BGPSessionState.BGPStatus, path: Bool? = false, at now: Int64) -> [[String]]
+    {
       standoff.commands(for: Self.text, [session(state, path: path)], now: now)
     }
-    #expect(step("Idle", at: 0) == [])
-    #expect(step("Idle", at: 4) == [])
+    #expect(step(.idle, at: 0) == [])
+    #expect(step(.idle, at: 4) == [])
     #expect(
-      step("Idle", at: 5) == [
+      step(.idle, at: 5) == [
         ["router bgp 64512", "no neighbor 192.0.2.1 bfd", "end", "clear bgp 192.0.2.1"]
       ])
-    #expect(step("OpenSent", path: nil, at: 6) == [])
+    #expect(step(.openSent, path: nil, at: 6) == [])
     let restored = [
       [
         "router bgp 64512", "neighbor 192.0.2.1 bfd", "neighbor 192.0.2.1 bfd profile fast", "end",
       ]
     ]
-    #expect(step("Established", path: nil, at: 7) == restored)
-    #expect(step("Established", at: 30) == [])
+    #expect(step(.established, path: nil, at: 7) == restored)
+    #expect(step(.established, at: 30) == [])
     // If the router is down, the workaround is retried periodically.
-    #expect(step("Idle", at: 31) == [])
-    #expect(step("Idle", at: 35).count == 1)
-    #expect(step("Idle", path: nil, at: 44) == [])
-    #expect(step("Idle", path: nil, at: 45) == restored)
+    #expect(step(.idle, at: 31) == [])
+    #expect(step(.idle, at: 35).count == 1)
+    #expect(step(.idle, path: nil, at: 44) == [])
+    #expect(step(.idle, path: nil, at: 45) == restored)
   }
 
   @Test func `Only sessions whose BFD path is down are modified`() {
     var standoff = BFDStandoff()
     let sessions = [
-      session("Idle", path: true), session("Idle", path: nil, of: "192.0.2.2"),
-      session("Idle", of: "eth1", vrf: "red"),
+      session(.idle, path: true), session(.idle, path: nil, of: "192.0.2.2"),
+      session(.idle, of: "eth1", vrf: "red"),
     ]
     #expect(standoff.commands(for: Self.text, sessions, now: 0) == [])
     #expect(

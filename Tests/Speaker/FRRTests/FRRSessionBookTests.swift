@@ -12,7 +12,9 @@ import Testing
   private let start = ContinuousClock.now
   private let epoch = Duration.seconds(1_700_000_000)
 
-  private func session(_ state: String, since: Int64? = nil, _ reset: String? = nil)
+  private func session(
+    _ state: BGPSessionState.BGPStatus, since: Int64? = nil, _ reset: String? = nil
+  )
     -> FRRSessionState
   {
     var session = FRRSessionState(neighbor: "192.0.2.1", state: state)
@@ -29,15 +31,15 @@ import Testing
         [session], of: peers, now: start + .seconds(seconds), sinceEpoch: epoch + .seconds(seconds)
       ).map(\.event)
     }
-    #expect(update(session("Active", "Waiting for NHT"), after: 0) == [])
-    #expect(update(session("Connect", "Waiting for NHT"), after: 5) == [])
+    #expect(update(session(.active, "Waiting for NHT"), after: 0) == [])
+    #expect(update(session(.connect, "Waiting for NHT"), after: 5) == [])
     let unreachable = SessionFailure.notConnected(.unreachable)
-    #expect(update(session("Active", "Waiting for NHT"), after: 10) == [.failed(unreachable)])
-    #expect(update(session("Active", "Waiting for NHT"), after: 20) == [])
+    #expect(update(session(.active, "Waiting for NHT"), after: 10) == [.failed(unreachable)])
+    #expect(update(session(.active, "Waiting for NHT"), after: 20) == [])
     #expect(book.peers.map(\.name) == ["a"])
     #expect(book.peers.first?.failingSince == start)
 
-    let up = session("Established", since: 1_700_000_021, "Waiting for peer OPEN")
+    let up = session(.established, since: 1_700_000_021, "Waiting for peer OPEN")
     #expect(update(up, after: 22) == [.established(nil)])
     #expect(update(up, after: 23) == [])
     #expect(book.peers.first?.since == start + .seconds(21))
@@ -45,9 +47,9 @@ import Testing
     #expect(book.peers.first?.lastFailure == nil)
     // The session went down and came back between two polls.
     #expect(
-      update(session("Established", since: 1_700_000_030), after: 31) == [.established(nil)])
-    #expect(update(session("Idle", "BFD down received"), after: 32) == [.lost(.bfdDown)])
-    #expect(update(session("Idle", "BFD down received"), after: 60) == [])
+      update(session(.established, since: 1_700_000_030), after: 31) == [.established(nil)])
+    #expect(update(session(.idle, "BFD down received"), after: 32) == [.lost(.bfdDown)])
+    #expect(update(session(.idle, "BFD down received"), after: 60) == [])
   }
 
   @Test func `A session that was already up at startup is not reported as newly established`()
@@ -55,7 +57,7 @@ import Testing
   {
     var book = FRRSessionBook()
     let reports = book.update(
-      [session("Established", since: 1_699_999_000)], of: try configured([peer("a")]), now: start,
+      [session(.established, since: 1_699_999_000)], of: try configured([peer("a")]), now: start,
       sinceEpoch: epoch)
     #expect(reports.map(\.event) == [.synchronized])
     #expect(book.peers.first?.since == start - .seconds(1000))
@@ -65,23 +67,23 @@ import Testing
   @Test func `A BFD state change is reported while the session stays up`() throws {
     var book = FRRSessionBook()
     let peers = try configured([peer("a")])
-    func update(_ state: String, isPathUp: Bool) -> [PeerReport.Event] {
-      var session = session(state, since: state == "Established" ? 1_700_000_000 : nil)
+    func update(_ state: BGPSessionState.BGPStatus, isPathUp: Bool) -> [PeerReport.Event] {
+      var session = session(state, since: state == .established ? 1_700_000_000 : nil)
       session.isPathUp = isPathUp
       return book.update([session], of: peers, now: start, sinceEpoch: epoch).map(\.event)
     }
-    _ = update("Established", isPathUp: false)
-    #expect(update("Established", isPathUp: true) == [.synchronized])
+    _ = update(.established, isPathUp: false)
+    #expect(update(.established, isPathUp: true) == [.synchronized])
     #expect(book.peers.first?.isPathUp == true)
-    #expect(update("Established", isPathUp: true) == [])
-    #expect(update("Established", isPathUp: false) == [.synchronized])
+    #expect(update(.established, isPathUp: true) == [])
+    #expect(update(.established, isPathUp: false) == [.synchronized])
   }
 
   @Test func `The label-style neighbor address in frr-k8s objects is parsed`() {
     var status = BGPSessionState.Status()
     status.peer = "2001-0db8-0000-0000-0000-0000-0000-0002"
-    status.bgpStatus = "Established"
-    status.bfdStatus = "Up"
+    status.bgpStatus = .established
+    status.bfdStatus = .up
     let object = BGPSessionState(metadata: ObjectMeta(name: "a"), status: status)
     let state = FRRSessionState(object)
     #expect(state?.neighbor == "2001:db8::2")

@@ -56,7 +56,7 @@ import Testing
             node: scene.nodes[0], serviceName: "web", serviceNamespace: scene.namespace,
             peers: ["router"]))
       let session = try await scene.object(BGPSessionState.self) { $0.status != nil }
-      #expect(session.status?.bgpStatus == "Established")
+      #expect(session.status?.bgpStatus == .established)
       #expect(session.status?.peer == "192.0.2.1")
       #expect(session.metadata.labels["frrk8s.metallb.io/peer"] == "192.0.2.1")
       let event = try await scene.event("nodeAssigned")
@@ -120,7 +120,7 @@ import Testing
         #expect(event.message?.contains(name) == true)
       }
       let session = try await scene.object(BGPSessionState.self) {
-        $0.status?.bgpStatus == "Active"
+        $0.status?.bgpStatus == .active
       }
       #expect(session.status?.extensions?.lastError == cause)
       #expect(session.status?.extensions?.refusedSince != nil)
@@ -136,12 +136,12 @@ import Testing
   @Test func `The BFD state is written with the same values as in frr-k8s`() async throws {
     try await withRouters { scene, _, routers in
       var session = try await scene.object(BGPSessionState.self) { $0.status != nil }
-      #expect(session.status?.bfdStatus == "N/A")
+      #expect(session.status?.bfdStatus?.rawValue == "N/A")
       for (isUp, expected) in [(true, "Up"), (false, "Down")] {
         let previous = session.status?.bfdStatus
         routers.setPath(to: "router", isUp: isUp)
         session = try await scene.object(BGPSessionState.self) { $0.status?.bfdStatus != previous }
-        #expect(session.status?.bfdStatus == expected)
+        #expect(session.status?.bfdStatus?.rawValue == expected)
       }
     }
   }
@@ -177,7 +177,7 @@ import Testing
       let session = try await scene.object(BGPSessionState.self) {
         $0.status?.extensions?.lastError?.contains("IPv6") == true
       }
-      #expect(session.status?.bgpStatus == "Established")
+      #expect(session.status?.bgpStatus == .established)
       let answer = try await scene.ask(speaker.node, about: nil, [.peers])
       #expect(answer.peers?.first?.error?.message.contains("no IPv6 address") == true)
     }
@@ -191,12 +191,12 @@ import Testing
       let answer = try await scene.ask(speaker.node, about: nil, [.peers])
       let session = try #require(answer.peers?.first)
       #expect(session.peer == "router")
-      #expect(session.state == "Established")
+      #expect(session.state == .established)
       #expect(session.routes?.map(\.prefix) == ["\(scene.address)/32"])
       #expect(session.routes?.first?.services == ["\(scene.service)"])
       routers.setSession("router", failure: .notification(.badPeerAS))
       let refused = try await scene.ask(speaker.node, about: nil, [.peers]).peers?.first
-      #expect(refused?.state == "Active")
+      #expect(refused?.state == .active)
       #expect(refused?.error?.code == 2)
       #expect(refused?.error?.subcode == 2)
     }

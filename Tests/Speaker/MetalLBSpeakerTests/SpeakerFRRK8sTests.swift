@@ -190,7 +190,7 @@ import Testing
       session = try await scene.client.create(session)
       var status = BGPSessionState.Status()
       (status.node, status.peer) = (node, "192.0.2.1")
-      (status.bgpStatus, status.bfdStatus) = ("Established", "N/A")
+      (status.bgpStatus, status.bfdStatus) = (.established, .notApplicable)
       session.status = status
       session = try await scene.client.updateStatus(session)
       try await withSpeaker(scene) {

@@ -81,7 +81,7 @@ struct SpeakerFRRTests {
         let status = try await scene.object(ServiceBGPStatus.self) { $0.status != nil }
         #expect(status.status?.peers == ["router"])
         let session = try await scene.object(BGPSessionState.self) {
-          $0.status?.bgpStatus == "Established"
+          $0.status?.bgpStatus == .established
         }
         #expect(session.status?.peer == "192.0.2.2")
 

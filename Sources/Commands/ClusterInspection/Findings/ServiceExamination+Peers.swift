@@ -126,7 +126,7 @@ extension ServiceExamination {
     let worst = sessions.first { $0.reported?.error != nil } ?? sessions.first
     return Check(
       .peer, .failed, .sessionDown,
-      "session not established: \(worst?.lastError ?? worst?.reported?.state ?? "down")",
+      "session not established: \(worst?.lastError ?? worst?.reported?.state.rawValue ?? "down")",
       advice: [
         worst?.nextStep.map { .nextStep($0) } ?? commands.inspect(peer: peer.name)
       ],

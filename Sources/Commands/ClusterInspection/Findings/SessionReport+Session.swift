@@ -21,7 +21,7 @@ extension SessionReport {
     package private(set) var nextStep: String?
 
     package var peer: String { settings.name }
-    package var isEstablished: Bool { reported?.state == "Established" }
+    package var isEstablished: Bool { reported?.state == .established }
   }
 }
 
@@ -35,11 +35,13 @@ extension SessionReport.Session: ReportRow {
     .init(column: "ADDRESS", key: "address") { .text($0.address) },
     .init(key: "port") { .number($0.settings.port) },
     .init(column: "ASN", key: "peerAS", placeholder: "any") { .number($0.peerAS) },
-    .init(column: "STATE", key: "state", placeholder: "unknown") { .text($0.reported?.state) },
+    .init(column: "STATE", key: "state", placeholder: "unknown") {
+      .text($0.reported?.state.rawValue)
+    },
     .init(column: "AGE") { .text($0.age?.ageText) },
     .init(key: "since") { .text($0.reported?.since?.rfc3339) },
     .init(column: "SENT", key: "sent") { .number($0.reported?.sent) },
-    .init(column: "BFD", key: "bfd") { .text($0.reported?.bfd) },
+    .init(column: "BFD", key: "bfd") { .text($0.reported?.bfd?.rawValue) },
     .init(column: "VRF", key: "vrf", detail: .wide) { .text($0.settings.vrf) },
     .init(column: "LOCAL ASN", key: "localAS", detail: .wide) { .number($0.localAS) },
   ]
@@ -102,9 +104,9 @@ extension SessionReport.Session {
     }
     // An earlier error no longer matters once the session is established. The speaker reports what is missing now.
     lastError = reported?.error?.message
-    if reported?.bfd == "down", let error = reported?.bfdError {
+    if reported?.bfd == .down, let error = reported?.bfdError {
       lastError = "BFD: \(error)"
-    } else if reported?.bfd == "down" {
+    } else if reported?.bfd == .down {
       lastError = "BFD: no packets received from the router"
       nextStep = "enable BFD for this neighbor on the router, and allow UDP ports 3784 and 4784"
     }

@@ -2,6 +2,7 @@ import BFD
 import BFDTransport
 import struct BGP.PeerStatus
 import ClusterConfiguration
+import MetalLBAPI
 import NetworkAddresses
 import ServiceLifecycle
 import Synchronization
@@ -55,9 +56,9 @@ final class BGPPathWatch: ServiceLifecycle.Service {
   }
 
   /// Returns `up` or `down`, or nil if BFD does not monitor the path to the peer.
-  func status(of peer: String) -> String? {
+  func status(of peer: String) -> SpeakerAnswer.Session.BFDState? {
     guard let key = key(of: peer) else { return nil }
-    return paths.states.first { $0.key == key }?.state == .up ? "up" : "down"
+    return paths.states.first { $0.key == key }?.state == .up ? .up : .down
   }
 
   /// Returns the local problem that prevents this node from monitoring the path to a peer, if any.
@@ -91,7 +92,7 @@ final class BGPPathWatch: ServiceLifecycle.Service {
     try? await gracefulShutdown()
   }
 
-  private func take(_ report: SessionReport) {
+  private func take(_ report: SessionTransition) {
     for peer in state.withLock({ $0.peers[report.key] ?? [] }) {
       switch report.event {
       case .up: speaker.bfdChanged(peer: peer, to: .up)

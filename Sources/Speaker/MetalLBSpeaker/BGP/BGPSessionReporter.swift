@@ -119,8 +119,8 @@ final class BGPSessionReporter: ServiceLifecycle.Service, NodeStatusSource {
     contents.node = node
     contents.peer = peer.text
     contents.vrf = peer.vrf.isEmpty ? nil : peer.vrf
-    contents.bgpStatus = status.state.isConnecting ? "Active" : session.state
-    contents.bfdStatus = session.bfd.map { $0 == "up" ? "Up" : "Down" } ?? "N/A"
+    contents.bgpStatus = status.state.isConnecting ? .active : session.state
+    contents.bfdStatus = session.bfd.map { $0 == .up ? .up : .down } ?? .notApplicable
     var extensions = BGPSessionState.Extensions(session)
     extensions.refusedSince = status.failingSince == nil ? nil : session.since
     extensions.lastError =
@@ -137,11 +137,11 @@ final class BGPSessionReporter: ServiceLifecycle.Service, NodeStatusSource {
     let name = status.name
     let isEstablished = status.state == .established
     var session = SpeakerAnswer.Session(
-      peer: name, state: status.state.rawValue,
+      peer: name, state: .init(rawValue: status.state.rawValue),
       since: timestamp(status.failingSince ?? status.since, name))
     session.sent = routes.count
     session.details = SessionDetail.values(of: status)
-    session.bfd = paths?.status(of: name) ?? status.isPathUp.map { $0 ? "up" : "down" }
+    session.bfd = paths?.status(of: name) ?? status.isPathUp.map { $0 ? .up : .down }
     session.bfdError = paths?.problem(of: name)
     session.error =
       isEstablished

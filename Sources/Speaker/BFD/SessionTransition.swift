@@ -1,5 +1,5 @@
-/// A session that came up or went down.
-package struct SessionReport: Hashable, Sendable {
+/// The transition of a BFD session into or out of the Up state.
+package struct SessionTransition: Hashable, Sendable {
   package var key: SessionKey
   package var event: Event
 
