@@ -110,6 +110,12 @@ package struct ConfigurationInformers: Sendable {
     }
   }
 
+  /// Reports each relevant change of the sources, and waits for them to sync.
+  package var watch: Watch<Void> {
+    Watch(
+      waitForSync: { try await waitForSync() }, subscribe: { enqueue in onChange { enqueue(()) } })
+  }
+
   /// Calls the handler after each relevant change of the sources. Status writes do not count.
   package func onChange(_ handler: @escaping @Sendable () -> Void) {
     current.onSpecificationChange(handler)

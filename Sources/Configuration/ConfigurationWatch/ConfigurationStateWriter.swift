@@ -10,7 +10,8 @@ package import Timekeeping
 /// Maintains a component's `ConfigurationState` object, which shows whether the component accepts the current
 /// configuration and which objects it rejects.
 ///
-/// The object is written whenever that state changes, and after another client modifies or deletes it.
+/// A reconciler drives the writer: it watches ``reports`` and the informer of the object, and calls ``reconcile()``.
+/// The object is therefore written whenever the state changes, and after another client modifies or deletes it.
 package final class ConfigurationStateWriter: Sendable {
   /// The component that the object is about.
   package struct Component: Sendable {
@@ -40,7 +41,8 @@ package final class ConfigurationStateWriter: Sendable {
   /// The interval of retries while the kind does not exist.
   private static let retryInterval = Duration.seconds(60)
 
-  package let queue: WorkQueue<SingleKey>
+  /// Sends an event after each ``report(_:)``.
+  package let reports = EventSource<Void>()
   private let component: Component
   private let name: NamespacedName
   private let states: Store<ConfigurationState>
@@ -71,16 +73,15 @@ package final class ConfigurationStateWriter: Sendable {
     self.time = time
     self.logger = logger
     self.owner = owner
-    queue = WorkQueue(time: time)
   }
 
-  package func schedule() { queue.add(SingleKey(component.name)) }
-
+  /// Sets the assessment that the next ``reconcile()`` writes.
   package func report(_ assessment: ConfigurationAssessment) {
     state.withLock { $0.assessment = assessment }
-    schedule()
+    reports.send(())
   }
 
+  /// Creates the object if it is missing, and updates its status if that differs from the last report.
   package func reconcile() async throws -> ReconcileResult {
     let (assessment, isForbidden) = state.withLock { ($0.assessment, $0.isForbidden) }
     guard !isForbidden else { return .done }

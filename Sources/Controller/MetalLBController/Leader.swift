@@ -73,6 +73,8 @@ struct Leader: ServiceLifecycle.Service {
     let stateWriter = ConfigurationStateWriter(
       .controller, namespace: options.namespace, states: informers.states.store, client: client,
       time: time, logger: logger, owner: { try await pod.reference() })
+    let stateQueue = WorkQueue<String>(time: time)
+    stateWriter.reports.subscribe { stateQueue.add("state") }
     let floatingIPs = FloatingIPReconciler(
       options, informers: informers, client: client, endpoint: makeEndpoint(), recorder: recorder,
       metrics: metrics, time: time, logger: logger)
@@ -133,7 +135,7 @@ struct Leader: ServiceLifecycle.Service {
       }
     }
     informers.states.onChange { _ in
-      stateWriter.schedule()
+      stateQueue.add("state")
       reporter.schedule()
     }
     informers.layer2Statuses.onChange { change in
@@ -165,7 +167,7 @@ struct Leader: ServiceLifecycle.Service {
         },
         reconcile: { _ in configuration.reconcile() }),
       Controller(
-        name: "configurationState", queue: stateWriter.queue, logger: logger,
+        name: "configurationState", queue: stateQueue, logger: logger,
         ready: { try await informers.states.waitForSync() },
         reconcile: { _ in try await stateWriter.reconcile() }),
       Controller(

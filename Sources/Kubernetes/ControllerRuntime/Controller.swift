@@ -84,12 +84,11 @@ package final class Controller<Key: Hashable & Sendable>: ServiceLifecycle.Servi
       return
     } catch {
       let delay = queue.addRateLimited(key)
-      logger.warning(
-        "reconcile failed",
-        metadata: [
-          "controller": "\(name)", "key": "\(key)", "error": "\(error.plainText)",
-          "retryIn": "\(delay)",
-        ])
+      var metadata: Logger.Metadata = [
+        "controller": "\(name)", "error": "\(error.plainText)", "retryIn": "\(delay)",
+      ]
+      if Key.self != Trigger.Key.self { metadata["key"] = "\(key)" }
+      logger.warning("reconcile failed", metadata: metadata)
     }
   }
 }

@@ -29,6 +29,15 @@ package enum LeaderElectionError: Error, Sendable, Hashable, CustomStringConvert
 /// lasts until a deadline on the monotonic clock. Pass ``checkDeadline()`` to `APIClient.guardingWrites` so that no
 /// write is sent after the deadline, even if the process was paused.
 package final class LeaderElector: ServiceLifecycle.Service {
+  /// The stages of an election, in order. A process that wins immediately skips `standby`.
+  package enum Role: Sendable, Hashable {
+    /// No leader is known yet.
+    case candidate
+    /// Another process holds the Lease.
+    case standby
+    case leader
+  }
+
   package let lease: NamespacedName
   package let identity: String
   private let client: APIClient
@@ -37,6 +46,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
   private let logger: Logger
   private let owner: @Sendable () async throws -> OwnerReference?
   private let mayRunUnelected: @Sendable () async throws -> Bool
+  private let onRoleChange: @Sendable (Role) -> Void
   private let leading = Gate()
   private let state: Mutex<State>
 
@@ -58,11 +68,13 @@ package final class LeaderElector: ServiceLifecycle.Service {
   ///   - owner: Returns the owner reference to set on a lease that has none, so that the lease is garbage collected.
   ///   - mayRunUnelected: Called if the server forbids access to Leases. Return `true` to lead without a lease for the
   ///     lifetime of the process, or `false` to throw `LeaderElectionError.forbidden`.
+  ///   - onRoleChange: Called with each new role. The call for `leader` precedes the return of ``waitForLeadership()``.
   package init(
     client: APIClient, lease: NamespacedName, identity: String,
     timing: LeaseTiming = LeaseTiming(), time: TimeSource = .system, logger: Logger,
     owner: @escaping @Sendable () async throws -> OwnerReference? = { nil },
-    mayRunUnelected: @escaping @Sendable () async throws -> Bool = { false }
+    mayRunUnelected: @escaping @Sendable () async throws -> Bool = { false },
+    onRoleChange: @escaping @Sendable (Role) -> Void = { _ in }
   ) {
     self.client = client.timeout(timing.requestTimeout)
     self.lease = lease
@@ -74,6 +86,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
     self.logger = logger
     self.owner = owner
     self.mayRunUnelected = mayRunUnelected
+    self.onRoleChange = onRoleChange
     state = Mutex(
       State(election: LeaseElection(lease: lease, identity: identity, timing: timing)))
   }
@@ -107,6 +120,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
     do {
       try await cancelWhenGracefulShutdown {
         try await self.acquire()
+        self.onRoleChange(.leader)
         self.leading.open()
         try await self.lead()
       }
@@ -119,6 +133,8 @@ package final class LeaderElector: ServiceLifecycle.Service {
   }
 
   private func acquire() async throws {
+    onRoleChange(.candidate)
+    var isStandby = false
     while true {
       do {
         if try await attempt() {
@@ -137,6 +153,10 @@ package final class LeaderElector: ServiceLifecycle.Service {
         return
       } catch let error as KubernetesError {
         logger.warning("cannot acquire the lease", metadata: ["error": "\(error)"])
+      }
+      if !isStandby, let holder, holder != identity {
+        isStandby = true
+        onRoleChange(.standby)
       }
       // Wait 1 to 2.2 retry periods. The jitter spreads out candidates that start at the same time.
       try await time.sleep(for: timing.retryPeriod * Double.random(in: 1...2.2))

@@ -1,30 +1,56 @@
+package import KubernetesClient
 package import Logging
 package import ServiceLifecycle
 internal import Synchronization
 package import Timekeeping
 
-/// Runs the reconcilers of a process, and the informers and other services that they depend on.
+/// Runs the reconcilers of a process, and the leader election, informers and other services that they depend on.
 ///
 /// ```
 /// Informer ─▶ Watch ─▶ WorkQueue ─▶ Controller (workers, retries) ─▶ Reconciler
 /// ```
 ///
 /// Services and reconcilers start in the order in which they were added and stop in reverse order, so add
-/// dependencies first. A reconciler starts once the caches of its watches have synced, it is ready, and this process is
-/// the leader.
+/// dependencies first. The Lease is released last. A reconciler starts once the caches of its watches have synced, this
+/// process is the leader, and ``Reconciler/waitUntilReady()`` has returned.
 package final class Manager: Service {
   /// The clock of all queues and timers.
   package let time: TimeSource
   package let logger: Logger
   private let elector: LeaderElector?
+  private let serialLock: AsyncLock?
+  private let onReconcile: @Sendable (_ name: String, _ succeeded: Bool) -> Void
   private let services = Mutex<[any Service]>([])
+  /// One gate per reconciler, which opens when the caches of its watches have synced.
+  private let syncGates = Mutex<[Gate]>([])
 
-  /// - Parameter elector: The election that this process must win before it reconciles, or `nil` to reconcile
-  ///   unconditionally. Add the elector as a service, too.
-  package init(elector: LeaderElector? = nil, time: TimeSource = .system, logger: Logger) {
+  /// Creates a manager without services or reconcilers.
+  ///
+  /// - Parameters:
+  ///   - elector: The election that this process must win before it reconciles, or `nil` to reconcile unconditionally.
+  ///     The manager runs the elector.
+  ///   - isSerial: Whether the reconcilers share objects and caches. If so, only one reconcile runs at a time, and none
+  ///     runs before the caches of all reconcilers have synced.
+  ///   - onReconcile: Called after each reconcile with the name of the reconciler, for metrics.
+  package init(
+    elector: LeaderElector? = nil, isSerial: Bool = false, time: TimeSource = .system,
+    logger: Logger,
+    onReconcile: @escaping @Sendable (_ name: String, _ succeeded: Bool) -> Void = { _, _ in }
+  ) {
     self.elector = elector
+    serialLock = isSerial ? AsyncLock() : nil
     self.time = time
     self.logger = logger
+    self.onReconcile = onReconcile
+  }
+
+  /// Whether the caches of all reconcilers have synced.
+  package var hasSynced: Bool { syncGates.withLock { $0 }.allSatisfy(\.isOpen) }
+
+  /// Returns a client whose writes fail unless this process is the leader.
+  package func guardingWrites(of client: APIClient) -> APIClient {
+    guard let elector else { return client }
+    return client.guardingWrites { try elector.checkDeadline() }
   }
 
   /// Creates the queue of a ``Reconciler``.
@@ -36,9 +62,13 @@ package final class Manager: Service {
 
   /// Creates the trigger of a ``SingletonReconciler``.
   ///
-  /// - Parameter maximumDelay: The upper limit of the backoff after errors.
-  package func makeTrigger(maximumDelay: Duration = .seconds(120)) -> Trigger {
-    Trigger(queue: makeQueue(maximumDelay: maximumDelay))
+  /// - Parameters:
+  ///   - maximumDelay: The upper limit of the backoff after errors.
+  ///   - debounce: The time from the first request to the reconciliation. Requests within this time are coalesced.
+  package func makeTrigger(
+    maximumDelay: Duration = .seconds(120), debounce: Duration = .zero
+  ) -> Trigger {
+    Trigger(queue: makeQueue(maximumDelay: maximumDelay), debounce: debounce)
   }
 
   /// Adds long-running services, such as informers. Call this before ``run()``.
@@ -46,21 +76,40 @@ package final class Manager: Service {
     services.withLock { $0 += added }
   }
 
+  /// Adds long-running services that start only when this process becomes the leader. Call this before ``run()``.
+  package func add(leaderServices added: [any Service]) {
+    guard let elector else { return add(services: added) }
+    add(services: [LeaderServices(elector: elector, services: added, logger: logger)])
+  }
+
   /// Adds a reconciler and subscribes to its watches. Call this before ``run()``.
   ///
   /// - Parameter name: The value of the `controller` key in log messages.
   package func add(_ reconciler: some Reconciler, name: String) {
-    let (queue, watches) = (reconciler.queue, reconciler.watches)
+    let (queue, watches, synced) = (reconciler.queue, reconciler.watches, Gate())
     for watch in watches { watch.subscribe { queue.add($0) } }
+    syncGates.withLock { $0.append(synced) }
     let controller = Controller(
       name: name, queue: queue, workers: reconciler.concurrency.workers,
       executor: reconciler.concurrency.executor, logger: logger,
-      ready: { [elector] in
+      ready: { [weak self, elector] in
         for watch in watches { try await watch.waitForSync() }
+        synced.open()
+        for gate in self?.sharedSyncGates ?? [] { try await gate.wait() }
         try await elector?.waitForLeadership()
         try await reconciler.waitUntilReady()
       },
-      reconcile: { try await reconciler.reconcile($0) })
+      reconcile: { [serialLock, onReconcile] key in
+        let turn = try await serialLock?.lock()
+        var succeeded = false
+        defer {
+          onReconcile(name, succeeded)
+          turn?.open()
+        }
+        let result = try await reconciler.reconcile(key)
+        succeeded = true
+        return result
+      })
     add(services: [controller])
   }
 
@@ -71,9 +120,58 @@ package final class Manager: Service {
     add(SingletonAdapter(base: reconciler), name: name)
   }
 
-  /// Runs everything that was added until graceful shutdown or cancellation. Throws the first error of a service.
+  /// The gates that every reconciler waits for.
+  private var sharedSyncGates: [Gate] { serialLock == nil ? [] : syncGates.withLock { $0 } }
+
+  /// Runs everything that was added until graceful shutdown or cancellation.
+  ///
+  /// - Throws: `LeaderElectionError`, or the first error of a service.
   package func run() async throws {
-    try await ServiceGroup(parts: services.withLock { $0 }, logger: logger).run()
+    var all = services.withLock { $0 }
+    if let elector { all.insert(elector, at: 0) }
+    try await ServiceGroup(parts: all, logger: logger).run()
+  }
+
+  /// Runs a manager until graceful shutdown or cancellation. Whenever the Lease is lost, the manager is discarded with
+  /// all its state, and a new manager rejoins the election.
+  package static func runRejoiningElection(_ makeManager: () -> Manager) async throws {
+    while true {
+      let manager = makeManager()
+      do {
+        return try await manager.run()
+      } catch LeaderElectionError.lost(let lease) {
+        manager.logger.warning(
+          "lost leadership; rejoining the leader election", metadata: ["lease": "\(lease)"])
+      }
+    }
+  }
+}
+
+/// Runs services from the moment this process becomes the leader.
+private struct LeaderServices: Service {
+  let elector: LeaderElector
+  let services: [any Service]
+  let logger: Logger
+
+  func run() async throws {
+    do {
+      try await cancelWhenGracefulShutdown { try await elector.waitForLeadership() }
+    } catch is CancellationError {
+      return
+    }
+    try await ServiceGroup(parts: services, logger: logger).run()
+  }
+}
+
+/// A first-in, first-out lock that can be held across suspension points.
+private final class AsyncLock: Sendable {
+  private let last = Mutex<Gate?>(nil)
+
+  /// Waits for all earlier holders. Open the returned gate to unlock.
+  func lock() async throws -> Gate {
+    let turn = Gate()
+    try await last.withLock { exchange(&$0, with: turn) }?.wait()
+    return turn
   }
 }
 
@@ -81,14 +179,18 @@ package final class Manager: Service {
 private struct SingletonAdapter<Base: SingletonReconciler>: Reconciler {
   let base: Base
 
-  var queue: WorkQueue<Int> { base.trigger.queue }
+  var queue: WorkQueue<Trigger.Key> { base.trigger.queue }
 
-  var watches: [Watch<Int>] {
-    base.watches.map { watch in
-      Watch(waitForSync: watch.waitForSync) { enqueue in watch.subscribe { enqueue(0) } }
+  var watches: [Watch<Trigger.Key>] {
+    base.watches.map { [trigger = base.trigger] watch in
+      Watch(waitForSync: watch.waitForSync) { _ in watch.subscribe { trigger.schedule() } }
     }
   }
 
   func waitUntilReady() async throws { try await base.waitUntilReady() }
-  func reconcile(_ key: Int) async throws -> ReconcileResult { try await base.reconcile() }
+
+  func reconcile(_ key: Trigger.Key) async throws -> ReconcileResult {
+    base.trigger.rearm()
+    return try await base.reconcile()
+  }
 }

@@ -125,7 +125,9 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       .speaker(node: options.nodeName), namespace: options.namespace,
       states: informers.states.store, client: client, time: time, logger: logger,
       owner: { try await pod.reference() })
-    informers.states.onChange { _ in stateWriter.schedule() }
+    let stateQueue = WorkQueue<String>(time: time)
+    informers.states.enqueue(into: stateQueue) { _ in "state" }
+    stateWriter.reports.subscribe { stateQueue.add("state") }
     let check = ConfigurationCheck(
       node: options.nodeName, nodes: informers.nodes.store, stateWriter: stateWriter,
       recorder: recorder, time: time, logger: logger)
@@ -192,7 +194,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     return [recorder] + informers.all + [
       gossip,
       Controller(
-        name: "configurationState", queue: stateWriter.queue, logger: logger,
+        name: "configurationState", queue: stateQueue, logger: logger,
         ready: { try await informers.states.waitForSync() },
         reconcile: { _ in try await stateWriter.reconcile() }),
     ] + advertisers.flatMap(\.services) + [hostRules, deadNodes].compactMap(\.self) + [
