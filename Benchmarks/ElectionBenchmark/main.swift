@@ -52,14 +52,14 @@ struct Speaker {
       let terms = Dictionary(
         (situation.facts?.addresses ?? []).map { ($0, Int64(1)) }
       ) { first, _ in first }
-      _ = ownership.note(
-        [AddressOwners.Record(node: names[index % nodes], terms: terms)], about: situation.key)
+      _ = ownership.setRecords(
+        [AddressOwners.Record(node: names[index % nodes], terms: terms)], for: situation.key)
     }
   }
 
   /// Evaluates all Services, as the speaker does when its view of the cluster changes.
   mutating func look() {
-    _ = ownership.settleOwners(cluster)
+    _ = ownership.assignOwners(cluster)
     for situation in situations {
       _ = ownership.reconcile(
         situation, cluster: cluster, interfaces: interfaces, now: .now)
@@ -70,7 +70,7 @@ struct Speaker {
   mutating func review() {
     for situation in situations {
       _ = AnnouncementObstacle(situation, cluster: cluster, memory: &memory)
-      _ = ownership.review(situation, cluster: cluster, now: .now)
+      _ = ownership.ownerToMonitor(of: situation, cluster: cluster, now: .now)
     }
   }
 }
@@ -82,7 +82,7 @@ for nodes in arguments.first.map({ [$0] }) ?? [2_000, 5_000] {
     var speaker = Speaker(nodes: nodes, addresses: count, isBalanced: isBalanced)
     let clock = ContinuousClock()
     let first = clock.measure { speaker.look() }
-    speaker.ownership.noteCompleteness()
+    speaker.ownership.finishInitialSync()
     speaker.look()
     var deaths: [Duration] = []
     var reviews: [Duration] = []

@@ -79,9 +79,9 @@ extension AddressOwners.Record {
 }
 
 extension ServiceL2Status.Conflict {
-  package init(_ address: IPAddress, _ conflict: LinkKnowledge.Conflict) {
+  package init(_ address: IPAddress, _ conflict: DuplicateAddressDetector.Conflict) {
     self.init(
-      address: address.description, hardwareAddress: conflict.hardwareAddress.description,
+      address: address.description, hardwareAddress: conflict.macAddress.description,
       interface: conflict.interface, announced: conflict.isAnnounced)
   }
 }

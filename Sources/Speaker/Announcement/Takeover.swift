@@ -43,12 +43,12 @@ package struct Takeover: Sendable, Hashable {
 extension Layer2Ownership.Change {
   /// Whether this node starts to announce the Service.
   fileprivate var isBeginning: Bool {
-    outcome.announcement != nil && before?.announcement == nil && !addresses.isEmpty
+    outcome.announcement != nil && previous?.announcement == nil && !addresses.isEmpty
   }
 
   /// The last known owner.
   fileprivate var lastOwner: String? {
-    switch before {
+    switch previous {
     case .withheld(let reason): reason.owner
     case .yielded(_, let owner): owner
     case .announced, .interfacesMissing, nil: nil
@@ -92,7 +92,7 @@ package struct MoveMemory: Sendable {
     }
     guard change.isBeginning else { return nil }
     guard let previous = change.lastOwner else {
-      if change.before == nil { unexplained[service] = now.time }
+      if change.previous == nil { unexplained[service] = now.time }
       return nil
     }
     let cause: MoveCause

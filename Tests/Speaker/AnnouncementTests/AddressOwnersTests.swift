@@ -29,8 +29,8 @@ import Testing
 
     init() {
       view.interfaces = ["node1": .eth0, "node2": .eth0, "node3": .eth0]
-      ownership.noteCompleteness()
-      _ = ownership.settleOwners(view)
+      ownership.finishInitialSync()
+      _ = ownership.assignOwners(view)
     }
 
     mutating func look(
@@ -48,9 +48,9 @@ import Testing
             l2Advertisements: [advertisement] + others)
         ]))
       let interfaces = LocalInterfaces(["eth0": .answers([.ipv4, .ipv6])])
-      _ = ownership.note(records, about: key)
+      _ = ownership.setRecords(records, for: key)
       var change = ownership.reconcile(situation, cluster: view, interfaces: interfaces, now: now)
-      if ownership.owners.isStale, !ownership.settleOwners(view).isEmpty {
+      if ownership.owners.isStale, !ownership.assignOwners(view).isEmpty {
         change = ownership.reconcile(situation, cluster: view, interfaces: interfaces, now: now)
       }
       return try #require(change)
@@ -72,19 +72,19 @@ import Testing
     let outbid = [record("node1", [3]), record("node2", [4])]
     let other = try cluster.look(at: key, one, records: outbid, now: now)
     #expect(other.outcome == .withheld(.otherNodeLeads("node2")))
-    #expect(other.commands == [.handOver(addresses[0], within: Layer2Ownership.handover)])
+    #expect(other.commands == [.handOver(addresses[0], within: Layer2Ownership.handoverTimeout)])
     // This node's record is outdated, so the node removes it.
-    #expect(cluster.ownership.statusWish(of: key, exists: true, now: now) == .absent)
+    #expect(cluster.ownership.desiredStatus(of: key, exists: true, now: now) == .absent)
   }
 
   @Test func `All speakers follow upstream's order if one does not record owners`() throws {
     var cluster = Cluster()
     cluster.view.extensions.remove(.balancedOwnership)
-    _ = cluster.ownership.settleOwners(cluster.view)
+    _ = cluster.ownership.assignOwners(cluster.view)
     let records = [record("node1", [3])]
     let change = try cluster.look(at: key, [addresses[0]], records: records, now: now)
     #expect(change.outcome == .withheld(.otherNodeLeads("node3")))
-    #expect(cluster.ownership.statusWish(of: key, exists: true, now: now) == .absent)
+    #expect(cluster.ownership.desiredStatus(of: key, exists: true, now: now) == .absent)
   }
 
   @Test func `Upstream's order applies when two advertisements disagree on ownership`() throws {
@@ -118,16 +118,17 @@ import Testing
     let change = try cluster.look(at: key, [addresses[0]], records: records, now: now)
     #expect(change.outcome == .withheld(.noUsableEndpoint))
     #expect(
-      cluster.ownership.statusWish(of: key, exists: true, now: now) == .kept([addresses[0]: 3]))
+      cluster.ownership.desiredStatus(of: key, exists: true, now: now)
+        == .standby([addresses[0]: 3]))
   }
 
   @Test func `Recorded owners outlive the process`() throws {
     var cluster = Cluster()
     _ = try cluster.look(at: key, [addresses[0]], records: [record("node1", [3])], now: now)
-    _ = cluster.ownership.leave(within: .zero)
+    _ = cluster.ownership.beginShutdown(within: .zero)
     _ = cluster.ownership.stop()
-    #expect(cluster.ownership.statusWish(of: key, exists: true, now: now) == .unchanged)
-    #expect(cluster.ownership.statusWish(of: key, exists: false, now: now) == .absent)
+    #expect(cluster.ownership.desiredStatus(of: key, exists: true, now: now) == .unchanged)
+    #expect(cluster.ownership.desiredStatus(of: key, exists: false, now: now) == .absent)
   }
 
   @Test func `The addresses of one Service are placed on different nodes`() throws {
@@ -147,7 +148,7 @@ import Testing
       AddressOwners.Record(node: "node3", terms: [lost: 1]),
     ]
     cluster.view.members = ["node1", "node2"]
-    _ = cluster.ownership.settleOwners(cluster.view)
+    _ = cluster.ownership.assignOwners(cluster.view)
     let after = try cluster.look(at: key, addresses, several: true, records: records, now: now)
     let own = try #require(after.outcome.announcement)
     #expect(own.addresses.contains(announcement.addresses[0]))

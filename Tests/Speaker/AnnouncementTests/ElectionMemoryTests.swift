@@ -143,7 +143,8 @@ import Testing
         let order = try rules.standing(of: situation, cluster: cluster).order
         let isNext = order.dropFirst().first == rules.node
         #expect(
-          ownership.review(situation, cluster: cluster, now: now) == (isNext ? order.first : nil))
+          ownership.ownerToMonitor(of: situation, cluster: cluster, now: now)
+            == (isNext ? order.first : nil))
         #expect(ownership[situation.key] == .withheld(reason))
       }
       for _ in 0..<4 {

@@ -12,14 +12,14 @@ import Testing
   private let address = IPAddress("192.168.1.240") ?? .v4(.unspecified)
   private let other = IPAddress("192.168.1.241") ?? .v4(.unspecified)
   private let six = IPAddress("fd98::1") ?? .v4(.unspecified)
-  private let hardware = MACAddress("02:00:00:00:00:03") ?? .zero
+  private let macAddress = MACAddress("02:00:00:00:00:03") ?? .zero
 
   private func ownership() -> Layer2Ownership {
     Layer2Ownership(rules: Layer2Rules(node: "node1"))
   }
 
   /// Reconciles the Service with the given members and returns the change.
-  private func look(
+  private func reconcile(
     _ ownership: inout Layer2Ownership, members: Set<String>, after time: Duration,
     service: ServiceFacts? = nil, advertisement: ConfiguredL2Advertisement = .everywhere,
     interfaces: LocalInterfaces = LocalInterfaces(["eth0": .answers([.ipv4])]),
@@ -43,36 +43,36 @@ import Testing
   }
 
   @discardableResult
-  private func hear(
+  private func receiveClaim(
     _ ownership: inout Layer2Ownership, after time: Duration
-  ) -> Layer2Ownership.Consequence {
+  ) -> Layer2Ownership.Reaction {
     ownership.handle(
       .claimed(
         AddressClaim(
-          address: address, hardwareAddress: hardware, interface: "eth0", peer: "node3",
+          address: address, hardwareAddress: macAddress, interface: "eth0", peer: "node3",
           stage: .announcing)), now: start + time)
   }
 
   @Test func `Yields to a partitioned node while it answers on the link`() throws {
     var ownership = ownership()
-    let alone = try #require(look(&ownership, members: ["node1"], after: .zero))
+    let alone = try #require(reconcile(&ownership, members: ["node1"], after: .zero))
     #expect(alone.commands == [.announce(address, .all, .init())])
-    hear(&ownership, after: .seconds(1))
-    let yielded = try #require(look(&ownership, members: ["node1"], after: .seconds(1)))
+    receiveClaim(&ownership, after: .seconds(1))
+    let yielded = try #require(reconcile(&ownership, members: ["node1"], after: .seconds(1)))
     #expect(yielded.commands == [.watch(address, .all)])
-    let silence = try #require(look(&ownership, members: ["node1"], after: .seconds(5)))
+    let silence = try #require(reconcile(&ownership, members: ["node1"], after: .seconds(5)))
     #expect(silence.commands == [.announce(address, .all, .init())])
   }
 
   @Test func `Does not yield to a node that is seen on the link but not proven alive`() throws {
     var ownership = ownership()
-    _ = look(&ownership, members: ["node1"], after: .zero)
+    _ = reconcile(&ownership, members: ["node1"], after: .zero)
     for second in 1...60 {
-      let consequence = hear(&ownership, after: .seconds(second))
+      let reaction = receiveClaim(&ownership, after: .seconds(second))
       // The split brain is reported only once.
-      #expect((consequence.news != nil) == (second == 3))
+      #expect((reaction.event != nil) == (second == 3))
       let change = try #require(
-        look(&ownership, members: ["node1"], after: .seconds(second), cutOff: []))
+        reconcile(&ownership, members: ["node1"], after: .seconds(second), cutOff: []))
       #expect(change.outcome.announcement != nil && change.commands.isEmpty)
     }
   }
@@ -80,16 +80,17 @@ import Testing
   @Test func `Takes over immediately from a member that leaves just after its latest reply`() throws
   {
     var ownership = ownership()
-    _ = look(&ownership, members: ["node1"], after: .zero)
-    hear(&ownership, after: .seconds(1))
-    let joined = try #require(look(&ownership, members: ["node1", "node3"], after: .seconds(1)))
+    _ = reconcile(&ownership, members: ["node1"], after: .zero)
+    receiveClaim(&ownership, after: .seconds(1))
+    let joined = try #require(
+      reconcile(&ownership, members: ["node1", "node3"], after: .seconds(1)))
     #expect(joined.outcome == .withheld(.otherNodeLeads("node3")))
-    hear(&ownership, after: .seconds(2))
-    let left = try #require(look(&ownership, members: ["node1"], after: .seconds(2)))
+    receiveClaim(&ownership, after: .seconds(2))
+    let left = try #require(reconcile(&ownership, members: ["node1"], after: .seconds(2)))
     #expect(left.commands == [.announce(address, .all, .init())])
     // The node still answers, so it was only partitioned.
-    hear(&ownership, after: .seconds(3))
-    let back = try #require(look(&ownership, members: ["node1"], after: .seconds(3)))
+    receiveClaim(&ownership, after: .seconds(3))
+    let back = try #require(reconcile(&ownership, members: ["node1"], after: .seconds(3)))
     #expect(back.commands == [.watch(address, .all)])
   }
 
@@ -99,43 +100,43 @@ import Testing
     let members: Set = ["node1", "node3"]
     for turn in 0..<2 {
       let time = Duration.milliseconds(turn * 500)
-      _ = look(&ownership, members: members, after: time, advertisement: .on(zone: "a"))
-      hear(&ownership, after: time)
+      _ = reconcile(&ownership, members: members, after: time, advertisement: .on(zone: "a"))
+      receiveClaim(&ownership, after: time)
       let moved = try #require(
-        look(&ownership, members: members, after: time, advertisement: .on(zone: "b")))
-      #expect(moved.commands == [.handOver(address, within: Layer2Ownership.handover)])
-      #expect(hear(&ownership, after: time).commands.isEmpty)
+        reconcile(&ownership, members: members, after: time, advertisement: .on(zone: "b")))
+      #expect(moved.commands == [.handOver(address, within: Layer2Ownership.handoverTimeout)])
+      #expect(receiveClaim(&ownership, after: time).commands.isEmpty)
     }
   }
 
   @Test func `Finishes leaving only after all its addresses are handed over to new owners`() throws
   {
     var ownership = ownership()
-    _ = look(&ownership, members: ["node1"], after: .zero)
+    _ = reconcile(&ownership, members: ["node1"], after: .zero)
     // The handover of an address that this node owned earlier completes.
-    _ = ownership.handle(.handedOver(other, to: hardware), now: start)
-    #expect(!ownership.hasLeft)
-    let commands = ownership.leave(within: .seconds(2))
+    _ = ownership.handle(.handedOver(other, to: macAddress), now: start)
+    #expect(!ownership.isHandoverComplete)
+    let commands = ownership.beginShutdown(within: .seconds(2))
     #expect(commands == [.handOver(address, within: .seconds(2))])
-    #expect(!ownership.hasLeft)
-    _ = ownership.handle(.handedOver(address, to: hardware), now: start + .seconds(1))
-    #expect(ownership.hasLeft)
-    #expect(look(&ownership, members: ["node1"], after: .seconds(1)) == nil)
+    #expect(!ownership.isHandoverComplete)
+    _ = ownership.handle(.handedOver(address, to: macAddress), now: start + .seconds(1))
+    #expect(ownership.isHandoverComplete)
+    #expect(reconcile(&ownership, members: ["node1"], after: .seconds(1)) == nil)
   }
 
   @Test func `Hands over when the node is no longer selected and another node is the leader`()
     throws
   {
     var ownership = ownership()
-    _ = look(&ownership, members: ["node1", "node2"], after: .zero)
+    _ = reconcile(&ownership, members: ["node1", "node2"], after: .zero)
     let moved = try #require(
-      look(
+      reconcile(
         &ownership, members: ["node1", "node2"], after: .seconds(1), advertisement: .on(zone: "b")))
     #expect(moved.outcome == .withheld(.noMatchingAdvertisement(leader: "node2")))
-    #expect(moved.commands == [.handOver(address, within: Layer2Ownership.handover)])
-    _ = look(&ownership, members: ["node1", "node2"], after: .seconds(2))
+    #expect(moved.commands == [.handOver(address, within: Layer2Ownership.handoverTimeout)])
+    _ = reconcile(&ownership, members: ["node1", "node2"], after: .seconds(2))
     let silenced = try #require(
-      look(
+      reconcile(
         &ownership, members: ["node1", "node2"], after: .seconds(3), advertisement: .on(zone: "c")))
     #expect(silenced.commands == [.withdraw(address)])
   }
@@ -146,11 +147,11 @@ import Testing
     throws
   {
     var ownership = ownership()
-    _ = look(&ownership, members: ["node1"], after: .zero)
+    _ = reconcile(&ownership, members: ["node1"], after: .zero)
     var advertisement = ConfiguredL2Advertisement.everywhere
     advertisement.refreshInterval = .seconds(60)
     let edited = try #require(
-      look(&ownership, members: ["node1"], after: .seconds(1), advertisement: advertisement))
+      reconcile(&ownership, members: ["node1"], after: .seconds(1), advertisement: advertisement))
     #expect(
       edited.commands == [.announce(address, .all, .init(refreshInterval: .seconds(60)))])
     #expect(edited.addresses == [address])
@@ -159,25 +160,25 @@ import Testing
     let second = ServiceFacts(
       key: NamespacedName(namespace: "default", name: "zweb"), addresses: [address])
     let joined = try #require(
-      look(
+      reconcile(
         &ownership, members: ["node1"], after: .seconds(2), service: second,
         advertisement: advertisement))
     #expect(
       joined.commands == [.announce(address, .all, .init(refreshInterval: .seconds(30)))])
     let same = try #require(
-      look(&ownership, members: ["node1"], after: .seconds(3), advertisement: advertisement))
+      reconcile(&ownership, members: ["node1"], after: .seconds(3), advertisement: advertisement))
     #expect(same.commands.isEmpty)
   }
 
   @Test func `An announced address is not probed when a second Service starts sharing it`() throws {
     var ownership = ownership()
-    ownership.noteAddresses(from: nil, to: [address], now: start)
-    _ = try #require(look(&ownership, members: ["node1"], after: .zero))
-    ownership.noteAddresses(from: [], to: [address], now: start)
+    ownership.updateAddresses(from: nil, to: [address], now: start)
+    _ = try #require(reconcile(&ownership, members: ["node1"], after: .zero))
+    ownership.updateAddresses(from: [], to: [address], now: start)
     var advertisement = ConfiguredL2Advertisement.everywhere
     advertisement.refreshInterval = .seconds(60)
     let edited = try #require(
-      look(&ownership, members: ["node1"], after: .seconds(1), advertisement: advertisement))
+      reconcile(&ownership, members: ["node1"], after: .seconds(1), advertisement: advertisement))
     #expect(
       edited.commands == [.announce(address, .all, .init(refreshInterval: .seconds(60)))])
     #expect(edited.addresses == [address])
@@ -185,28 +186,28 @@ import Testing
 
   @Test func `Disabling duplicate detection announces a probed address immediately`() throws {
     var ownership = ownership()
-    ownership.noteAddresses(from: [], to: [address], now: start)
-    let probing = try #require(look(&ownership, members: ["node1"], after: .zero))
+    ownership.updateAddresses(from: [], to: [address], now: start)
+    let probing = try #require(reconcile(&ownership, members: ["node1"], after: .zero))
     #expect(probing.commands == [.announce(address, .all, .init(probesFirst: true))])
     #expect(probing.addresses.isEmpty)
     // An unrelated edit does not stop the probing.
     var advertisement = ConfiguredL2Advertisement.everywhere
     advertisement.refreshInterval = .seconds(60)
     let slower = try #require(
-      look(&ownership, members: ["node1"], after: .zero, advertisement: advertisement))
+      reconcile(&ownership, members: ["node1"], after: .zero, advertisement: advertisement))
     #expect(
       slower.commands
         == [.announce(address, .all, .init(probesFirst: true, refreshInterval: .seconds(60)))])
     advertisement.detectsDuplicates = false
     let edited = try #require(
-      look(&ownership, members: ["node1"], after: .zero, advertisement: advertisement))
+      reconcile(&ownership, members: ["node1"], after: .zero, advertisement: advertisement))
     #expect(
       edited.commands
         == [.announce(address, .all, .init(probesFirst: false, refreshInterval: .seconds(60)))])
-    let consequence = ownership.handle(.announcedAfterProbing(address), now: start)
-    #expect(consequence.services == [key])
+    let reaction = ownership.handle(.announcedAfterProbing(address), now: start)
+    #expect(reaction.services == [key])
     let announced = try #require(
-      look(&ownership, members: ["node1"], after: .zero, advertisement: advertisement))
+      reconcile(&ownership, members: ["node1"], after: .zero, advertisement: advertisement))
     #expect(announced.addresses == [address])
   }
 
@@ -230,7 +231,7 @@ import Testing
   ) throws {
     var ownership = ownership()
     let change = try #require(
-      look(
+      reconcile(
         &ownership, members: ["node1"], after: .zero, interfaces: LocalInterfaces(abilities)))
     guard case .interfacesMissing(let shortage) = change.outcome else {
       Issue.record("\(change.outcome)")
@@ -239,10 +240,11 @@ import Testing
     #expect(shortage.obstacles == obstacles)
     #expect(shortage.addresses == [address])
     #expect(change.commands.isEmpty && change.addresses.isEmpty)
-    let able = try #require(look(&ownership, members: ["node1"], after: .zero))
+    let able = try #require(reconcile(&ownership, members: ["node1"], after: .zero))
     #expect(able.commands == [.announce(address, .all, .init())])
     let lost = try #require(
-      look(&ownership, members: ["node1"], after: .zero, interfaces: LocalInterfaces(abilities)))
+      reconcile(
+        &ownership, members: ["node1"], after: .zero, interfaces: LocalInterfaces(abilities)))
     #expect(lost.commands == [.withdraw(address)])
   }
 
@@ -252,7 +254,7 @@ import Testing
     var ownership = ownership()
     let service = ServiceFacts(key: key, addresses: [address, six])
     let change = try #require(
-      look(&ownership, members: ["node1"], after: .zero, service: service))
+      reconcile(&ownership, members: ["node1"], after: .zero, service: service))
     #expect(change.commands == [.announce(address, .all, .init())])
     #expect(change.addresses == [address])
     let shortage = try #require(change.outcome.announcement?.shortage)
@@ -260,7 +262,7 @@ import Testing
     #expect(shortage.obstacles == [.lacksFamily("eth0", .ipv6)])
     // The interface gains IPv6 support.
     let both = try #require(
-      look(
+      reconcile(
         &ownership, members: ["node1"], after: .zero, service: service,
         interfaces: LocalInterfaces(["eth0": .answers([.ipv4, .ipv6])])))
     #expect(both.commands == [.announce(six, .all, .init())])
@@ -288,7 +290,7 @@ import Testing
   {
     var ownership = ownership()
     let change = try #require(
-      look(
+      reconcile(
         &ownership, members: ["node1"], after: .zero, advertisement: .on(interfaces: names),
         interfaces: LocalInterfaces([
           "eth0": .answers([.ipv4, .ipv6]), "port": .unusable(.hasMaster, master: "br0"),

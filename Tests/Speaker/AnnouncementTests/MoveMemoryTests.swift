@@ -21,7 +21,7 @@ import Testing
         terms: AnnouncementTerms(
           interfaces: .all, refreshInterval: nil, detectsDuplicates: false)))
     return Layer2Ownership.Change(
-      outcome: outcome ?? announced, before: before, addressesBefore: [],
+      outcome: outcome ?? announced, previous: before, previousAddresses: [],
       addresses: outcome == nil ? [address] : [])
   }
 

@@ -193,7 +193,7 @@ struct OwnersSimulation {
       for other in alive { nodes[index].members[other] = nodes[other].clock.tenure(now: now) }
       nodes[index].hasJoined = true
       follow(index)
-      nodes[index].ownership.noteCompleteness()
+      nodes[index].ownership.finishInitialSync()
       settle(index)
     case .member(let other, let tenure):
       // Ignore stale updates about an earlier process.
@@ -256,7 +256,7 @@ struct OwnersSimulation {
 
   private mutating func settle(_ index: Int) {
     guard nodes[index].hasJoined else { return }
-    for name in nodes[index].ownership.settleOwners(view(of: index)).sorted() {
+    for name in nodes[index].ownership.assignOwners(view(of: index)).sorted() {
       look(at: name, index)
     }
   }
@@ -271,7 +271,7 @@ struct OwnersSimulation {
     let records = (nodes[index].records[name] ?? [:]).map { node, terms in
       AddressOwners.Record(node: nodes[node].name, terms: terms)
     }
-    _ = nodes[index].ownership.note(records, about: name)
+    _ = nodes[index].ownership.setRecords(records, for: name)
     let change = nodes[index].ownership.reconcile(
       ServiceSituation(
         name, facts, endpoints: UsableEndpoints(exist: true, nodes: []),
@@ -284,19 +284,19 @@ struct OwnersSimulation {
       nodes[index].isSettling = true
       plan(.settle, at: index, after: .milliseconds(20))
     }
-    if let change, change.before != change.outcome || change.changesMemory {
+    if let change, change.previous != change.outcome || change.togglesOwnerRecording {
       plan(.write(name), at: index, after: milliseconds(1...10))
     }
   }
 
   /// Models the status writer.
   private mutating func write(_ name: NamespacedName, _ index: Int) {
-    let wish = nodes[index].ownership.statusWish(
+    let status = nodes[index].ownership.desiredStatus(
       of: name, exists: nodes[index].services[name] != nil, now: now)
-    switch wish {
+    switch status {
     case .unchanged: return
     case .absent: set(name, index, nil)
-    case .kept(let terms): set(name, index, terms)
+    case .standby(let terms): set(name, index, terms)
     case .announced(_, let terms):
       set(name, index, terms)
       for (other, theirs) in records[name] ?? [:] where other != index {

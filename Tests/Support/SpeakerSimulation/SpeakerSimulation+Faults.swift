@@ -102,7 +102,8 @@ extension SpeakerSimulation {
   /// Shuts down the process gracefully. It leaves the gossip cluster and answers until other nodes have taken over.
   package mutating func terminate(_ index: Int, after grace: Duration = .seconds(2)) {
     guard speakers[index].power == .running else { return }
-    perform(speakers[index].ownership.leave(within: grace, isComingBack: isGraceful), at: index)
+    perform(
+      speakers[index].ownership.beginShutdown(within: grace, isRestarting: isGraceful), at: index)
     tell(index) { core, now, generator in core.leave(now: now, using: &generator) }
     schedule(.terminate, at: index, after: grace + .milliseconds(100))
     plan(.readiness(index), after: .zero)

@@ -88,7 +88,7 @@ extension SpeakerSimulation {
 
   mutating func updateTarget(_ situation: ServiceSituation, _ view: ClusterView, _ index: Int) {
     guard workloads != nil else { return }
-    let owner = speakers[index].ownership.review(situation, cluster: view, now: now)
+    let owner = speakers[index].ownership.ownerToMonitor(of: situation, cluster: view, now: now)
     let target = owner.flatMap { ServingProbes.Target(situation, owner: $0) }
     let due = speakers[index].checks.probes.setTarget(target, of: situation.key)
     for probe in due { send(probe, from: index, after: .zero) }

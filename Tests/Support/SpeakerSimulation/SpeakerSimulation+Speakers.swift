@@ -56,7 +56,7 @@ extension SpeakerSimulation {
       let changed = services.filter { speakers[index].services[$0.key] != $0.value }.keys.sorted()
       for key in changed where speakers[index].services[key] == nil {
         let given = services[key].map { [$0.address] } ?? []
-        speakers[index].ownership.noteAddresses(from: [], to: given, now: now)
+        speakers[index].ownership.updateAddresses(from: [], to: given, now: now)
       }
       if speakers[index].readyNodes != readyNodes {
         speakers[index].readyNodes = readyNodes
@@ -117,17 +117,17 @@ extension SpeakerSimulation {
     }
     transmit(index)
     for report in speakers[index].responder.takeReports() {
-      let consequence = speakers[index].ownership.handle(report, now: now)
-      switch consequence.news {
+      let reaction = speakers[index].ownership.handle(report, now: now)
+      switch reaction.event {
       case .addressInUse(let claim):
         strangers += 1
         giveAnotherAddress(insteadOf: claim.address)
       case .addressConflict: strangers += 1
       case .splitBrain, nil: break
       }
-      perform(consequence.commands, at: index)
-      look(at: consequence.services, index)
-      if let (services, delay) = consequence.later {
+      perform(reaction.commands, at: index)
+      look(at: reaction.services, index)
+      if let (services, delay) = reaction.requeue {
         schedule(.look(services), at: index, after: delay)
       }
     }
@@ -232,8 +232,8 @@ extension SpeakerSimulation {
           network.missingInterfaces.contains(index) ? [:] : ["eth0": .answers([.ipv4])]), now: now)
       perform(change?.commands ?? [], at: index)
       updateTarget(situation, view, index)
-      if change?.checksAnswers == true {
-        schedule(.look([key]), at: index, after: Layer2Ownership.answerTime)
+      if change?.isVerifyingReplies == true {
+        schedule(.look([key]), at: index, after: GracefulRestartHelper.replyTimeout)
       }
     }
   }

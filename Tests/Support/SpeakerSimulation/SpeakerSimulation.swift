@@ -167,7 +167,7 @@ package struct SpeakerSimulation {
 
   /// Whether a node's process is shutting down.
   package func isTerminating(_ node: Int) -> Bool {
-    speakers[node].power == .running && speakers[node].ownership.isStopped
+    speakers[node].power == .running && speakers[node].ownership.isShuttingDown
   }
 
   /// Returns the leader when exactly these nodes are candidates.

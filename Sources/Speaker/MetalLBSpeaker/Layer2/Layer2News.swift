@@ -36,9 +36,9 @@ final class Layer2News: Sendable {
 
   /// Reports a decision about a Service.
   func tell(_ change: Layer2Ownership.Change, of key: NamespacedName) {
-    if change.isNews { tellNews(change, of: key, services[key]) }
+    if change.hasChanged { tellNews(change, of: key, services[key]) }
     tellYielded(change.outcome, of: key)
-    if change.missesAnswers {
+    if change.repliesWereLost {
       news.logger.warning(
         "replies sent on behalf of a restarting speaker are not being delivered, possibly because of dynamic ARP inspection; for the next 10 minutes, addresses will move when a speaker restarts. If your switches inspect ARP, set onRestart to 'Move' in the L2Advertisement",
         metadata: [LogKey.service: "\(key)"])
@@ -48,17 +48,17 @@ final class Layer2News: Sendable {
   private func tellNews(
     _ change: Layer2Ownership.Change, of key: NamespacedName, _ service: KubernetesAPI.Service?
   ) {
-    news.count(key, from: change.addressesBefore, to: change.addresses)
+    news.count(key, from: change.previousAddresses, to: change.addresses)
     switch change.outcome {
     case .announced(let announcement):
-      if let shortage = announcement.shortage, shortage != change.before?.announcement?.shortage {
+      if let shortage = announcement.shortage, shortage != change.previous?.announcement?.shortage {
         record(shortage, on: service)
       }
       let ignored = announcement.ignoredEntries
-      if !ignored.isEmpty, ignored != change.before?.announcement?.ignoredEntries {
+      if !ignored.isEmpty, ignored != change.previous?.announcement?.ignoredEntries {
         news.tellIgnored(ignored, of: key, service)
       }
-      let lost = change.addressesBefore.filter { !announcement.addresses.contains($0) }
+      let lost = change.previousAddresses.filter { !announcement.addresses.contains($0) }
       if !lost.isEmpty {
         let shortage = announcement.shortage.flatMap { shortage in
           shortage.addresses.contains { lost.contains($0) } ? shortage : nil
@@ -66,27 +66,27 @@ final class Layer2News: Sendable {
         news.noteWithdrawal(
           key, lost, reason: shortage?.row.word ?? AnnouncementNews.addressChanged)
       }
-      guard change.addressesBefore != change.addresses, !change.addresses.isEmpty else { return }
+      guard change.previousAddresses != change.addresses, !change.addresses.isEmpty else { return }
       news.tellAnnounced(key, change.addresses, pool: announcement.pool, service)
     case .interfacesMissing(let shortage):
-      news.noteWithdrawal(key, change.addressesBefore, reason: shortage.row.word)
+      news.noteWithdrawal(key, change.previousAddresses, reason: shortage.row.word)
       record(shortage, on: service)
-    case .withheld(.notServedYet) where !change.addressesBefore.isEmpty:
+    case .withheld(.notServedYet) where !change.previousAddresses.isEmpty:
       news.noteWithdrawal(
-        key, change.addressesBefore, reason: AnnouncementNews.addressChanged)
+        key, change.previousAddresses, reason: AnnouncementNews.addressChanged)
     case .withheld(let reason):
       let row = reason.row
-      news.noteWithdrawal(key, change.addressesBefore, reason: row.word)
+      news.noteWithdrawal(key, change.previousAddresses, reason: row.word)
       if case .sharedIPWithServiceSelector(leader: node) = reason {
         tellSharing(of: key, row.sentence, service)
-      } else if !change.addressesBefore.isEmpty, reason.owner == nil {
+      } else if !change.previousAddresses.isEmpty, reason.owner == nil {
         news.record(
           row.weight == .wanted ? .normal : .warning, .serviceWithdrawn,
           "no longer announced from node \"\(node)\": \(row.sentence)", on: service)
       }
     case .yielded:
       news.noteWithdrawal(
-        key, change.addressesBefore, reason: Layer2Ownership.Outcome.splitBrain)
+        key, change.previousAddresses, reason: Layer2Ownership.Outcome.splitBrain)
     }
   }
 
@@ -99,7 +99,7 @@ final class Layer2News: Sendable {
     let now = time.now
     let isNews = yielded.withLock { yielded in
       let (since, isTold) = yielded[key] ?? (now, false)
-      let isDue = now - since >= LinkKnowledge.witnessLife
+      let isDue = now - since >= SplitBrainResolver.observationLifetime
       yielded[key] = (since, isTold || isDue)
       return isDue && !isTold
     }
@@ -134,7 +134,7 @@ final class Layer2News: Sendable {
   // MARK: The link
 
   /// Reports an address conflict or the completion of a handover.
-  func tell(_ report: AddressReport, _ consequence: Layer2Ownership.Consequence) {
+  func tell(_ report: AddressReport, _ reaction: Layer2Ownership.Reaction) {
     switch report {
     case .claimed(let claim):
       Counter(
@@ -152,10 +152,10 @@ final class Layer2News: Sendable {
         ])
     case .announcedAfterProbing: break
     }
-    if let news = consequence.news { tell(news, consequence.services) }
+    if let news = reaction.event { tell(news, reaction.services) }
   }
 
-  private func tell(_ event: Layer2Ownership.News, _ keys: [NamespacedName]) {
+  private func tell(_ event: Layer2Ownership.ConflictEvent, _ keys: [NamespacedName]) {
     let (claim, reason, message) =
       switch event {
       case .addressInUse(let claim):

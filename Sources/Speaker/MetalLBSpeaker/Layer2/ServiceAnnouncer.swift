@@ -76,7 +76,7 @@ final class ServiceAnnouncer: Sendable {
     }
     let now = time.now
     ownership.withLock {
-      $0.noteAddresses(from: addresses(change.old), to: addresses(change.new) ?? [], now: now)
+      $0.updateAddresses(from: addresses(change.old), to: addresses(change.new) ?? [], now: now)
     }
   }
 
@@ -90,7 +90,7 @@ final class ServiceAnnouncer: Sendable {
       situation.remembersOwners
       ? statuses.objects(about: key).compactMap { AddressOwners.Record($0) } : []
     let (change, isUnsettled, isRecordNews) = ownership.withLock { ownership in
-      let isRecordNews = ownership.note(records, about: key)
+      let isRecordNews = ownership.setRecords(records, for: key)
       let change = ownership.reconcile(
         situation, cluster: cluster, interfaces: interfaces, now: now)
       // Hold the lock so that no address is announced after ``stop()``.
@@ -104,17 +104,17 @@ final class ServiceAnnouncer: Sendable {
     moves.note(change, of: situation, in: cluster)
     news.tell(change, of: key)
     // The first decision also updates any existing status objects. Most Services have none.
-    if change.before?.announcement != change.outcome.announcement
-      || change.addressesBefore != change.addresses || change.changesMemory
-      || change.before == nil && !statuses.objects(about: key).isEmpty
+    if change.previous?.announcement != change.outcome.announcement
+      || change.previousAddresses != change.addresses || change.togglesOwnerRecording
+      || change.previous == nil && !statuses.objects(about: key).isEmpty
     {
       statusQueue.add(key)
     }
-    if change.checksAnswers { queue.add(key, after: Layer2Ownership.answerTime) }
-    if change.missesAnswers { pause.begin() }
+    if change.isVerifyingReplies { queue.add(key, after: GracefulRestartHelper.replyTimeout) }
+    if change.repliesWereLost { pause.begin() }
     if !change.outcome.watched.isEmpty {
       // By then, the other node may have stopped answering.
-      queue.add(key, after: LinkKnowledge.witnessLife + .milliseconds(100))
+      queue.add(key, after: SplitBrainResolver.recheckDelay)
     }
     return change.outcome.reason.map { AdvertiserAnswer.withheld(reason: $0.word) } ?? .announced
   }
@@ -125,7 +125,7 @@ final class ServiceAnnouncer: Sendable {
 
   /// Records that every Service has been reconciled at least once.
   func noteCompleteness() {
-    ownership.withLock { $0.noteCompleteness() }
+    ownership.withLock { $0.finishInitialSync() }
     ownersQueue.add(Self.ownersKey)
   }
 
@@ -136,12 +136,12 @@ final class ServiceAnnouncer: Sendable {
 
   /// Chooses owners for addresses without one, and reconciles the Services that this changes.
   func settleOwners(_ cluster: ClusterView) {
-    for service in ownership.withLock({ $0.settleOwners(cluster) }) { queue.add(service) }
+    for service in ownership.withLock({ $0.assignOwners(cluster) }) { queue.add(service) }
   }
 
   /// Reconciles Services after a change of interfaces.
   func noteInterfaceChange() {
-    for (service, outcome) in ownership.withLock({ Array($0.all) }) {
+    for (service, outcome) in ownership.withLock({ $0.outcomes }) {
       switch outcome {
       case .announced(let announcement):
         queue.add(service)
@@ -180,23 +180,23 @@ final class ServiceAnnouncer: Sendable {
   /// Handles a report about an address.
   func handle(_ report: AddressReport) {
     let now = time.now
-    let (consequence, hasLeft) = ownership.withLock { ownership in
-      let consequence = ownership.handle(report, now: now)
-      perform(consequence.commands)
-      return (consequence, ownership.hasLeft)
+    let (reaction, hasLeft) = ownership.withLock { ownership in
+      let reaction = ownership.handle(report, now: now)
+      perform(reaction.commands)
+      return (reaction, ownership.isHandoverComplete)
     }
-    for service in consequence.services {
+    for service in reaction.services {
       queue.add(service)
       statusQueue.add(service)
     }
-    if let (services, delay) = consequence.later {
+    if let (services, delay) = reaction.requeue {
       for service in services {
         queue.add(service, after: delay)
         statusQueue.add(service, after: delay)
       }
     }
     if hasLeft { departure.open() }
-    news.tell(report, consequence)
+    news.tell(report, reaction)
   }
 
   // MARK: Shutdown
@@ -209,7 +209,7 @@ final class ServiceAnnouncer: Sendable {
   /// - Parameter isComingBack: Whether other speakers will answer on this node's behalf, so that most addresses stay.
   func leave(within duration: Duration, isComingBack: Bool) {
     let count = ownership.withLock { ownership in
-      let commands = ownership.leave(within: duration, isComingBack: isComingBack)
+      let commands = ownership.beginShutdown(within: duration, isRestarting: isComingBack)
       perform(commands)
       if commands.isEmpty { departure.open() }
       return commands.count
@@ -245,7 +245,7 @@ final class ServiceAnnouncer: Sendable {
   /// - Returns: the owner when this node is next in the election, else nil.
   func review(_ situation: ServiceSituation, cluster: ClusterView) -> String? {
     let now = time.now
-    return ownership.withLock { $0.review(situation, cluster: cluster, now: now) }
+    return ownership.withLock { $0.ownerToMonitor(of: situation, cluster: cluster, now: now) }
   }
 }
 
@@ -253,13 +253,13 @@ extension ServiceAnnouncer: NodeStatusSource {
   func desired(_ service: NamespacedName) -> NodeStatusWriter<ServiceL2Status>.Desired {
     let now = time.now
     let exists = services[service] != nil
-    let (wish, conflicts, addresses) = ownership.withLock { ownership in
+    let (status, conflicts, addresses) = ownership.withLock { ownership in
       (
-        ownership.statusWish(of: service, exists: exists, now: now),
+        ownership.desiredStatus(of: service, exists: exists, now: now),
         ownership.conflicts(of: service, now: now), ownership.addresses(of: service)
       )
     }
-    switch wish {
+    switch status {
     case .announced(let announcement, let terms):
       return .contents(
         ServiceL2Status.contents(
@@ -267,7 +267,7 @@ extension ServiceAnnouncer: NodeStatusSource {
           usableInterfaces: announcer.usableInterfaces(for: announcement.addresses),
           conflicts: conflicts.map { ServiceL2Status.Conflict($0.address, $0.conflict) },
           previous: moves.previous(of: service, addresses), terms: terms))
-    case .kept(let terms):
+    case .standby(let terms):
       return .contents(ServiceL2Status.standby(for: service, node: statuses.node, terms: terms))
     case .absent: return .absent
     case .unchanged: return .undecided

@@ -6,13 +6,13 @@ import NetworkAddresses
 import Testing
 
 /// Tests an address whose leader, node 3, has a restarting speaker. Node 1 is second in the election order.
-@Suite struct AssistanceTests {
+@Suite struct GracefulRestartHelperTests {
   private let start = ContinuousClock.now
   private let key = NamespacedName(namespace: "default", name: "web")
   private let address = IPAddress("192.168.1.240") ?? .v4(.unspecified)
   private let links = LinkAddresses(["eth0": MACAddress("02:00:00:00:00:03") ?? .zero])
 
-  private func look(
+  private func reconcile(
     _ ownership: inout Layer2Ownership, away: [String: LinkAddresses] = [:],
     members: Set<String> = ["node1", "node2", "node3"],
     advertisement: ConfiguredL2Advertisement = .everywhere,
@@ -44,15 +44,15 @@ import Testing
 
   @Test func `The next node in the order answers for the owner until its speaker is back`() throws {
     var (first, second) = (ownership("node1"), ownership("node2"))
-    _ = try look(&first)
-    _ = try look(&second)
-    let begin = try look(&first, away: ["node3": links])
+    _ = try reconcile(&first)
+    _ = try reconcile(&second)
+    let begin = try reconcile(&first, away: ["node3": links])
     #expect(begin.commands == [.assist(address, .all, as: links)])
     #expect(begin.outcome == .withheld(.otherNodeLeads("node3")))
-    #expect(try look(&first, away: ["node3": links]).commands == [])
+    #expect(try reconcile(&first, away: ["node3": links]).commands == [])
     #expect(
-      try look(&first).commands
-        == [.endAssistance(address, within: Layer2Ownership.assistanceOverlap)])
+      try reconcile(&first).commands
+        == [.endAssistance(address, within: GracefulRestartHelper.overlap)])
   }
 
   @Test func `A third node verifies that the assisting node's replies arrive`() throws {
@@ -60,22 +60,24 @@ import Testing
     for peer in ["node3", "node1", nil] {
       let isAnswered = peer != nil
       var ownership = ownership("node2")
-      _ = try look(&ownership)
-      let begin = try look(&ownership, away: ["node3": links])
+      _ = try reconcile(&ownership)
+      let begin = try reconcile(&ownership, away: ["node3": links])
       #expect(begin.commands == [.watch(address, .all)])
-      #expect(begin.checksAnswers)
+      #expect(begin.isVerifyingReplies)
       if isAnswered {
         let claim = AddressClaim(
           address: address, hardwareAddress: .zero, interface: "eth0", peer: peer,
           stage: .watching)
-        let consequence = ownership.handle(.claimed(claim), now: start)
-        #expect(consequence.commands == [.withdraw(address)])
+        let reaction = ownership.handle(.claimed(claim), now: start)
+        #expect(reaction.commands == [.withdraw(address)])
       }
-      let end = try look(&ownership, away: ["node3": links], after: Layer2Ownership.answerTime)
-      #expect(end.missesAnswers == !isAnswered)
+      let end = try reconcile(
+        &ownership, away: ["node3": links], after: GracefulRestartHelper.replyTimeout)
+      #expect(end.repliesWereLost == !isAnswered)
       #expect(end.commands == (isAnswered ? [] : [.withdraw(address)]))
-      #expect(try !look(&ownership, away: ["node3": links], after: .seconds(9)).missesAnswers)
-      #expect(try look(&ownership).commands == [])
+      #expect(
+        try !reconcile(&ownership, away: ["node3": links], after: .seconds(9)).repliesWereLost)
+      #expect(try reconcile(&ownership).commands == [])
     }
   }
 
@@ -84,28 +86,28 @@ import Testing
     let claim = AddressClaim(
       address: address, hardwareAddress: .zero, interface: "eth0", peer: "node1", stage: .announcing
     )
-    _ = try look(&ownership)
+    _ = try reconcile(&ownership)
     _ = ownership.handle(.claimed(claim), now: start)
-    #expect(try look(&ownership, away: ["node3": links]).commands == [.watch(address, .all)])
-    let consequence = ownership.handle(.claimed(claim), now: start + .seconds(2))
-    #expect(consequence.commands.contains(.withdraw(address)))
+    #expect(try reconcile(&ownership, away: ["node3": links]).commands == [.watch(address, .all)])
+    let reaction = ownership.handle(.claimed(claim), now: start + .seconds(2))
+    #expect(reaction.commands.contains(.withdraw(address)))
   }
 
   @Test func `A third node that starts assisting stops probing and keeps answering`() throws {
     var ownership = ownership("node2")
-    _ = try look(&ownership, away: ["node3": links])
+    _ = try reconcile(&ownership, away: ["node3": links])
     let away = ["node3": links, "node1": links]
-    #expect(try look(&ownership, away: away).commands == [.assist(address, .all, as: links)])
-    let end = try look(&ownership, away: away, after: Layer2Ownership.answerTime)
+    #expect(try reconcile(&ownership, away: away).commands == [.assist(address, .all, as: links)])
+    let end = try reconcile(&ownership, away: away, after: GracefulRestartHelper.replyTimeout)
     #expect(end.commands == [])
-    #expect(!end.missesAnswers)
+    #expect(!end.repliesWereLost)
   }
 
   @Test func `The assisting node takes over when the owner fails`() throws {
     var ownership = ownership()
-    _ = try look(&ownership, away: ["node3": links])
+    _ = try reconcile(&ownership, away: ["node3": links])
     #expect(
-      try look(&ownership, members: ["node1", "node2"]).commands == [
+      try reconcile(&ownership, members: ["node1", "node2"]).commands == [
         .announce(address, .all, .init())
       ])
   }
@@ -113,33 +115,35 @@ import Testing
   @Test func `The third node answers when two speakers are down at the same time`() throws {
     var ownership = ownership("node2")
     let away = ["node3": links, "node1": LinkAddresses(["eth0": .broadcast])]
-    #expect(try look(&ownership, away: away).commands == [.assist(address, .all, as: links)])
+    #expect(try reconcile(&ownership, away: away).commands == [.assist(address, .all, as: links)])
   }
 
   @Test func `The address moves on restart if the advertisement requests it`() throws {
     var ownership = ownership()
     var advertisement = ConfiguredL2Advertisement.everywhere
     advertisement.staysOnRestart = false
-    let change = try look(&ownership, away: ["node3": links], advertisement: advertisement)
+    let change = try reconcile(&ownership, away: ["node3": links], advertisement: advertisement)
     #expect(change.commands == [.announce(address, .all, .init())])
   }
 
   @Test func `The node takes over if the owner's MAC address on its link is unknown`() throws {
     var ownership = ownership()
     let unknown = LinkAddresses(["eth1": .broadcast, "eth2": .zero])
-    let change = try look(&ownership, away: ["node3": unknown])
+    let change = try reconcile(&ownership, away: ["node3": unknown])
     #expect(change.commands == [.announce(address, .all, .init())])
   }
 
   /// The absent node never owned the address.
   @Test func `A node keeps an address that would move to an absent node`() throws {
     var ownership = ownership()
-    _ = try look(&ownership, members: ["node1", "node2"])
-    let change = try look(&ownership, away: ["node3": links])
+    _ = try reconcile(&ownership, members: ["node1", "node2"])
+    let change = try reconcile(&ownership, away: ["node3": links])
     #expect(change.commands == [])
     #expect(change.outcome.announcement != nil)
     #expect(
-      try look(&ownership).commands == [.handOver(address, within: Layer2Ownership.handover)])
+      try reconcile(&ownership).commands == [
+        .handOver(address, within: Layer2Ownership.handoverTimeout)
+      ])
   }
 
   @Test func `A restarting speaker hands over addresses only if an advertisement requests it`()
@@ -149,17 +153,17 @@ import Testing
       var ownership = ownership("node3")
       var advertisement = ConfiguredL2Advertisement.everywhere
       advertisement.staysOnRestart = stays
-      _ = try look(&ownership, advertisement: advertisement)
-      let commands = ownership.leave(within: .seconds(2), isComingBack: true)
+      _ = try reconcile(&ownership, advertisement: advertisement)
+      let commands = ownership.beginShutdown(within: .seconds(2), isRestarting: true)
       #expect(commands == (stays ? [] : [.handOver(address, within: .seconds(2))]))
-      #expect(ownership.hasLeft == stays)
+      #expect(ownership.isHandoverComplete == stays)
       #expect(ownership.stop().commands == [.withdraw(address)])
     }
   }
 
   @Test func `Assistance is withdrawn when the process stops`() throws {
     var ownership = ownership()
-    _ = try look(&ownership, away: ["node3": links])
+    _ = try reconcile(&ownership, away: ["node3": links])
     #expect(ownership.stop().commands == [.withdraw(address)])
   }
 

@@ -1,0 +1,103 @@
+package import Layer2
+package import NetworkAddresses
+
+/// Tracks which addresses must be probed before they are announced (RFC 5227, RFC 4862 §5.4), and which addresses are
+/// used by hosts outside the cluster.
+package struct DuplicateAddressDetector: Sendable {
+  /// A host outside the cluster that uses an announced or probed address.
+  package struct Conflict: Sendable, Hashable {
+    package var macAddress: MACAddress
+    package var interface: String
+    /// Whether this node still announces the address.
+    package var isAnnounced: Bool
+    package var lastSeen: ContinuousClock.Instant
+  }
+
+  /// How long a conflict is kept after the last frame from the conflicting host.
+  package static let conflictLifetime = Duration.seconds(600)
+  /// How long a conflict must be quiet before a different conflicting host is reported in a new event.
+  private static let quietPeriod = Duration.seconds(60)
+  /// The time for which a newly assigned address is worth probing.
+  package static let newAddressLifetime = Duration.seconds(600)
+
+  /// The number of Services that have each address.
+  private var serviceCounts: [IPAddress: Int] = [:]
+  /// When each address that no node has announced yet was assigned.
+  private var assignmentTimes: [IPAddress: ContinuousClock.Instant] = [:]
+  /// Addresses that are probed before they are announced.
+  package private(set) var probed: Set<IPAddress> = []
+  private var conflicts: [IPAddress: Conflict] = [:]
+
+  package init() {}
+
+  // MARK: Newly assigned addresses
+
+  /// Records that a Service has the addresses. An address that was just assigned counts as new, because no node has
+  /// announced it yet, unless another Service shares it.
+  package mutating func recordAssignment(
+    of addresses: some Sequence<IPAddress>, isRecent: Bool, now: ContinuousClock.Instant
+  ) {
+    for address in addresses {
+      serviceCounts[address, default: 0] += 1
+      if isRecent, serviceCounts[address] == 1 { assignmentTimes[address] = now }
+    }
+  }
+
+  /// Records that a Service no longer has the addresses.
+  package mutating func recordRelease(of addresses: some Sequence<IPAddress>) {
+    for address in addresses {
+      let rest = serviceCounts[address, default: 1] - 1
+      serviceCounts[address] = rest > 0 ? rest : nil
+      if rest <= 0 { assignmentTimes[address] = nil }
+    }
+  }
+
+  /// Records that a node has announced the addresses, so they are no longer new.
+  package mutating func markAnnounced(_ addresses: some Sequence<IPAddress>) {
+    for address in addresses { assignmentTimes[address] = nil }
+  }
+
+  package func isNew(_ address: IPAddress, now: ContinuousClock.Instant) -> Bool {
+    assignmentTimes[address].map { now - $0 < Self.newAddressLifetime } ?? false
+  }
+
+  package mutating func beginProbing(_ address: IPAddress) { probed.insert(address) }
+
+  /// Ends probing because the address is now announced or has been abandoned.
+  package mutating func endProbing(_ address: IPAddress) {
+    probed.remove(address)
+    if conflicts[address]?.isAnnounced == false { conflicts[address] = nil }
+  }
+
+  /// Discards the state of an address that this node no longer announces.
+  package mutating func forget(_ address: IPAddress) {
+    probed.remove(address)
+    conflicts[address] = nil
+  }
+
+  // MARK: Address conflicts
+
+  /// Records a claim by a host outside the cluster, and returns whether it must be reported.
+  ///
+  /// As long as claims continue, only the first host is recorded, because an attacker could forge a new host every
+  /// second.
+  package mutating func recordConflict(_ claim: AddressClaim, now: ContinuousClock.Instant) -> Bool
+  {
+    let old = conflict(of: claim.address, now: now)
+    if let old, old.isAnnounced == (claim.stage == .announcing),
+      now - old.lastSeen < Self.quietPeriod
+    {
+      conflicts[claim.address]?.lastSeen = now
+      return false
+    }
+    let new = Conflict(
+      macAddress: claim.hardwareAddress, interface: claim.interface,
+      isAnnounced: claim.stage == .announcing, lastSeen: now)
+    conflicts[claim.address] = new
+    return old?.macAddress != new.macAddress || old?.isAnnounced != new.isAnnounced
+  }
+
+  package func conflict(of address: IPAddress, now: ContinuousClock.Instant) -> Conflict? {
+    conflicts[address].flatMap { now - $0.lastSeen < Self.conflictLifetime ? $0 : nil }
+  }
+}

@@ -1,0 +1,82 @@
+import KubernetesAPI
+import Layer2
+import NetworkAddresses
+
+/// Verifies that replies sent on behalf of an absent owner are delivered.
+///
+/// Some switches inspect ARP and drop frames whose sender MAC address differs from the frame's source. A third node,
+/// which follows the assisting node in the election order, therefore sends requests for an address of the absent owner.
+/// If it gets no reply, graceful restart must not be used on this network. A two-node cluster has no third node, so the
+/// address stays with its owner.
+extension GracefulRestartHelper {
+  struct Verification: Sendable, Hashable {
+    var owner: String
+    var service: NamespacedName
+    var start: ContinuousClock.Instant
+    /// Whether a reply arrived, or nil while the check is in progress.
+    var isAnswered: Bool?
+  }
+
+  /// How long to wait for a reply. This allows for three requests.
+  package static let replyTimeout = Duration.milliseconds(3500)
+
+  /// Starts and stops the checks for a Service. One address is checked per absent node.
+  mutating func verifyReplies(
+    for situation: ServiceSituation, outcome: Outcome, cluster: ClusterView,
+    table: Layer2AnnouncementTable, now: ContinuousClock.Instant
+  ) -> (commands: [Command], hasTimedOut: Bool) {
+    var commands: [Command] = []
+    var hasTimedOut = false
+    for (address, check) in verifications where check.service == situation.key {
+      if cluster.away[check.owner] == nil || isAnswering(address, table) {
+        verifications[address] = nil
+      } else if check.isAnswered == nil, now - check.start >= Self.replyTimeout {
+        verifications[address]?.isAnswered = false
+        hasTimedOut = true
+      } else {
+        continue
+      }
+      if check.isAnswered == nil, !isAnswering(address, table) {
+        commands.append(.withdraw(address))
+      }
+    }
+    guard case .withheld(.otherNodeLeads(let owner)) = outcome, cluster.away[owner] != nil,
+      assistance[situation.key] == nil,
+      !verifications.values.contains(where: { $0.owner == owner }),
+      let service = try? situation.eligibility.get(),
+      followsHelper(for: service, situation, cluster)
+    else { return (commands, hasTimedOut) }
+    verifications[service.first] = Verification(owner: owner, service: situation.key, start: now)
+    return (commands + [.watch(service.first, service.layer2Interfaces)], hasTimedOut)
+  }
+
+  /// Whether a check for a Service is in progress.
+  func isVerifyingReplies(for service: NamespacedName) -> Bool {
+    verifications.values.contains { $0.service == service && $0.isAnswered == nil }
+  }
+
+  /// Whether this node follows the assisting node in the election order.
+  private mutating func followsHelper(
+    for service: EligibleService, _ situation: ServiceSituation, _ cluster: ClusterView
+  ) -> Bool {
+    let election = electHelper(for: service, situation.endpoints, cluster)
+    guard let helper = election.leader, helper != rules.node else { return false }
+    return Layer2Election.leader(
+      of: service.first, among: election.candidates.filter { $0.node != helper }) == rules.node
+  }
+
+  /// Whether this node answers for an address itself, for example after the assisting node has gone away, too.
+  private func isAnswering(_ address: IPAddress, _ table: Layer2AnnouncementTable) -> Bool {
+    serviceCounts[address] != nil || !table.services(of: address).isEmpty
+  }
+
+  /// Records that a node answers for an address, and returns the commands that stop the check.
+  ///
+  /// A reply from any node counts, because a speaker that has just started has no record of the absent speaker and
+  /// announces the address as its own.
+  mutating func recordReply(for address: IPAddress, table: Layer2AnnouncementTable) -> [Command] {
+    guard let check = verifications[address], check.isAnswered == nil else { return [] }
+    verifications[address]?.isAnswered = true
+    return isAnswering(address, table) ? [] : [.withdraw(address)]
+  }
+}

@@ -1,0 +1,177 @@
+import KubernetesAPI
+import Layer2
+import NetworkAddresses
+
+/// Decides when this node answers on behalf of a node whose speaker is temporarily down.
+///
+/// Such a node still forwards traffic, so its addresses do not have to move. Only ARP and NDP requests would go
+/// unanswered. The next node in the election order answers them with the owner's MAC address. All speakers compute the
+/// same order, so exactly one node assists. That node takes over the address instead if:
+///
+/// - it announced the address itself until now, or the last owner was a third node, so the absent node never owned it;
+/// - it has no interface on a link for which it has the owner's MAC address.
+///
+/// If the owner fails, is absent for too long or becomes ineligible, it stops being a candidate and the election
+/// chooses a new owner.
+package struct GracefulRestartHelper: Sendable {
+  typealias Command = Layer2Ownership.Command
+  typealias Outcome = Layer2Ownership.Outcome
+
+  /// How to answer for the address of another node.
+  struct Assistance: Sendable, Hashable {
+    var owner: String
+    var links: LinkAddresses
+    var interfaces: NameSelection
+  }
+
+  /// What this node does about the absent owners of a Service.
+  enum Role {
+    case uninvolved
+    /// This node answers for the addresses on behalf of their owners.
+    case assist([IPAddress: Assistance])
+    /// This node announces the Service as its own.
+    case takeOver(Outcome)
+  }
+
+  /// The maximum time for which this node keeps assisting after the owner's speaker has returned.
+  package static let overlap = Duration.seconds(3)
+
+  let rules: Layer2Rules
+  /// The addresses for which this node answers on behalf of other nodes, by Service.
+  private(set) var assistance: [NamespacedName: [IPAddress: Assistance]] = [:]
+  /// The number of Services in `assistance` that use each address.
+  private(set) var serviceCounts: [IPAddress: Int] = [:]
+  var verifications: [IPAddress: Verification] = [:]
+  /// The last view of the cluster, and the same view without its absent members.
+  private var views = (all: ClusterView(), present: ClusterView())
+  private var helperElections = ElectionMemory()
+
+  init(rules: Layer2Rules) { self.rules = rules }
+
+  /// Elects the assisting node for a Service among the members whose speaker is running.
+  mutating func electHelper(
+    for service: EligibleService, _ endpoints: UsableEndpoints, _ cluster: ClusterView
+  ) -> ElectionMemory.Result {
+    if cluster != views.all { views = (cluster, cluster.withoutAbsentees) }
+    return helperElections.result(for: service, endpoints, views.present, rules, elects: true)
+  }
+
+  /// Returns this node's role for a Service.
+  ///
+  /// - Parameters:
+  ///   - outcome: The result of the election among all members, including absent ones.
+  ///   - previous: The outcome of the previous reconciliation, if any.
+  ///   - elections: The cache of the election among all members.
+  mutating func role(
+    for situation: ServiceSituation, outcome: Outcome, previous: Outcome?, cluster: ClusterView,
+    interfaces: LocalInterfaces, owners: AddressOwners, elections: inout ElectionMemory
+  ) -> Role {
+    guard !cluster.away.isEmpty, cluster.cutOff.isEmpty, outcome.hasOtherOwner,
+      let service = try? situation.eligibility.get(), cluster.holders(of: service).isEmpty
+    else { return .uninvolved }
+    let election = electHelper(for: service, situation.endpoints, cluster)
+    guard election.leader == rules.node,
+      case .announce(let own) = rules.decide(
+        situation, cluster: views.present, owners: nil, known: election), own.terms != .silent
+    else { return .uninvolved }
+    let usable = interfaces.usable(for: own.addresses, on: own.terms.interfaces)
+    let isRecorded = owners.remembers(situation.key)
+    let all = elections.result(for: service, situation.endpoints, cluster, rules, elects: false)
+    var assistance: [IPAddress: Assistance] = [:]
+    for part in isRecorded ? service.parts : [service.addresses] {
+      guard let key = part.first,
+        let owner = isRecorded
+          ? owners.owner(of: key, among: all.nodes)
+          : Layer2Election.leader(
+            of: key, among: all.candidates.filter { cluster.away[$0.node] != nil }),
+        let links = cluster.away[owner]
+      else { continue }
+      if !isRecorded {
+        let isKnown = usable.contains { links.address(onLinkOf: $0) != nil }
+        guard isKnown, previous?.wasOwned(byOtherThan: owner, candidates: all.nodes) != true else {
+          return .takeOver(
+            .applying(.announce(own), unserved: situation.unserved, interfaces: interfaces))
+        }
+      }
+      for address in part {
+        assistance[address] = Assistance(
+          owner: owner, links: links, interfaces: own.terms.interfaces)
+      }
+    }
+    return .assist(assistance)
+  }
+
+  /// Updates the addresses of a Service for which this node answers on behalf of other nodes.
+  mutating func setAssistance(
+    _ new: [IPAddress: Assistance], for service: NamespacedName, cluster: ClusterView,
+    table: Layer2AnnouncementTable
+  ) -> [Command] {
+    let old = assistance[service] ?? [:]
+    guard new != old else { return [] }
+    assistance[service] = new.isEmpty ? nil : new
+    var commands: [Command] = []
+    for address in new.keys where old[address] == nil { serviceCounts[address, default: 0] += 1 }
+    for (address, last) in old.sorted(by: { $0.key < $1.key }) where new[address] == nil {
+      let others = serviceCounts[address, default: 1] - 1
+      serviceCounts[address] = others > 0 ? others : nil
+      // Another Service may share the address, and this node may have taken it over.
+      guard others == 0, table.services(of: address).isEmpty else { continue }
+      let isBack = cluster.members.contains(last.owner) && cluster.away[last.owner] == nil
+      commands.append(
+        isBack ? .endAssistance(address, within: Self.overlap) : .withdraw(address))
+    }
+    for (address, assistance) in new.sorted(by: { $0.key < $1.key })
+    where old[address] != assistance && table.services(of: address).isEmpty {
+      commands.append(.assist(address, assistance.interfaces, as: assistance.links))
+    }
+    return commands
+  }
+
+  /// Stops answering on behalf of all other nodes.
+  mutating func withdrawAll() -> [Command] {
+    defer { (assistance, serviceCounts) = ([:], [:]) }
+    return serviceCounts.keys.sorted().map { .withdraw($0) }
+  }
+
+  /// The owner of each address for which this node answers on behalf of another node.
+  var owners: [IPAddress: String] {
+    assistance.values.reduce(into: [:]) { all, some in
+      all.merge(some.mapValues(\.owner)) { first, _ in first }
+    }
+  }
+}
+
+extension Layer2Ownership.Outcome {
+  /// Whether the Service was announced by this node, or by a third node that is no longer a candidate.
+  fileprivate func wasOwned(byOtherThan owner: String, candidates: Set<String>) -> Bool {
+    switch self {
+    case .announced: true
+    case .withheld(.otherNodeLeads(let last)): last != owner && !candidates.contains(last)
+    case .withheld, .interfacesMissing, .yielded: false
+    }
+  }
+
+  /// Whether another node owns all or some of the addresses.
+  fileprivate var hasOtherOwner: Bool {
+    switch self {
+    case .withheld(.otherNodeLeads): true
+    case .announced(let announcement): !announcement.elsewhere.isEmpty
+    case .withheld, .interfacesMissing, .yielded: false
+    }
+  }
+}
+
+extension LocalInterfaces {
+  /// The interfaces of a selection on which this node can answer for any of the addresses.
+  fileprivate func usable(
+    for addresses: [IPAddress], on selection: NameSelection
+  ) -> [String] {
+    let families = Set(addresses.map(\.family))
+    return abilities.compactMap { name, ability in
+      guard case .answers(let answered) = ability, isSelected(name, by: selection),
+        !answered.isDisjoint(with: families)
+      else { return nil }
+      return name
+    }
+  }
+}

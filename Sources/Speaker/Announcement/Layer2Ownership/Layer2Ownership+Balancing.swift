@@ -1,0 +1,79 @@
+package import KubernetesAPI
+package import NetworkAddresses
+
+/// Connects the decisions to ``AddressOwners``, which balances addresses by recording their owners in status objects.
+extension Layer2Ownership {
+  /// Updates the ownership records of all nodes for a Service. Returns whether they changed.
+  package mutating func setRecords(
+    _ records: [AddressOwners.Record], for service: NamespacedName
+  ) -> Bool { owners.note(records, about: service) }
+
+  /// Records that every Service has been reconciled at least once, so that the address counts are complete.
+  package mutating func finishInitialSync() { owners.isComplete = true }
+
+  /// Chooses owners for addresses without one. Returns the Services that have to be reconciled.
+  package mutating func assignOwners(_ cluster: ClusterView) -> Set<NamespacedName> {
+    isShuttingDown ? [] : owners.settle(cluster, rules: rules)
+  }
+
+  /// Records which addresses this node gains and loses. While a Service is not announced, its addresses keep their
+  /// owners.
+  ///
+  /// - Returns: Whether owner recording was turned on or off for the Service since the last call.
+  mutating func recordOwnership(_ outcome: Outcome, of situation: ServiceSituation) -> Bool {
+    guard owners.remembers(situation.key) else {
+      return recordedServices.remove(situation.key) != nil
+    }
+    switch outcome {
+    case .announced(let announcement):
+      owners.take(announcement.addresses)
+      owners.leave(announcement.elsewhere.keys)
+    case .withheld(.otherNodeLeads), .withheld(.noMatchingAdvertisement), .yielded:
+      owners.leave(situation.facts?.addresses ?? [])
+    case .withheld, .interfacesMissing: break
+    }
+    return recordedServices.insert(situation.key).inserted
+  }
+
+  /// The desired state of this node's `ServiceL2Status` for a Service.
+  package enum DesiredStatus: Sendable, Hashable {
+    /// The node announces addresses. If owners are recorded, the object includes their terms.
+    case announced(Layer2Announcement, terms: [IPAddress: Int64])
+    /// The node owns addresses that are not announced at the moment.
+    case standby([IPAddress: Int64])
+    /// The object is deleted if it exists.
+    case absent
+    /// The object stays unchanged.
+    case unchanged
+  }
+
+  /// Returns the desired state of the status object for a Service.
+  ///
+  /// - Parameter exists: Whether the Service exists.
+  package func desiredStatus(
+    of service: NamespacedName, exists: Bool, now: ContinuousClock.Instant
+  ) -> DesiredStatus {
+    let terms = owners.remembers(service) ? owners.terms(of: service) : nil
+    switch self[service] {
+    case .announced(let announcement):
+      // An address that is being probed is not announced yet and needs no object. If owners are recorded, however, the
+      // object is written immediately so that no other node takes the address.
+      guard
+        terms != nil || !addresses(of: service).isEmpty
+          || !conflicts(of: service, now: now).isEmpty
+      else { return .absent }
+      return .announced(
+        announcement, terms: (terms ?? [:]).filter { announcement.addresses.contains($0.key) })
+    case .withheld(.otherNodeLeads), .yielded:
+      // Keep the previous owner's object until the next owner has written its own.
+      return terms?.isEmpty == false ? .unchanged : .absent
+    case .withheld, .interfacesMissing:
+      guard let terms, !terms.isEmpty else { return .absent }
+      return .standby(terms)
+    case nil:
+      guard exists else { return .absent }
+      // Recorded owners outlive this process.
+      return isShuttingDown && terms == nil ? .absent : .unchanged
+    }
+  }
+}

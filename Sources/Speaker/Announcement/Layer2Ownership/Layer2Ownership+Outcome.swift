@@ -1,0 +1,107 @@
+package import Layer2
+import MetalLBAPI
+package import NetworkAddresses
+
+extension Layer2Ownership {
+  /// The result of the last decision about a Service.
+  package enum Outcome: Hashable, Sendable {
+    case announced(Layer2Announcement)
+    case withheld(WithholdReason)
+    /// This node is the leader, but has no suitable interface for any of the addresses.
+    case interfacesMissing(InterfaceShortage)
+    /// This node would be the leader, but a higher-ranked node that is partitioned from gossip answers on the link.
+    case yielded(Layer2Announcement, to: String)
+
+    package var announcement: Layer2Announcement? {
+      guard case .announced(let announcement) = self else { return nil }
+      return announcement
+    }
+
+    /// The reason code for a partitioned cluster, which is also used as an event reason.
+    package static let splitBrain = EventReason.splitBrain.rawValue
+
+    /// The reason why this node does not announce the Service, or nil if it does.
+    package var reason: ReasonRow? {
+      switch self {
+      case .announced: nil
+      case .withheld(let reason): reason.row
+      case .interfacesMissing(let shortage): shortage.row
+      case .yielded(_, let leader):
+        ReasonRow(
+          Self.splitBrain, "node \"\(leader)\" also announces the address and takes precedence")
+      }
+    }
+
+    /// The addresses of other nodes that this node watches on the link.
+    package var watched: [IPAddress] {
+      switch self {
+      case .announced(let announcement): announcement.watched
+      case .yielded(let announcement, _): announcement.addresses
+      case .withheld, .interfacesMissing: []
+      }
+    }
+  }
+
+  /// An operation that the caller must perform on the links.
+  package enum Command: Hashable, Sendable {
+    case announce(IPAddress, NameSelection, AnnouncementOptions)
+    case withdraw(IPAddress)
+    case handOver(IPAddress, within: Duration)
+    case watch(IPAddress, NameSelection)
+    case defend(IPAddress)
+    /// Answer on behalf of an owner whose speaker is down, using the owner's MAC addresses.
+    case assist(IPAddress, NameSelection, as: LinkAddresses)
+    /// Stop assisting when the owner announces the address or the timeout expires.
+    case endAssistance(IPAddress, within: Duration)
+  }
+
+  /// The result of reconciling one Service.
+  package struct Change: Sendable, Hashable {
+    package var commands: [Command] = []
+    package var outcome: Outcome
+    /// The previous outcome, or nil if this is the first decision for the Service.
+    package var previous: Outcome?
+    /// The addresses that this node answered for before the change.
+    package var previousAddresses: [IPAddress]
+    /// The addresses that this node answers for now.
+    package var addresses: [IPAddress]
+    /// Whether owner recording was turned on or off for the Service, which changes its status object.
+    package var togglesOwnerRecording = false
+    /// Whether this node is waiting for the reply of an assisting node. If so, reconcile the Service again after
+    /// ``GracefulRestartHelper/replyTimeout``.
+    package var isVerifyingReplies = false
+    /// Whether the replies of an assisting node failed to arrive.
+    package var repliesWereLost = false
+
+    /// Whether the outcome or the addresses differ from the previous ones.
+    package var hasChanged: Bool { previous != outcome || previousAddresses != addresses }
+  }
+}
+
+extension Layer2Ownership.Outcome {
+  /// Restricts a decision to the addresses that this node can serve.
+  ///
+  /// - Parameter unserved: The addresses for which kube-proxy has no rules on this node yet.
+  static func applying(
+    _ decision: Layer2Decision, unserved: Set<IPAddress>, interfaces: LocalInterfaces
+  ) -> Self {
+    switch decision {
+    case .withhold(let reason): return .withheld(reason)
+    case .announce(var announcement):
+      if !unserved.isEmpty {
+        announcement.addresses.removeAll { unserved.contains($0) }
+        guard !announcement.addresses.isEmpty else { return .withheld(.notServedYet) }
+      }
+      guard announcement.terms != .silent,
+        let shortage = interfaces.shortage(
+          of: announcement.addresses, on: announcement.terms.interfaces)
+      else { return .announced(announcement) }
+      guard shortage.addresses != announcement.addresses else {
+        return .interfacesMissing(shortage)
+      }
+      announcement.addresses.removeAll { shortage.addresses.contains($0) }
+      announcement.shortage = shortage
+      return .announced(announcement)
+    }
+  }
+}

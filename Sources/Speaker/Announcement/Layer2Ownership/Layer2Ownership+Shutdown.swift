@@ -1,0 +1,42 @@
+package import KubernetesAPI
+package import NetworkAddresses
+
+extension Layer2Ownership {
+  /// Whether ``beginShutdown(within:isRestarting:)`` or ``stop()`` has been called.
+  package var isShuttingDown: Bool { pendingHandovers != nil }
+
+  /// Whether shutdown has begun and no address is waiting for its next owner.
+  package var isHandoverComplete: Bool { pendingHandovers?.isEmpty == true }
+
+  /// Stops announcing new addresses and starts handing over the current ones.
+  ///
+  /// This node keeps answering for each address until its next owner announces it or the timeout expires. Call
+  /// ``stop()`` once ``isHandoverComplete`` is true.
+  ///
+  /// - Parameter isRestarting: Whether the speaker is expected to return. If so, addresses that use graceful restart
+  ///   stay on this node, which answers for them until ``stop()``.
+  package mutating func beginShutdown(
+    within timeout: Duration, isRestarting: Bool = false
+  ) -> [Command] {
+    let addresses = Set(table.addresses).subtracting(duplicates.probed).filter {
+      !isRestarting || table.terms(of: $0)?.staysOnRestart == false
+    }
+    pendingHandovers = addresses
+    return addresses.sorted().map { .handOver($0, within: timeout) }
+  }
+
+  /// Withdraws all addresses. Nothing is announced afterward.
+  ///
+  /// - Returns: The commands for the links, and the announced Services with the addresses that this node answered for.
+  package mutating func stop() -> (commands: [Command], announced: [NamespacedName: [IPAddress]]) {
+    pendingHandovers = pendingHandovers ?? []
+    let announced = outcomes.compactMapValues(\.announcement).keys.map { ($0, addresses(of: $0)) }
+    outcomes = [:]
+    activeAddresses = [:]
+    let commands = table.removeAll().compactMap { change -> Command? in
+      guard case .withdraw(let address) = change else { return nil }
+      return .withdraw(address)
+    }
+    return (commands + restartHelper.withdrawAll(), Dictionary(uniqueKeysWithValues: announced))
+  }
+}

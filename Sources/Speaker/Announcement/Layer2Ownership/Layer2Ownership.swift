@@ -1,0 +1,182 @@
+package import KubernetesAPI
+import Layer2
+package import NetworkAddresses
+
+/// Tracks the layer 2 announcements of one node for all Services, across successive decisions of ``Layer2Rules`` and
+/// reports from the link.
+///
+/// ```
+///                        ┌────────────── withheld ◀───────────────┐
+///   another node leads   │                                        │ any other reason: withdraw
+///   and answers: watch   ▼              this node is elected      │
+///        yielded ──────────────────────▶ announced ───────────────┤
+///                   it fell silent         ▲   │                  │ another node leads: keep answering
+///                                          └───┘                  │ until that node announces
+///                                interfaces, conflicts: report ───┘
+/// ```
+///
+/// The work is divided as follows:
+///
+/// | Job | State | Code |
+/// |---|---|---|
+/// | Election | ``ElectionMemory`` | `Layer2Ownership+Election.swift` |
+/// | Balancing | ``AddressOwners`` | `Layer2Ownership+Balancing.swift` |
+/// | Split brains | ``SplitBrainResolver`` | `Layer2Ownership+Reports.swift` |
+/// | Conflicts with other hosts | ``DuplicateAddressDetector`` | `Layer2Ownership+Reports.swift` |
+/// | Answering for a restarting speaker | ``GracefulRestartHelper`` | `GracefulRestartHelper.swift` |
+/// | Shutdown | the pending handovers | `Layer2Ownership+Shutdown.swift` |
+///
+/// This type performs no I/O. It takes cluster state, reports and the time as input, and returns link commands and
+/// user-facing events. A speaker has one instance, and the simulator has one per node.
+package struct Layer2Ownership: Sendable {
+  /// The maximum time for which this node keeps answering after another node has become the leader.
+  ///
+  /// It stops as soon as the new leader announces the address. A long timeout is harmless, and helps if the new leader
+  /// is busy or its first frames are lost.
+  package static let handoverTimeout = Duration.seconds(3)
+
+  package let rules: Layer2Rules
+  /// The last decision about each existing Service.
+  package internal(set) var outcomes: [NamespacedName: Outcome] = [:]
+  var table = Layer2AnnouncementTable()
+  /// The addresses that this node answers for, by Service, as last returned in a ``Change``.
+  var activeAddresses: [NamespacedName: [IPAddress]] = [:]
+
+  var elections = ElectionMemory()
+  /// The owner of each address, where owners are recorded.
+  package internal(set) var owners: AddressOwners
+  /// The Services whose owners were recorded at the last decision.
+  var recordedServices: Set<NamespacedName> = []
+  var splitBrain = SplitBrainResolver()
+  var duplicates = DuplicateAddressDetector()
+  var restartHelper: GracefulRestartHelper
+  /// The addresses that are waiting for their next owner during shutdown, or nil if shutdown has not begun.
+  var pendingHandovers: Set<IPAddress>?
+
+  package init(rules: Layer2Rules) {
+    self.rules = rules
+    owners = AddressOwners(node: rules.node)
+    restartHelper = GracefulRestartHelper(rules: rules)
+  }
+
+  package subscript(service: NamespacedName) -> Outcome? { outcomes[service] }
+
+  /// Returns the addresses of a Service that this node answers for.
+  package func addresses(of service: NamespacedName) -> [IPAddress] {
+    activeAddresses[service] ?? []
+  }
+
+  /// The addresses that are announced or probed, in ascending order.
+  package var announcedAddresses: [IPAddress] { table.addresses.sorted() }
+
+  /// The addresses for which this node answers on behalf of other nodes, with the names of their owners.
+  package var assistedAddresses: [IPAddress: String] { restartHelper.owners }
+
+  /// Records a change of a Service's addresses. Only addresses that are assigned while this process is running count as
+  /// new to the network.
+  ///
+  /// - Parameter old: The previous addresses, or nil if this process sees the Service for the first time.
+  package mutating func updateAddresses(
+    from old: [IPAddress]?, to new: [IPAddress], now: ContinuousClock.Instant
+  ) {
+    let (before, after) = (Set(old ?? []), Set(new))
+    duplicates.recordRelease(of: before.subtracting(after))
+    duplicates.recordAssignment(of: after.subtracting(before), isRecent: old != nil, now: now)
+  }
+
+  /// Decides whether this node announces a Service, and returns the commands that apply the decision. Returns nil once
+  /// shutdown has begun.
+  ///
+  /// - Parameter interfaces: This node's interfaces, with the address families that each supports.
+  package mutating func reconcile(
+    _ situation: ServiceSituation, cluster: ClusterView, interfaces: LocalInterfaces,
+    now: ContinuousClock.Instant
+  ) -> Change? {
+    guard !isShuttingDown else { return nil }
+    let key = situation.key
+    splitBrain.updateMembers(cluster.members)
+    owners.note(situation, extensions: cluster.extensions)
+
+    let previous = outcomes[key]
+    var outcome = elect(situation, cluster, interfaces, now: now)
+    // An announced address stays announced until its next owner is decided.
+    if outcome == .withheld(.ownerUnsettled), let previous, previous.announcement != nil {
+      outcome = previous
+    }
+    var assistance: [IPAddress: GracefulRestartHelper.Assistance] = [:]
+    switch restartHelper.role(
+      for: situation, outcome: outcome, previous: previous, cluster: cluster,
+      interfaces: interfaces, owners: owners, elections: &elections)
+    {
+    case .uninvolved: break
+    case .assist(let addresses): assistance = addresses
+    case .takeOver(let own): outcome = own
+    }
+    let togglesOwnerRecording = recordOwnership(outcome, of: situation)
+    outcomes[key] = situation.facts == nil ? nil : outcome
+
+    var commands: [Command] = []
+    for change in table.set(outcome.announcement, for: key) {
+      commands.append(command(for: change, outcome, now: now))
+    }
+    commands += stopWatching(previous, outcome)
+    commands += restartHelper.setAssistance(assistance, for: key, cluster: cluster, table: table)
+    let verification = restartHelper.verifyReplies(
+      for: situation, outcome: outcome, cluster: cluster, table: table, now: now)
+    commands += verification.commands
+
+    let previousAddresses = addresses(of: key)
+    let active = (outcome.announcement?.addresses ?? []).filter { !duplicates.probed.contains($0) }
+    activeAddresses[key] = active.isEmpty ? nil : active
+    return Change(
+      commands: commands, outcome: outcome, previous: previous,
+      previousAddresses: previousAddresses, addresses: active,
+      togglesOwnerRecording: togglesOwnerRecording,
+      isVerifyingReplies: restartHelper.isVerifyingReplies(for: key),
+      repliesWereLost: verification.hasTimedOut)
+  }
+
+  private mutating func command(
+    for change: Layer2AnnouncementTable.Change, _ outcome: Outcome, now: ContinuousClock.Instant
+  ) -> Command {
+    switch change {
+    case .announce(let address, let terms):
+      // Keep probing an address that is already being probed, unless probing has been disabled.
+      let mayProbe = duplicates.isNew(address, now: now) || duplicates.probed.contains(address)
+      let options = AnnouncementOptions(
+        probesFirst: terms.detectsDuplicates && mayProbe, refreshInterval: terms.refreshInterval)
+      duplicates.markAnnounced([address])
+      // Other nodes are about to learn of the new owner, so only the frames that they send from now on count.
+      splitBrain.forget(address)
+      if options.probesFirst { duplicates.beginProbing(address) }
+      return .announce(address, terms.interfaces, options)
+    case .withdraw(let address):
+      let isAnswered = !duplicates.probed.contains(address)
+      duplicates.forget(address)
+      let hasNextOwner: Bool
+      switch outcome {
+      case .yielded(let announcement, _):
+        return .watch(address, announcement.terms.interfaces)
+      case .announced(let announcement):
+        if announcement.watched.contains(address) {
+          return .watch(address, announcement.terms.interfaces)
+        }
+        hasNextOwner = announcement.elsewhere[address] != nil
+      case .withheld(let reason): hasNextOwner = reason.owner != nil
+      case .interfacesMissing: hasNextOwner = false
+      }
+      // Only the responder sees the order of frames, so it decides whether the next owner has already announced the
+      // address. A report may be delayed and refer to an earlier move.
+      return isAnswered && hasNextOwner
+        ? .handOver(address, within: Self.handoverTimeout) : .withdraw(address)
+    }
+  }
+
+  /// Returns the commands for the addresses that this node no longer watches and does not announce either.
+  private func stopWatching(_ previous: Outcome?, _ outcome: Outcome) -> [Command] {
+    guard let previous else { return [] }
+    let watched = outcome.watched
+    return previous.watched.filter { !watched.contains($0) && table.services(of: $0).isEmpty }
+      .map { .withdraw($0) }
+  }
+}

@@ -1,0 +1,94 @@
+package import NetworkAddresses
+
+/// Tracks which other nodes answer for addresses on the link, so that only one owner remains when gossip is
+/// partitioned.
+package struct SplitBrainResolver: Sendable {
+  /// A period in which a node has continuously answered for an address.
+  private struct Observation {
+    var first: ContinuousClock.Instant
+    var last: ContinuousClock.Instant
+    var isReported = false
+  }
+
+  /// How long a node counts as answering after its last frame. The node is probed every second.
+  package static let observationLifetime = Duration.seconds(3)
+  /// The delay after which a Service must be reconciled again to detect that the other node has stopped answering.
+  package static let recheckDelay = observationLifetime + .milliseconds(100)
+  /// The time for which two nodes may announce an address during a move before it counts as a split brain.
+  static let toleratedOverlap = Duration.seconds(2)
+
+  /// The observations by address and node name.
+  private var observations: [IPAddress: [String: Observation]] = [:]
+  private var members: Set<String> = []
+
+  package init() {}
+
+  /// Discards the observations of members that have left, so that their last frames do not prevent the next owners from
+  /// announcing.
+  package mutating func updateMembers(_ members: Set<String>) {
+    guard members != self.members else { return }
+    let departed = self.members.subtracting(members)
+    self.members = members
+    guard !departed.isEmpty else { return }
+    observations = observations.compactMapValues { byNode in
+      let rest = byNode.filter { !departed.contains($0.key) }
+      return rest.isEmpty ? nil : rest
+    }
+  }
+
+  /// Records that a node answers for an address, and returns how long it has done so continuously.
+  package mutating func recordFrame(
+    from node: String, for address: IPAddress, now: ContinuousClock.Instant
+  ) -> Duration {
+    var observation = Observation(first: now, last: now)
+    if let known = observations[address]?[node], now - known.last < Self.observationLifetime {
+      (observation.first, observation.isReported) = (known.first, known.isReported)
+    }
+    observations[address, default: [:]][node] = observation
+    return now - observation.first
+  }
+
+  /// Marks a split brain as reported to users. Returns true only once until the other node stops answering.
+  mutating func markReported(_ node: String, for address: IPAddress) -> Bool {
+    guard observations[address]?[node]?.isReported == false else { return false }
+    observations[address]?[node]?.isReported = true
+    return true
+  }
+
+  /// Discards all observations of an address.
+  mutating func forget(_ address: IPAddress) { observations[address] = nil }
+
+  /// Returns the nodes that recently answered for any of the addresses, and discards expired observations.
+  package mutating func nodes(
+    answeringFor addresses: [IPAddress], now: ContinuousClock.Instant
+  ) -> Set<String> {
+    var nodes: Set<String> = []
+    for address in addresses {
+      guard let known = observations[address] else { continue }
+      let recent = known.filter { now - $0.value.last < Self.observationLifetime }
+      observations[address] = recent.isEmpty ? nil : recent
+      nodes.formUnion(recent.keys)
+    }
+    return nodes
+  }
+
+  /// Returns the nodes that remain candidates although they are missing from gossip. They must also be proven alive,
+  /// because any host can forge a frame.
+  mutating func hiddenCandidates(
+    for addresses: [IPAddress], in cluster: ClusterView, now: ContinuousClock.Instant
+  ) -> Set<String> {
+    guard !cluster.cutOff.isEmpty else { return [] }
+    return nodes(answeringFor: addresses, now: now).intersection(cluster.cutOff)
+  }
+
+  /// Returns a partitioned member that has taken over any of this node's addresses, or nil if there is none.
+  ///
+  /// Both sides of a partition elect the same owners, unless one side has also lost the API server. A node that takes
+  /// over an address then has the more recent information.
+  mutating func successor(
+    for addresses: [IPAddress], in cluster: ClusterView, now: ContinuousClock.Instant
+  ) -> String? {
+    guard !cluster.partitioned.isEmpty else { return nil }
+    return nodes(answeringFor: addresses, now: now).intersection(cluster.partitioned).min()
+  }
+}
