@@ -108,6 +108,8 @@ struct SpeakerCommand: AsyncParsableCommand {
     options.reportsDeadNodes =
       MetalLBAPI.MetalLB.NodeFailureMode(anySpelling: environment("METALLB_NODE_FAILURE")) == .fast
     options.hasHostRules = environment(SpeakerOptions.hostRulesVariable) == "Enabled"
+    options.hasConnectionHandover =
+      environment(SpeakerOptions.connectionHandoverVariable) == "Enabled"
     let registry = PrometheusRegistry.described()
     let readiness = Readiness(MetalLBSpeakerService.Check.allCases.map(\.rawValue))
     let speaker = try MetalLBSpeakerService(

@@ -32,6 +32,8 @@ package struct SpeakerAnswer: Codable, Sendable, Hashable {
   package var filters: [Filter]?
   /// The contents of the `inet metallb` table and the chains that drop packets, as human-readable lines.
   package var rules: [String]?
+  /// Absent if connection handover is disabled.
+  package var handover: Handover?
 
   /// The speaker's decision about the Service.
   package struct State: Codable, Sendable, Hashable {

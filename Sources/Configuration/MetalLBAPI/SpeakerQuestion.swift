@@ -23,6 +23,9 @@ package struct SpeakerQuestion: Codable, Sendable, Hashable {
     case frames
     /// The node's nftables rules. Not specific to a Service.
     case rules
+    /// The number of connections that the node holds, and whether connection handover covers the Service, if the query
+    /// names one.
+    case handover
   }
 
   /// The identifier of the query, which the response repeats.

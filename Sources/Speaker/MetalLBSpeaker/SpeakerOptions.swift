@@ -40,6 +40,10 @@ package struct SpeakerOptions: Sendable, Hashable {
   /// `METALLB_HOST_RULES=Enabled`: announced addresses respond to ping and reject connections to closed ports. Requires
   /// NET_ADMIN.
   package var hasHostRules = false
+  package static let connectionHandoverVariable = "METALLB_CONNECTION_HANDOVER"
+  /// `METALLB_CONNECTION_HANDOVER=Enabled`: packets of connections that another node holds are forwarded to that node.
+  /// Requires NET_ADMIN.
+  package var hasConnectionHandover = false
   /// The settings for the `frr` and `frr-k8s` backends.
   package var frr = FRROptions()
   /// `METALLB_BMP_COLLECTOR`: the `ADDRESS:PORT` of a BGP Monitoring Protocol (BMP) station. If empty, BMP is disabled.
