@@ -253,7 +253,7 @@ let wings: [[Target]] = [
   wing(
     "Speaker",
     [
-      pure("Layer2", ["NetworkAddresses", algorithms]),
+      pure("Layer2", ["NetworkAddresses", "Timekeeping", algorithms]),
       pure("Membership", ["Cryptography", algorithms]),
       pure("BFD", ["NetworkAddresses"]),
       pure(
@@ -341,7 +341,8 @@ let wings: [[Target]] = [
       tests(
         "MembershipTransport",
         [
-          "NetworkAddresses", "Membership", "NamespaceTesting", "PrometheusMetrics", logging,
+          "NetworkAddresses", "LinuxNetwork", "Membership", "NamespaceTesting", "PrometheusMetrics",
+          logging,
           nioCore, nioPosix,
         ]),
       tests(

@@ -61,20 +61,6 @@ package final class PrivateKey: Sendable {
     withPointer { key in encodedText { write($0, key) } ?? "" }
   }
 
-  /// The public modulus and exponent of an RSA key, in big-endian order. Both are empty for other key types.
-  package var rsaNumbers: (modulus: [UInt8], exponent: [UInt8]) {
-    (number(OSSL_PKEY_PARAM_RSA_N), number(OSSL_PKEY_PARAM_RSA_E))
-  }
-
-  private func number(_ name: String) -> [UInt8] {
-    var number: OpaquePointer?
-    guard withPointer({ EVP_PKEY_get_bn_param($0, name, &number) }) == 1 else { return [] }
-    defer { BN_free(number) }
-    return [UInt8](unsafeUninitializedCapacity: Int(BN_num_bits(number) + 7) / 8) { buffer, count in
-      count = Int(BN_bn2bin(number, buffer.baseAddress))
-    }
-  }
-
   /// Signs the SHA-256 digest of `message`, using RSASSA-PKCS1-v1_5 (RFC 8017 §8.2) for RSA keys and ECDSA otherwise.
   package func signature(for message: [UInt8]) throws(CryptographyError) -> [UInt8] {
     let context = EVP_MD_CTX_new()

@@ -107,9 +107,10 @@ struct SpeakerCommand: AsyncParsableCommand {
       == .realtime
     options.reportsDeadNodes =
       MetalLBAPI.MetalLB.NodeFailureMode(anySpelling: environment("METALLB_NODE_FAILURE")) == .fast
-    options.hasHostRules = environment(SpeakerOptions.hostRulesVariable) == "Enabled"
+    options.hasHostRules =
+      environment(SpeakerOptions.hostRulesVariable) == FeatureState.enabled.rawValue
     options.hasConnectionHandover =
-      environment(SpeakerOptions.connectionHandoverVariable) == "Enabled"
+      environment(SpeakerOptions.connectionHandoverVariable) == FeatureState.enabled.rawValue
     let registry = PrometheusRegistry.described()
     let readiness = Readiness(MetalLBSpeakerService.Check.allCases.map(\.rawValue))
     let speaker = try MetalLBSpeakerService(

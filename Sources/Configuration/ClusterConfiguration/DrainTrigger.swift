@@ -23,7 +23,7 @@ package enum DrainTrigger: String, Sendable, Hashable, CaseIterable {
 
   /// Returns the triggers that currently apply to the Node.
   package static func present(on node: Node) -> Set<DrainTrigger> {
-    var present = conditions.filter { node.condition($0.rawValue) == "True" }
+    var present = conditions.filter { node.condition($0.rawValue) == .true }
     if node.spec?.unschedulable == true { present.insert(.cordoned) }
     if node.spec?.taints?.contains(where: { $0.key == outOfServiceTaint }) == true {
       present.insert(.outOfService)

@@ -51,7 +51,7 @@ extension ConfigurationState.Status {
       ConfigurationState.withoutHostRules, ConfigurationWarning.Reason.noHostRules.rawValue,
       assessment.warnings.filter { $0.reason == .noHostRules }.map(\.message))
     self.init(
-      result: assessment.isValid ? "Valid" : "Invalid",
+      result: assessment.isValid ? .valid : .invalid,
       errorSummary: assessment.isValid ? nil : validity.message, conditions: conditions)
   }
 

@@ -121,7 +121,7 @@ extension LabelSelector {
       (matchExpressions ?? []).map { requirement in
         var members = Members()
         members.add("key", requirement.key)
-        members.add("operator", requirement.operator)
+        members.add("operator", requirement.operator.rawValue)
         members.add("values", (requirement.values ?? []).map { JSONValue.string($0) })
         return members.node
       })

@@ -29,7 +29,8 @@ extension LabelSelector {
     let expressions = try mapping.readItems("match-expressions") {
       (item) throws(LegacyProblem) in
       Requirement(
-        key: try item.readRequiredString("key"), operator: try item.readRequiredString("operator"),
+        key: try item.readRequiredString("key"),
+        operator: SelectorOperator(rawValue: try item.readRequiredString("operator")),
         values: try item.readStrings("values"))
     }
     self.init(

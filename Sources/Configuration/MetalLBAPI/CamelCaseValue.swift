@@ -1,3 +1,5 @@
+import KubernetesAPI
+
 /// An enum value of a MetalLB API field that was spelled in lowercase in earlier versions.
 ///
 /// The raw value is the CamelCase spelling. Both spellings are accepted.
@@ -16,6 +18,16 @@ extension CamelCaseValue {
   /// The operator uses it in environment variables, so that changing the spelling in a resource does
   /// not restart any Pod, and so that older images keep working.
   package var lowercase: String { rawValue.lowercased() }
+}
+
+/// A field that holds a ``CamelCaseValue`` in the spelling that the user chose.
+package struct AnySpelling<Value: CamelCaseValue>: OpenEnum {
+  package let rawValue: String
+  package init(rawValue: String) { self.rawValue = rawValue }
+  package init(_ value: Value) { rawValue = value.rawValue }
+
+  /// The parsed value, or nil if it is unknown.
+  package var value: Value? { Value(anySpelling: rawValue) }
 }
 
 extension MetalLB {

@@ -28,7 +28,7 @@ extension ConfigurationState {
   package var hostRulesObstacle: String? { message(of: Self.withoutHostRules) }
 
   private func message(of type: String) -> String? {
-    status?.conditions?.first { $0.type == type && $0.status == "True" }?.message
+    status?.conditions?.first { $0.type == type && $0.status == .true }?.message
   }
 
   /// Returns one message for each distinct rejection, prefixed with the affected nodes: `worker-1, worker-2: …`.

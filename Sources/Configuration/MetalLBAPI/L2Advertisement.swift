@@ -26,7 +26,7 @@ package struct L2Advertisement: KubernetesResource {
   package struct Extensions: Codable, Sendable, Hashable {
     /// Whether to check that no other host on the link uses a newly assigned address before announcing it: `Enabled`
     /// (the default) or `Disabled`.
-    package var duplicateAddressDetection: String?
+    package var duplicateAddressDetection: FeatureState?
     /// The interval between gratuitous ARP and NDP messages after the initial burst, from 10 to 86400 seconds. If
     /// omitted, they are not repeated.
     package var gratuitousRefreshSeconds: Int32?
@@ -35,17 +35,25 @@ package struct L2Advertisement: KubernetesResource {
     package var drainOn: [String]?
     /// `Upstream` (the default) or `Balanced`. With `Balanced`, addresses are spread evenly across the nodes and move
     /// only when necessary. Takes effect once all speakers support it.
-    package var ownership: String?
+    package var ownership: AnySpelling<Ownership>?
     /// `Keep` (the default) or `Move`. With `Keep`, an address stays on its node while that node's speaker restarts,
     /// and another node answers ARP and NDP on its behalf. Takes effect once all speakers support it.
-    package var onRestart: String?
+    package var onRestart: RestartPolicy?
     /// Whether nodes answer ARP and NDP for the addresses: `Enabled` (the default) or `Disabled`. In clouds that
     /// emulate ARP, only the cloud's API can move an address.
-    package var addressResolution: String?
+    package var addressResolution: FeatureState?
     /// The endpoint that moves the addresses in clouds where only an API can.
     package var floatingIPHook: FloatingIPHook?
 
     package init() {}
+  }
+
+  /// The values of ``Extensions/onRestart``.
+  package struct RestartPolicy: OpenEnum {
+    package static let move: Self = "Move"
+
+    package let rawValue: String
+    package init(rawValue: String) { self.rawValue = rawValue }
   }
 
   /// An endpoint that is called whenever an address moves to another node.
@@ -87,6 +95,15 @@ package struct L2Advertisement: KubernetesResource {
     package init(floatingIPs: [FloatingIP]? = nil) { self.floatingIPs = floatingIPs }
   }
 
+  /// The state of a move: `Calling` until the endpoint accepts it, and then `Accepted`.
+  package struct FloatingIPState: OpenEnum {
+    package static let calling: Self = "Calling"
+    package static let accepted: Self = "Accepted"
+
+    package let rawValue: String
+    package init(rawValue: String) { self.rawValue = rawValue }
+  }
+
   package struct FloatingIP: Codable, Sendable, Hashable {
     package var address: String
     /// The node to which the address has to move.
@@ -95,13 +112,13 @@ package struct L2Advertisement: KubernetesResource {
     package var previousNode: String?
     /// A sequence number that increases each time the node changes.
     package var number: Int64
-    /// `Calling`, until the endpoint accepts; then `Accepted`.
-    package var state: String
+    package var state: FloatingIPState
     /// Why the last call was not accepted.
     package var message: String?
 
     package init(
-      address: String, node: String, previousNode: String? = nil, number: Int64, state: String,
+      address: String, node: String, previousNode: String? = nil, number: Int64,
+      state: FloatingIPState,
       message: String? = nil
     ) {
       self.address = address

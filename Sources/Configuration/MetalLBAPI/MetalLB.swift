@@ -45,18 +45,18 @@ package struct MetalLB: KubernetesResource {
     package var sidecarResources: JSONValue?
     /// A ``MetalLB/GossipProfile``: how quickly speakers detect a failed node. If omitted, detection takes 3 to 4
     /// seconds when all speakers support kernel probes, and about 6 seconds otherwise.
-    package var gossipProfile: String?
+    package var gossipProfile: AnySpelling<GossipProfile>?
     /// The BMP collector that monitors the BGP sessions of all speakers (RFC 7854). Requires the `native` backend.
     package var bmpCollector: BMPCollector?
     /// `Normal` (the default) or `Realtime`, which gives BFD priority over all ordinary processes on a node. Requires
     /// the `native` backend.
-    package var bfdScheduling: String?
+    package var bfdScheduling: AnySpelling<BFDScheduling>?
     /// With `Fast`, Services stop using the Pods of a dead node immediately. If omitted, they stop when Kubernetes
     /// detects the failure, up to 50 seconds later.
-    package var nodeFailure: String?
+    package var nodeFailure: AnySpelling<NodeFailureMode>?
     /// `Disabled` (the default) or `Enabled`, which makes announced addresses reply to ping and reject connections to
     /// closed ports.
-    package var hostRules: String?
+    package var hostRules: FeatureState?
     /// Whether speakers announce from nodes that are labeled as excluded from external load balancers. If omitted, the
     /// operator's `IGNORE_EXCLUDE_LB` variable decides.
     package var exclusionLabelPolicy: ExclusionLabelPolicy?
@@ -64,8 +64,9 @@ package struct MetalLB: KubernetesResource {
     package var excludedInterfaces: [String]?
 
     package init(
-      gossipProfile: String? = nil, bmpCollector: BMPCollector? = nil, bfdScheduling: String? = nil,
-      nodeFailure: String? = nil, hostRules: String? = nil
+      gossipProfile: AnySpelling<GossipProfile>? = nil, bmpCollector: BMPCollector? = nil,
+      bfdScheduling: AnySpelling<BFDScheduling>? = nil,
+      nodeFailure: AnySpelling<NodeFailureMode>? = nil, hostRules: FeatureState? = nil
     ) {
       self.gossipProfile = gossipProfile
       self.bmpCollector = bmpCollector

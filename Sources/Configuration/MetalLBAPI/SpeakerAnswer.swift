@@ -37,8 +37,19 @@ package struct SpeakerAnswer: Codable, Sendable, Hashable {
 
   /// The speaker's decision about the Service.
   package struct State: Codable, Sendable, Hashable {
-    /// `announced`, `withheld`, `interfacesMissing` or `yielded`. Absent if the query does not name a Service.
-    package var outcome: String?
+    /// What the speaker does with a Service.
+    package struct Outcome: OpenEnum {
+      package static let announced: Self = "announced"
+      package static let withheld: Self = "withheld"
+      package static let interfacesMissing: Self = "interfacesMissing"
+      package static let yielded: Self = "yielded"
+
+      package let rawValue: String
+      package init(rawValue: String) { self.rawValue = rawValue }
+    }
+
+    /// Absent if the query does not name a Service.
+    package var outcome: Outcome?
     /// The reason, as in the log.
     package var reason: String?
     /// A user-facing reason, phrased to complete a sentence about the node.
@@ -55,7 +66,7 @@ package struct SpeakerAnswer: Codable, Sendable, Hashable {
     package var gratuitousSent: Int?
     package var requestsAnswered: Int?
 
-    package init(outcome: String?, reason: String?, links: [Link], members: Int) {
+    package init(outcome: Outcome?, reason: String?, links: [Link], members: Int) {
       self.outcome = outcome
       self.reason = reason
       interfaces = links.map(\.name)
@@ -129,22 +140,25 @@ package struct SpeakerAnswer: Codable, Sendable, Hashable {
   }
 
   package struct Connection: Codable, Sendable, Hashable {
-    package enum Outcome: String, Sendable, Hashable, CaseIterable {
-      case open
-      case refused
-      case silent
+    /// The result of a connection attempt.
+    package struct Outcome: OpenEnum {
+      package static let open: Self = "open"
+      package static let refused: Self = "refused"
+      package static let silent: Self = "silent"
+
+      package let rawValue: String
+      package init(rawValue: String) { self.rawValue = rawValue }
     }
 
     package var address: String
     package var port: Int
-    /// The raw value of an ``Outcome``.
-    package var outcome: String
+    package var outcome: Outcome
     package var microseconds: Int64?
 
     package init(address: String, port: Int, outcome: Outcome, microseconds: Int64? = nil) {
       self.address = address
       self.port = port
-      self.outcome = outcome.rawValue
+      self.outcome = outcome
       self.microseconds = microseconds
     }
   }

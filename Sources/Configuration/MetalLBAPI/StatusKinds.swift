@@ -164,15 +164,14 @@ package struct ConfigurationState: KubernetesResource {
   package var status: Status?
 
   package struct Status: Codable, Sendable, Hashable {
-    /// `Valid`, `Invalid` or `Unknown`.
-    package var result: String?
+    package var result: ValidationResult?
     /// The messages of the failing conditions, one per line.
     package var errorSummary: String?
     package var conditions: [Condition]?
     package var extensions: Extensions?
 
     package init(
-      result: String? = nil, errorSummary: String? = nil, conditions: [Condition]? = nil
+      result: ValidationResult? = nil, errorSummary: String? = nil, conditions: [Condition]? = nil
     ) {
       self.result = result
       self.errorSummary = errorSummary
@@ -218,5 +217,16 @@ package struct ConfigurationState: KubernetesResource {
   package init(metadata: ObjectMeta, status: Status? = nil) {
     self.metadata = metadata
     self.status = status
+  }
+}
+
+extension ConfigurationState {
+  /// Whether a component considers the configuration valid.
+  package struct ValidationResult: OpenEnum {
+    package static let valid: Self = "Valid"
+    package static let invalid: Self = "Invalid"
+
+    package let rawValue: String
+    package init(rawValue: String) { self.rawValue = rawValue }
   }
 }

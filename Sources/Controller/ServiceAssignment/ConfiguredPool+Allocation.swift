@@ -26,9 +26,9 @@ extension ServiceSelector {
     let expressions = (selector.matchExpressions ?? []).map { requirement -> Requirement in
       let values = Set(requirement.values ?? [])
       switch requirement.operator {
-      case "NotIn": return .isNotIn(key: requirement.key, values: values)
-      case "Exists": return .exists(key: requirement.key)
-      case "DoesNotExist": return .doesNotExist(key: requirement.key)
+      case .notIn: return .isNotIn(key: requirement.key, values: values)
+      case .exists: return .exists(key: requirement.key)
+      case .doesNotExist: return .doesNotExist(key: requirement.key)
       default: return .isIn(key: requirement.key, values: values)
       }
     }

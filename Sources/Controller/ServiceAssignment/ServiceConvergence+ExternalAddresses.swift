@@ -15,8 +15,7 @@ extension ServiceConvergence {
     var texts = service.spec?.externalIPs ?? []
     let key = ServiceKey(service.namespacedName)
     // A Service that changed its class may still show the addresses that this controller assigned.
-    if !isOurs(service), service.spec?.type == "LoadBalancer", allocator.assignment(of: key) == nil
-    {
+    if !isOurs(service), service.spec?.type == .loadBalancer, allocator.assignment(of: key) == nil {
       texts += service.ingressIPs
     }
     allocator.setExternalUse(

@@ -155,7 +155,7 @@ extension ServiceConvergence {
   }
 
   private mutating func decide(_ pass: inout Pass) -> ServiceDecision.Outcome {
-    guard pass.service.spec?.type == "LoadBalancer" else {
+    guard pass.service.spec?.type == .loadBalancer else {
       releaseAndRetain(pass.key)
       return .released
     }

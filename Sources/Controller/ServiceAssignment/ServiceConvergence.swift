@@ -111,7 +111,7 @@ package struct ServiceConvergence: Sendable {
   package mutating func adopt(_ services: some Collection<Service>) {
     for service in services { recordExternalUse(of: service) }
     var pending: [ServiceRequest] = []
-    let holders = services.filter { isOurs($0) && $0.spec?.type == "LoadBalancer" }
+    let holders = services.filter { isOurs($0) && $0.spec?.type == .loadBalancer }
     // Sort indices instead of Services, which are large values: sorting thousands of them would take most of the time.
     let order = holders.indices.map { (age: age(of: holders[$0]), index: $0) }
       .sorted { $0.age < $1.age }

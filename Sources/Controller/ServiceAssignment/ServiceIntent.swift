@@ -95,7 +95,7 @@ package struct ServiceIntent: Sendable, Hashable {
   private static func families(of spec: Service.Spec) throws(FamilyFault) -> FamilyDemand {
     var texts = (spec.clusterIPs ?? []).filter { !$0.isEmpty }
     if texts.isEmpty, let single = spec.clusterIP, !single.isEmpty { texts = [single] }
-    let isRequired = spec.ipFamilyPolicy == "RequireDualStack"
+    let isRequired = spec.ipFamilyPolicy == .requireDualStack
     guard !texts.isEmpty else { throw .noClusterIP }
     guard texts.count > 1 || !isRequired else { throw .notDualStack }
     let addresses = texts.compactMap { IPAddress($0) }
@@ -106,11 +106,11 @@ package struct ServiceIntent: Sendable, Hashable {
     guard addresses[0].family != addresses[1].family else { throw .unusableClusterIPs(texts) }
     let primary: AddressFamily =
       switch spec.ipFamilies?.first {
-      case "IPv4": .ipv4
-      case "IPv6": .ipv6
+      case .ipv4: .ipv4
+      case .ipv6: .ipv6
       default: first.family
       }
-    return spec.ipFamilyPolicy == "PreferDualStack"
+    return spec.ipFamilyPolicy == .preferDualStack
       ? .preferDual(first: primary) : .requireDual(first: primary)
   }
 
@@ -148,7 +148,7 @@ package struct ServiceIntent: Sendable, Hashable {
   /// Returns the backend part of the sharing identity. Services with `externalTrafficPolicy: Local` may share an
   /// address only if they select the same Pods, because the Pods determine which nodes can receive traffic.
   private static func backend(of spec: Service.Spec) -> String {
-    guard spec.externalTrafficPolicy == "Local" else { return "" }
+    guard spec.externalTrafficPolicy == .local else { return "" }
     return (spec.selector ?? [:]).sorted { $0.key < $1.key }
       .map { "\($0.key)=\($0.value)" }.joined(separator: ",")
   }
@@ -164,7 +164,7 @@ extension ServicePort {
   /// Converts a port. The API server has already validated its protocol and number.
   fileprivate init(_ port: Service.Port) {
     self.init(
-      port.protocol.flatMap(Transport.init(rawValue:)) ?? .tcp, UInt16(clamping: port.port))
+      Transport(rawValue: port.transport.rawValue) ?? .tcp, UInt16(clamping: port.port))
   }
 }
 

@@ -57,7 +57,7 @@ package struct StatusContention: Sendable {
   /// Decides when the status of a Service may be written. `service` is the version that needs the write.
   package mutating func advice(for service: Service, now: ContinuousClock.Instant) -> Advice {
     // The API server itself clears the status when the type changes.
-    guard service.spec?.type == "LoadBalancer", var record = currentRecord(of: service, now: now),
+    guard service.spec?.type == .loadBalancer, var record = currentRecord(of: service, now: now),
       record.fingerprint != Self.fingerprint(of: service)
     else { return Advice() }
     if let nextWrite = record.nextWrite { return Advice(delay: max(nextWrite - now, .zero)) }

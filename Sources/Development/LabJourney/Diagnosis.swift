@@ -33,7 +33,7 @@ extension LabSession {
     }
     let nodes = (try? await client.list(Node.self).items) ?? []
     for node in topology.nodes.map(\.name)
-    where nodes.first(where: { $0.metadata.name == node })?.condition("Ready") != "True" {
+    where nodes.first(where: { $0.metadata.name == node })?.condition("Ready") != .true {
       lines.append(cluster.logs(of: node))
     }
     return lines.joined(separator: "\n")

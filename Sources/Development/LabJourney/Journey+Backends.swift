@@ -61,7 +61,7 @@ extension Journey {
     let changed = try await client.patch(
       MetalLB.self, metalLB.name, namespace: metalLB.namespace,
       .merge(["spec": ["bgpBackend": .string(backend)]]))
-    @Sendable func holds(_ type: String, _ status: String, _ object: MetalLB?) -> Bool {
+    @Sendable func holds(_ type: String, _ status: ConditionStatus, _ object: MetalLB?) -> Bool {
       object?.status?.conditions?.contains {
         $0.type == type && $0.status == status
           && $0.observedGeneration == changed.metadata.generation
@@ -70,7 +70,7 @@ extension Journey {
     _ = try await client.wait(
       for: MetalLB.self, metalLB.name, namespace: metalLB.namespace,
       until: "become available with the \(backend) backend"
-    ) { holds("Available", "True", $0) && holds("Progressing", "False", $0) }
+    ) { holds("Available", .true, $0) && holds("Progressing", .false, $0) }
   }
 }
 

@@ -78,7 +78,7 @@ extension Journey {
       try await Task.sleep(for: .milliseconds(200))
     }
     _ = try await client.wait(for: Node.self, node, until: "become ready again") {
-      $0?.condition("Ready") == "True" && ($0?.spec?.taints ?? []).isEmpty
+      $0?.condition("Ready") == .true && ($0?.spec?.taints ?? []).isEmpty
     }
     try await awaitSpeakers()
   }

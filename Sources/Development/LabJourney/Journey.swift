@@ -156,7 +156,7 @@ package struct Journey: Sendable {
         for: MetalLB.self, created.metadata.name, namespace: created.metadata.namespace,
         until: "become available"
       ) {
-        $0?.status?.conditions?.contains { $0.type == "Available" && $0.status == "True" } == true
+        $0?.status?.conditions?.contains { $0.type == "Available" && $0.status == .true } == true
       }
       let pods = try await client.list(Pod.self, namespace: created.metadata.namespace).items
       let names = pods.map { "\($0.metadata.name) on \($0.spec?.nodeName ?? "?")" }.sorted()
@@ -181,7 +181,7 @@ package struct Journey: Sendable {
         for: AddressPool.self, pool.metadata.name, namespace: pool.metadata.namespace,
         until: "be accepted"
       ) {
-        $0?.status?.conditions?.contains { $0.type == "Accepted" && $0.status == "True" } == true
+        $0?.status?.conditions?.contains { $0.type == "Accepted" && $0.status == .true } == true
       }
       return ((), .init("pool \(pool.metadata.name) accepted: \(objects.addresses) (layer 2)"))
     }

@@ -81,7 +81,7 @@ struct JourneyObjects: Sendable {
   }
 
   var service: Service {
-    var spec = Service.Spec(type: "LoadBalancer")
+    var spec = Service.Spec(type: .loadBalancer)
     spec.selector = ["app": Self.name]
     spec.ports = [Service.Port(name: "http", port: 80, targetPort: "http")]
     return Service(metadata: ObjectMeta(name: Self.name, namespace: Self.namespace), spec: spec)

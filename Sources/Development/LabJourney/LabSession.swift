@@ -100,7 +100,7 @@ extension LabSession {
   package func waitUntilReady() async throws {
     for node in topology.nodes {
       _ = try await client.wait(for: Node.self, node.name, until: "become ready") {
-        $0?.condition("Ready") == "True" && ($0?.spec?.taints ?? []).isEmpty
+        $0?.condition("Ready") == .true && ($0?.spec?.taints ?? []).isEmpty
       }
     }
   }

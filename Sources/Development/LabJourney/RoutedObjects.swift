@@ -51,7 +51,7 @@ struct RoutedObjects: Sendable {
     service.metadata = ObjectMeta(
       name: Self.serviceName, namespace: other.metadata.namespace,
       annotations: ["metallb.io/address-pool": Self.name])
-    service.spec?.externalTrafficPolicy = "Local"
+    service.spec?.externalTrafficPolicy = .local
     return service
   }
 }

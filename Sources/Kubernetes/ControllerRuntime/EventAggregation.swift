@@ -1,4 +1,5 @@
 internal import KubernetesAPI
+import Timekeeping
 
 /// The content of an event, excluding its timestamps and count.
 struct EventFacts: Sendable, Hashable {
@@ -29,15 +30,14 @@ struct EventAggregation {
     var lastUsed: Instant
   }
 
-  /// The token bucket of one object, which held `tokens` at time `at`.
   private struct Budget {
-    var tokens: Double
-    var at: Instant
+    var limiter = RateLimiter(burst: EventAggregation.burst, interval: EventAggregation.refill)
+    var lastUsed: Instant
   }
 
   /// The idle time after which a repeated event is created anew. The API server deletes events after an hour.
   static let lifetime = Duration.seconds(10 * 60)
-  static let burst = 25.0
+  static let burst = 25
   static let refill = Duration.seconds(5 * 60)
   /// The maximum number of tracked events and objects. Beyond this, the least recently used entries are evicted.
   static let capacity = 4096
@@ -102,13 +102,11 @@ struct EventAggregation {
   }
 
   private mutating func spend(_ object: ObjectReference, now: Instant) -> Bool {
-    var budget = budgets[object] ?? Budget(tokens: Self.burst, at: now)
-    let refilled = budget.tokens + budget.at.duration(to: now) / Self.refill
-    budget = Budget(tokens: min(Self.burst, refilled), at: now)
-    let isAllowed = budget.tokens >= 1
-    if isAllowed { budget.tokens -= 1 }
+    var budget = budgets[object] ?? Budget(lastUsed: now)
+    budget.lastUsed = now
+    let isAllowed = budget.limiter.tryAcquire(at: now)
     if budgets[object] == nil, budgets.count >= Self.capacity {
-      budgets = budgets.filter { $0.value.at.duration(to: now) < Self.refill }
+      budgets = budgets.filter { $0.value.lastUsed.duration(to: now) < Self.refill }
       if budgets.count >= Self.capacity { budgets = [:] }
     }
     budgets[object] = budget

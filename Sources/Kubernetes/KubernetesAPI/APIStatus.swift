@@ -58,15 +58,15 @@ package struct APIStatus: Codable, Sendable, Hashable {
 /// `metav1.Condition`.
 package struct Condition: Codable, Sendable, Hashable {
   package var type: String
-  /// `True`, `False` or `Unknown`.
-  package var status: String
+  package var status: ConditionStatus
   package var observedGeneration: Int64?
   package var lastTransitionTime: Timestamp
   package var reason: String
   package var message: String
 
   package init(
-    type: String, status: String, observedGeneration: Int64? = nil, lastTransitionTime: Timestamp,
+    type: String, status: ConditionStatus, observedGeneration: Int64? = nil,
+    lastTransitionTime: Timestamp,
     reason: String, message: String = ""
   ) {
     self.type = type

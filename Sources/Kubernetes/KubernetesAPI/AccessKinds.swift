@@ -39,7 +39,6 @@ package struct ClusterRole: KubernetesResource {
 
   package var metadata: ObjectMeta
   package var rules: [PolicyRule]?
-  package var aggregationRule: JSONValue?
 
   package init(metadata: ObjectMeta, rules: [PolicyRule]) {
     self.metadata = metadata
@@ -110,13 +109,11 @@ package struct TokenReview: KubernetesResource {
 
   package struct Spec: Codable, Sendable, Hashable {
     package var token: String?
-    package var audiences: [String]?
   }
 
   package struct Status: Codable, Sendable, Hashable {
     package var authenticated: Bool?
     package var user: UserInfo?
-    package var audiences: [String]?
     package var error: String?
   }
 
@@ -160,7 +157,6 @@ package struct SubjectAccessReview: KubernetesResource {
     package var allowed: Bool
     package var denied: Bool?
     package var reason: String?
-    package var evaluationError: String?
   }
 
   /// Creates a review of whether `user` may use `verb` (such as `get`) on `path` (such as `/metrics`).

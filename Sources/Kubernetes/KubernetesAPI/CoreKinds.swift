@@ -90,22 +90,22 @@ package struct Node: KubernetesResource {
     self.status = status
   }
 
-  /// Returns the status (`True`, `False` or `Unknown`) of a condition, or `nil` if the condition is absent.
-  package func condition(_ type: String) -> String? {
+  /// Returns the status of a condition, or `nil` if the condition is absent.
+  package func condition(_ type: String) -> ConditionStatus? {
     status?.conditions?.first { $0.type == type }?.status
   }
 
   /// Whether the condition `Ready` is `True`.
-  package var isReady: Bool { condition("Ready") == "True" }
+  package var isReady: Bool { condition("Ready") == .true }
 }
 
 package struct Taint: Codable, Sendable, Hashable {
   package var key: String
   package var value: String?
-  package var effect: String
+  package var effect: TaintEffect
   package var timeAdded: Timestamp?
 
-  package init(key: String, value: String? = nil, effect: String) {
+  package init(key: String, value: String? = nil, effect: TaintEffect) {
     self.key = key
     self.value = value
     self.effect = effect
@@ -113,11 +113,10 @@ package struct Taint: Codable, Sendable, Hashable {
 }
 
 package struct NodeAddress: Codable, Sendable, Hashable {
-  /// `InternalIP`, `ExternalIP`, `Hostname`…
-  package var type: String
+  package var type: NodeAddressType
   package var address: String
 
-  package init(type: String, address: String) {
+  package init(type: NodeAddressType, address: String) {
     self.type = type
     self.address = address
   }
@@ -125,14 +124,14 @@ package struct NodeAddress: Codable, Sendable, Hashable {
 
 package struct NodeCondition: Codable, Sendable, Hashable {
   package var type: String
-  package var status: String
+  package var status: ConditionStatus
   package var reason: String?
   package var message: String?
   package var lastHeartbeatTime: Timestamp?
   package var lastTransitionTime: Timestamp?
 
   package init(
-    type: String, status: String, reason: String? = nil, message: String? = nil,
+    type: String, status: ConditionStatus, reason: String? = nil, message: String? = nil,
     lastHeartbeatTime: Timestamp? = nil, lastTransitionTime: Timestamp? = nil
   ) {
     self.type = type

@@ -5,11 +5,10 @@ package struct LabelSelector: Codable, Sendable, Hashable {
 
   package struct Requirement: Codable, Sendable, Hashable {
     package var key: String
-    /// `In`, `NotIn`, `Exists` or `DoesNotExist`.
-    package var `operator`: String
+    package var `operator`: SelectorOperator
     package var values: [String]?
 
-    package init(key: String, operator: String, values: [String]? = nil) {
+    package init(key: String, operator: SelectorOperator, values: [String]? = nil) {
       self.key = key
       self.operator = `operator`
       self.values = values
@@ -38,10 +37,10 @@ extension LabelSelector.Requirement {
   func matches(_ labels: [String: String]) -> Bool {
     let value = labels[key]
     switch `operator` {
-    case "In": return value.map { (values ?? []).contains($0) } ?? false
-    case "NotIn": return value.map { !(values ?? []).contains($0) } ?? true
-    case "Exists": return value != nil
-    case "DoesNotExist": return value == nil
+    case .in: return value.map { (values ?? []).contains($0) } ?? false
+    case .notIn: return value.map { !(values ?? []).contains($0) } ?? true
+    case .exists: return value != nil
+    case .doesNotExist: return value == nil
     default: return false
     }
   }

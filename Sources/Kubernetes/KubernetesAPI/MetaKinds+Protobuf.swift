@@ -60,7 +60,7 @@ extension Condition: ProtobufDecodable {
   mutating func read(_ field: ProtobufField) throws(ProtobufError) {
     switch field.number {
     case 1: type = try field.string()
-    case 2: status = try field.string()
+    case 2: status = try field.openEnum()
     case 3: observedGeneration = omitting(0, try field.int64())
     case 4: lastTransitionTime = try field.timestamp() ?? lastTransitionTime
     case 5: reason = try field.string()

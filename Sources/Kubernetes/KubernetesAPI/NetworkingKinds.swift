@@ -34,11 +34,11 @@ package struct NetworkPolicy: KubernetesResource {
   }
 
   package struct Port: Codable, Sendable, Hashable {
-    package var `protocol`: String?
+    package var `protocol`: PortProtocol?
     package var port: IntOrString?
 
     /// Creates a port specification. If `port` is `nil`, it matches all ports of the protocol.
-    package init(protocol: String = "TCP", port: IntOrString? = nil) {
+    package init(protocol: PortProtocol = .tcp, port: IntOrString? = nil) {
       self.protocol = `protocol`
       self.port = port
     }

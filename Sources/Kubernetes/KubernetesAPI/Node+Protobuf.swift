@@ -49,7 +49,7 @@ extension Taint: ProtobufDecodable {
     switch field.number {
     case 1: key = try field.string()
     case 2: value = omitting("", try field.string())
-    case 3: effect = try field.string()
+    case 3: effect = try field.openEnum()
     case 4: timeAdded = try field.timestamp()
     default: break
     }
@@ -61,7 +61,7 @@ extension NodeAddress: ProtobufDecodable {
 
   mutating func read(_ field: ProtobufField) throws(ProtobufError) {
     switch field.number {
-    case 1: type = try field.string()
+    case 1: type = try field.openEnum()
     case 2: address = try field.string()
     default: break
     }
@@ -74,7 +74,7 @@ extension NodeCondition: ProtobufDecodable {
   mutating func read(_ field: ProtobufField) throws(ProtobufError) {
     switch field.number {
     case 1: type = try field.string()
-    case 2: status = try field.string()
+    case 2: status = try field.openEnum()
     case 3: lastHeartbeatTime = try field.timestamp()
     case 4: lastTransitionTime = try field.timestamp()
     case 5: reason = omitting("", try field.string())

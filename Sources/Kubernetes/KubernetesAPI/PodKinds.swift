@@ -13,7 +13,7 @@ package struct Pod: KubernetesResource {
 
   /// Whether the condition `Ready` is `True`.
   package var isReady: Bool {
-    status?.conditions?.contains { $0.type == "Ready" && $0.status == "True" } ?? false
+    status?.conditions?.contains { $0.type == "Ready" && $0.status == .true } ?? false
   }
 }
 
@@ -36,8 +36,6 @@ package struct PodSpec: Codable, Sendable, Hashable {
   package var hostIPC: Bool?
   package var shareProcessNamespace: Bool?
   package var terminationGracePeriodSeconds: Int64?
-  package var restartPolicy: String?
-  package var dnsPolicy: String?
   package var nodeName: String?
   package var nodeSelector: [String: String]?
   package var tolerations: [Toleration]?
@@ -46,8 +44,6 @@ package struct PodSpec: Codable, Sendable, Hashable {
   package var priorityClassName: String?
   package var priority: Int64?
   package var runtimeClassName: String?
-  package var schedulerName: String?
-  package var enableServiceLinks: Bool?
   package var hostname: String?
   package var imagePullSecrets: [LocalObjectReference]?
   package var securityContext: PodSecurityContext?
@@ -66,14 +62,15 @@ package struct LocalObjectReference: Codable, Sendable, Hashable {
 
 package struct Toleration: Codable, Sendable, Hashable {
   package var key: String?
-  /// `Exists` or `Equal`; absent means `Equal`.
-  package var `operator`: String?
+  /// Absent means `Equal`.
+  package var `operator`: TolerationOperator?
   package var value: String?
-  package var effect: String?
+  package var effect: TaintEffect?
   package var tolerationSeconds: Int64?
 
   package init(
-    key: String? = nil, operator: String? = nil, value: String? = nil, effect: String? = nil,
+    key: String? = nil, operator: TolerationOperator? = nil, value: String? = nil,
+    effect: TaintEffect? = nil,
     tolerationSeconds: Int64? = nil
   ) {
     self.key = key
@@ -85,11 +82,11 @@ package struct Toleration: Codable, Sendable, Hashable {
 
   /// Whether a Pod with this toleration may run despite the taint (core/v1 ToleratesTaint).
   package func tolerates(_ taint: Taint) -> Bool {
-    if let effect, !effect.isEmpty, effect != taint.effect { return false }
+    if let effect, !effect.rawValue.isEmpty, effect != taint.effect { return false }
     if let key, !key.isEmpty, key != taint.key { return false }
-    switch `operator` ?? "Equal" {
-    case "Exists": return true
-    case "Equal": return key?.isEmpty == false && (value ?? "") == (taint.value ?? "")
+    switch `operator` ?? .equal {
+    case .exists: return true
+    case .equal: return key?.isEmpty == false && (value ?? "") == (taint.value ?? "")
     default: return false
     }
   }
@@ -100,7 +97,6 @@ package struct PodSecurityContext: Codable, Sendable, Hashable {
   package var runAsGroup: Int64?
   package var runAsNonRoot: Bool?
   package var fsGroup: Int64?
-  package var supplementalGroups: [Int64]?
   package var seccompProfile: JSONValue?
   package var seLinuxOptions: JSONValue?
   package var sysctls: [JSONValue]?
@@ -141,18 +137,13 @@ package struct Container: Codable, Sendable, Hashable {
   package var imagePullPolicy: String?
   package var command: [String]?
   package var args: [String]?
-  package var workingDir: String?
   package var env: [EnvVar]?
-  package var envFrom: [JSONValue]?
   package var ports: [ContainerPort]?
   package var resources: JSONValue?
   package var livenessProbe: Probe?
   package var readinessProbe: Probe?
   package var startupProbe: Probe?
-  package var lifecycle: JSONValue?
   package var securityContext: SecurityContext?
-  package var terminationMessagePath: String?
-  package var terminationMessagePolicy: String?
   package var volumeMounts: [VolumeMount]?
 
   package init(name: String, image: String? = nil) {
@@ -170,7 +161,6 @@ package struct EnvVar: Codable, Sendable, Hashable {
     package var fieldRef: FieldReference?
     package var secretKeyRef: KeyReference?
     package var configMapKeyRef: KeyReference?
-    package var resourceFieldRef: JSONValue?
 
     package init() {}
   }
@@ -217,10 +207,9 @@ package struct ContainerPort: Codable, Sendable, Hashable {
   package var name: String?
   package var containerPort: Int
   package var hostPort: Int?
-  package var hostIP: String?
-  package var `protocol`: String?
+  package var `protocol`: PortProtocol?
 
-  package init(name: String? = nil, containerPort: Int, protocol: String? = nil) {
+  package init(name: String? = nil, containerPort: Int, protocol: PortProtocol? = nil) {
     self.name = name
     self.containerPort = containerPort
     self.protocol = `protocol`
@@ -266,7 +255,6 @@ package struct VolumeMount: Codable, Sendable, Hashable {
   package var name: String
   package var mountPath: String
   package var readOnly: Bool?
-  package var subPath: String?
 
   package init(name: String, mountPath: String, readOnly: Bool? = nil) {
     self.name = name
@@ -280,9 +268,6 @@ package struct Volume: Codable, Sendable, Hashable {
   package var secret: SecretSource?
   package var configMap: ConfigMapSource?
   package var emptyDir: JSONValue?
-  package var hostPath: HostPath?
-  package var projected: Projected?
-  package var downwardAPI: DownwardAPI?
 
   package struct SecretSource: Codable, Sendable, Hashable {
     package var secretName: String?
@@ -313,70 +298,11 @@ package struct Volume: Codable, Sendable, Hashable {
   package struct KeyToPath: Codable, Sendable, Hashable {
     package var key: String
     package var path: String
-    package var mode: Int?
 
     package init(key: String, path: String) {
       self.key = key
       self.path = path
     }
-  }
-
-  package struct HostPath: Codable, Sendable, Hashable {
-    package var path: String
-    package var type: String?
-
-    package init(path: String) { self.path = path }
-  }
-
-  package struct Projected: Codable, Sendable, Hashable {
-    package var defaultMode: Int?
-    package var sources: [Source]?
-
-    package struct Source: Codable, Sendable, Hashable {
-      package var serviceAccountToken: Token?
-      package var configMap: ConfigMapSource?
-      package var secret: LocalSecret?
-      package var downwardAPI: DownwardAPI?
-
-      package init() {}
-    }
-
-    package struct Token: Codable, Sendable, Hashable {
-      package var audience: String?
-      package var expirationSeconds: Int64?
-      package var path: String
-
-      package init(path: String, expirationSeconds: Int64? = nil) {
-        self.path = path
-        self.expirationSeconds = expirationSeconds
-      }
-    }
-
-    package struct LocalSecret: Codable, Sendable, Hashable {
-      package var name: String?
-      package var items: [KeyToPath]?
-      package var optional: Bool?
-    }
-
-    package init() {}
-  }
-
-  package struct DownwardAPI: Codable, Sendable, Hashable {
-    package var defaultMode: Int?
-    package var items: [Item]?
-
-    package struct Item: Codable, Sendable, Hashable {
-      package var path: String
-      package var fieldRef: EnvVar.FieldReference?
-      package var mode: Int?
-
-      package init(path: String, fieldPath: String) {
-        self.path = path
-        fieldRef = EnvVar.FieldReference(fieldPath: fieldPath)
-      }
-    }
-
-    package init(items: [Item]) { self.items = items }
   }
 
   package init(name: String) { self.name = name }
@@ -399,39 +325,26 @@ package struct Volume: Codable, Sendable, Hashable {
 }
 
 package struct PodStatus: Codable, Sendable, Hashable {
-  /// `Pending`, `Running`, `Succeeded`, `Failed` or `Unknown`.
-  package var phase: String?
+  package var phase: PodPhase?
   package var reason: String?
   package var message: String?
   package var podIP: String?
-  package var podIPs: [PodIP]?
-  package var hostIP: String?
-  package var hostIPs: [PodIP]?
-  package var startTime: Timestamp?
   package var conditions: [PodCondition]?
   package var containerStatuses: [ContainerStatus]?
   package var initContainerStatuses: [ContainerStatus]?
-  package var qosClass: String?
-
-  package struct PodIP: Codable, Sendable, Hashable {
-    package var ip: String?
-
-    package init(ip: String) { self.ip = ip }
-  }
 
   package init() {}
 }
 
 package struct PodCondition: Codable, Sendable, Hashable {
   package var type: String
-  package var status: String
+  package var status: ConditionStatus
   package var reason: String?
   package var message: String?
-  package var lastProbeTime: Timestamp?
   package var lastTransitionTime: Timestamp?
 
   package init(
-    type: String, status: String, reason: String? = nil, message: String? = nil,
+    type: String, status: ConditionStatus, reason: String? = nil, message: String? = nil,
     lastTransitionTime: Timestamp? = nil
   ) {
     self.type = type
@@ -445,18 +358,14 @@ package struct PodCondition: Codable, Sendable, Hashable {
 package struct ContainerStatus: Codable, Sendable, Hashable {
   package var name: String
   package var ready: Bool
-  package var started: Bool?
   package var restartCount: Int
   package var image: String
-  package var imageID: String
-  package var containerID: String?
   package var state: JSONValue?
   package var lastState: JSONValue?
 
   package init(name: String, image: String, ready: Bool, restartCount: Int) {
     self.name = name
     self.image = image
-    self.imageID = image
     self.ready = ready
     self.restartCount = restartCount
   }

@@ -105,6 +105,8 @@ struct ProtobufField {
     try message().bytes.withUnsafeBufferPointer { String(decoding: $0, as: UTF8.self) }
   }
 
+  func openEnum<Value: OpenEnum>() throws(ProtobufError) -> Value { Value(rawValue: try string()) }
+
   func decode<Value: ProtobufDecodable>() throws(ProtobufError) -> Value { try message().decode() }
 }
 

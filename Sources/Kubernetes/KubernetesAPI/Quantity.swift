@@ -82,12 +82,6 @@ package struct Quantity: Sendable, Hashable, Comparable {
     }
     return value
   }
-
-  /// The integral value, rounded up.
-  package var roundedUp: Int128 {
-    let (quotient, remainder) = nanos.quotientAndRemainder(dividingBy: 1_000_000_000)
-    return remainder > 0 ? quotient + 1 : quotient
-  }
 }
 
 extension Quantity: CustomStringConvertible {

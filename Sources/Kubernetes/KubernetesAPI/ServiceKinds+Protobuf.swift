@@ -25,17 +25,17 @@ extension Service.Spec: ProtobufDecodable {
       if selector == nil { selector = [:] }
       try selector?.insert(field)
     case 3: clusterIP = omitting("", try field.string())
-    case 4: type = omitting("", try field.string())
+    case 4: type = omitting("", try field.openEnum())
     case 5: externalIPs.append(try field.string())
     case 7: sessionAffinity = omitting("", try field.string())
     case 8: loadBalancerIP = omitting("", try field.string())
     case 9: loadBalancerSourceRanges.append(try field.string())
-    case 11: externalTrafficPolicy = omitting("", try field.string())
+    case 11: externalTrafficPolicy = omitting("", try field.openEnum())
     case 12: healthCheckNodePort = omitting(0, try field.int32())
     case 13: publishNotReadyAddresses = omitting(false, try field.bool())
-    case 17: ipFamilyPolicy = try field.string()
+    case 17: ipFamilyPolicy = try field.openEnum()
     case 18: clusterIPs.append(try field.string())
-    case 19: ipFamilies.append(try field.string())
+    case 19: ipFamilies.append(try field.openEnum())
     case 20: allocateLoadBalancerNodePorts = try field.bool()
     case 21: loadBalancerClass = try field.string()
     case 22: internalTrafficPolicy = try field.string()
@@ -51,7 +51,7 @@ extension Service.Port: ProtobufDecodable {
   mutating func read(_ field: ProtobufField) throws(ProtobufError) {
     switch field.number {
     case 1: name = omitting("", try field.string())
-    case 2: `protocol` = omitting("", try field.string())
+    case 2: `protocol` = omitting("", try field.openEnum())
     case 3: port = try field.int32()
     case 4: targetPort = try field.intOrString()
     case 5: nodePort = omitting(0, try field.int32())
@@ -164,7 +164,7 @@ extension EndpointSlice.Port: ProtobufDecodable {
   mutating func read(_ field: ProtobufField) throws(ProtobufError) {
     switch field.number {
     case 1: name = try field.string()
-    case 2: `protocol` = try field.string()
+    case 2: `protocol` = try field.openEnum()
     case 3: port = try field.int32()
     case 4: appProtocol = try field.string()
     default: break

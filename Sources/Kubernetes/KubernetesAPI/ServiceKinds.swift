@@ -6,22 +6,19 @@ package struct Service: KubernetesResource {
   package var status: Status?
 
   package struct Spec: Codable, Sendable, Hashable {
-    /// `ClusterIP`, `NodePort`, `LoadBalancer` or `ExternalName`.
-    package var type: String?
+    package var type: ServiceType?
     package var selector: [String: String]?
     package var ports: [Port]?
     package var clusterIP: String?
     package var clusterIPs: [String]?
-    /// `SingleStack`, `PreferDualStack` or `RequireDualStack`.
-    package var ipFamilyPolicy: String?
-    /// `IPv4`, `IPv6`, primary first.
-    package var ipFamilies: [String]?
+    package var ipFamilyPolicy: IPFamilyPolicy?
+    /// The primary family comes first.
+    package var ipFamilies: [IPFamily]?
     package var loadBalancerIP: String?
     package var loadBalancerClass: String?
     package var loadBalancerSourceRanges: [String]?
     package var externalIPs: [String]?
-    /// `Cluster` or `Local`.
-    package var externalTrafficPolicy: String?
+    package var externalTrafficPolicy: TrafficPolicy?
     package var internalTrafficPolicy: String?
     /// `PreferClose`, `PreferSameZone` or `PreferSameNode`.
     package var trafficDistribution: String?
@@ -30,20 +27,20 @@ package struct Service: KubernetesResource {
     package var publishNotReadyAddresses: Bool?
     package var sessionAffinity: String?
 
-    package init(type: String? = nil) { self.type = type }
+    package init(type: ServiceType? = nil) { self.type = type }
   }
 
   package struct Port: Codable, Sendable, Hashable {
     package var name: String?
-    /// `TCP`, `UDP` or `SCTP`; absent means TCP.
-    package var `protocol`: String?
+    /// Absent means TCP.
+    package var `protocol`: PortProtocol?
     package var port: Int
     package var targetPort: IntOrString?
     package var nodePort: Int?
     package var appProtocol: String?
 
     package init(
-      name: String? = nil, protocol: String? = nil, port: Int, targetPort: IntOrString? = nil,
+      name: String? = nil, protocol: PortProtocol? = nil, port: Int, targetPort: IntOrString? = nil,
       nodePort: Int? = nil
     ) {
       self.name = name
@@ -52,6 +49,9 @@ package struct Service: KubernetesResource {
       self.targetPort = targetPort
       self.nodePort = nodePort
     }
+
+    /// The protocol of the port, with the default applied.
+    package var transport: PortProtocol { self.protocol ?? .tcp }
   }
 
   package struct Status: Codable, Sendable, Hashable {
@@ -152,10 +152,10 @@ package struct EndpointSlice: KubernetesResource {
   package struct Port: Codable, Sendable, Hashable {
     package var name: String?
     package var port: Int?
-    package var `protocol`: String?
+    package var `protocol`: PortProtocol?
     package var appProtocol: String?
 
-    package init(name: String? = nil, port: Int? = nil, protocol: String? = nil) {
+    package init(name: String? = nil, port: Int? = nil, protocol: PortProtocol? = nil) {
       self.name = name
       self.port = port
       self.protocol = `protocol`

@@ -15,8 +15,6 @@ package struct Deployment: KubernetesResource {
     package var template: PodTemplateSpec
     package var strategy: JSONValue?
     package var revisionHistoryLimit: Int?
-    package var minReadySeconds: Int?
-    package var progressDeadlineSeconds: Int?
     package var paused: Bool?
 
     package init(selector: LabelSelector, template: PodTemplateSpec) {
@@ -31,7 +29,6 @@ package struct Deployment: KubernetesResource {
     package var updatedReplicas: Int?
     package var readyReplicas: Int?
     package var availableReplicas: Int?
-    package var unavailableReplicas: Int?
     package var conditions: [JSONValue]?
 
     package init() {}
@@ -56,7 +53,6 @@ package struct DaemonSet: KubernetesResource {
     package var template: PodTemplateSpec
     package var updateStrategy: JSONValue?
     package var revisionHistoryLimit: Int?
-    package var minReadySeconds: Int?
 
     package init(selector: LabelSelector, template: PodTemplateSpec) {
       self.selector = selector
@@ -71,8 +67,6 @@ package struct DaemonSet: KubernetesResource {
     package var numberReady: Int
     package var observedGeneration: Int64?
     package var updatedNumberScheduled: Int?
-    package var numberAvailable: Int?
-    package var numberUnavailable: Int?
 
     package init(
       currentNumberScheduled: Int, numberMisscheduled: Int, desiredNumberScheduled: Int,
@@ -96,8 +90,6 @@ package struct DaemonSet: KubernetesResource {
       numberReady = try count(.numberReady) ?? 0
       observedGeneration = try container.decodeIfPresent(Int64.self, forKey: .observedGeneration)
       updatedNumberScheduled = try count(.updatedNumberScheduled)
-      numberAvailable = try count(.numberAvailable)
-      numberUnavailable = try count(.numberUnavailable)
     }
   }
 

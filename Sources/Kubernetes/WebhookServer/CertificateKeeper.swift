@@ -42,9 +42,9 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
   private struct State {
     /// The CA that signed the Secret's certificate, and the time since which all targets have trusted it.
     var trusted: (authority: String, since: ContinuousClock.Instant)?
-    var paces: [InjectionTarget: InjectionPace] = [:]
+    var paces: [InjectionTarget: BackoffLimiter] = [:]
     /// The backoff for writes that admission mutated, which could otherwise repeat indefinitely.
-    var secretPace = InjectionPace()
+    var secretPace = BackoffLimiter.repairs
     var isReady = false
     /// Whether webhooks are disabled because reading the Secret is forbidden.
     var isOff = false
@@ -192,7 +192,7 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
     logger.info(
       "issued certificates", metadata: ["secret": "\(secretName)", "reason": "\(reason)"])
     if data.contains(where: { stored.data?[$0.key] != $0.value }) {
-      state.withLock { $0.secretPace.repaired(at: time.now) }
+      state.withLock { $0.secretPace.record(at: time.now) }
       logger.warning(
         "an admission policy changed the certificates; exclude the Secret from the policy",
         metadata: ["secret": "\(secretName)"])
@@ -217,7 +217,9 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
         continue
       }
       let now = time.now
-      let delay = state.withLock { $0.paces[target, default: InjectionPace()].delay(at: now) }
+      let delay = state.withLock {
+        $0.paces[target, default: BackoffLimiter.repairs].delay(at: now)
+      }
       guard delay == .zero else {
         wait = min(wait ?? delay, delay)
         continue
@@ -241,7 +243,7 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
       }
       state.withLock { state in
         state.refused.remove(target)
-        state.paces[target, default: InjectionPace()].repaired(at: now)
+        state.paces[target, default: BackoffLimiter.repairs].record(at: now)
       }
       logger.info(
         "injected the CA bundle", metadata: ["object": "\(target)"])

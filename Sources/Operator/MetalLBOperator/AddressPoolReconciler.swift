@@ -81,7 +81,7 @@ struct AddressPoolReconciler: Sendable {
 
   private func report(_ answer: Answer, on pool: AddressPool) async throws {
     let type = "Accepted"
-    let status = answer.isAccepted ? "True" : "False"
+    let status = ConditionStatus(answer.isAccepted)
     let change = try await self.status.update(pool, conditions: pool.status?.conditions) {
       previous, now in
       let old = previous.first { $0.type == type }

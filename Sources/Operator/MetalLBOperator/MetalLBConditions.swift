@@ -45,35 +45,36 @@ struct MetalLBConditions: Sendable, Hashable {
     }
   }
 
-  private func state(of type: ConditionType) -> (status: String, MetalLBReason?, String) {
+  private func state(of type: ConditionType) -> (status: ConditionStatus, MetalLBReason?, String) {
     switch type {
-    case .available: return (Self.text(workloads == .running(.ready)), nil, "")
+    case .available: return (ConditionStatus(workloads == .running(.ready)), nil, "")
     case .upgradeable:
-      return (Self.text(workloads == .running(.ready) && problem == nil), nil, "")
+      return (ConditionStatus(workloads == .running(.ready) && problem == nil), nil, "")
     case .progressing:
       guard case .running(.waiting(let what)) = workloads else {
-        return (Self.text(false), nil, "")
+        return (.false, nil, "")
       }
-      return (Self.text(true), .resourcesNotReady, what)
+      return (.true, .resourcesNotReady, what)
     case .degraded:
-      guard let problem else { return (Self.text(false), nil, "") }
-      return (Self.text(true), problem.reason, problem.message)
+      guard let problem else { return (.false, nil, "") }
+      return (.true, problem.reason, problem.message)
     case .reconciling:
-      if problem?.effect == .blocksRollout { return (Self.text(false), nil, "") }
+      if problem?.effect == .blocksRollout { return (.false, nil, "") }
       if let problem, problem.effect == .delaysRollout {
-        return (Self.text(true), problem.reason, problem.message)
+        return (.true, problem.reason, problem.message)
       }
       return state(of: .progressing)
     case .stalled:
       guard let problem, problem.effect == .blocksRollout else {
-        return (Self.text(false), nil, "")
+        return (.false, nil, "")
       }
-      return (Self.text(true), problem.reason, problem.message)
-    case .platformSupported: return (platform.status.rawValue, platform.reason, platform.message)
+      return (.true, problem.reason, problem.message)
+    case .platformSupported:
+      return (
+        ConditionStatus(rawValue: platform.status.rawValue), platform.reason, platform.message
+      )
     }
   }
-
-  private static func text(_ isTrue: Bool) -> String { isTrue ? "True" : "False" }
 
   /// The schema allows 32768 characters.
   private static func limited(_ message: String) -> String {

@@ -27,7 +27,7 @@ final class OwnedObjects: Sendable {
     var applied: RenderedObject
     /// The resource version that the last write returned.
     var version: String?
-    var repairs = InjectionPace()
+    var repairs = BackoffLimiter.repairs
     var conflict: (message: String, expiry: ContinuousClock.Instant)?
   }
 
@@ -129,7 +129,7 @@ final class OwnedObjects: Sendable {
         return true
       }
       guard version != (live?.metadata.resourceVersion ?? last.version) else { return false }
-      history[key]?.repairs.repaired(at: time.now)
+      history[key]?.repairs.record(at: time.now)
       return true
     }
     guard isChange else { return }

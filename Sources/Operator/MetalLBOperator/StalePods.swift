@@ -26,7 +26,7 @@ struct StalePods: Sendable, Hashable {
       // Nothing would replace a Pod that has no controller.
       pod.spec?.serviceAccountName == account.metadata.name
         && pod.metadata.ownerReferences.contains { $0.controller == true }
-        && !["Failed", "Succeeded"].contains(pod.status?.phase ?? "")
+        && ![.failed, .succeeded].contains(pod.status?.phase)
     }
     func isStale(_ pod: Pod) -> Bool {
       pod.metadata.creationTimestamp.map { $0 < accountCreated } ?? false

@@ -53,7 +53,7 @@ enum ControllerDeployment {
       ] + input.backendVariables + (input.reactsToNodeFailure ? [NodeFailure.variable] : [])
     container.ports = [
       ContainerPort(
-        name: "metricshttps", containerPort: input.environment.ports.metrics, protocol: "TCP")
+        name: "metricshttps", containerPort: input.environment.ports.metrics, protocol: .tcp)
     ]
     input.setProbes(of: &container, generation)
     container.resources = resources

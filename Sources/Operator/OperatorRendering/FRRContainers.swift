@@ -78,7 +78,7 @@ struct FRRContainers {
     }
     container.env = [EnvVar(name: "VTYSH_HISTFILE", value: "/dev/null")]
     container.ports = [
-      ContainerPort(name: "frrmetricshttps", containerPort: metricsPort, protocol: "TCP")
+      ContainerPort(name: "frrmetricshttps", containerPort: metricsPort, protocol: .tcp)
     ]
     container.securityContext = context
     container.volumeMounts = [Directory.sockets, Directory.conf, Directory.metrics]

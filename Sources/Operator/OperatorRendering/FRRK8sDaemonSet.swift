@@ -63,7 +63,7 @@ enum FRRK8sDaemonSet {
         EnvVar(name: "NAMESPACE", fieldPath: "metadata.namespace"),
       ]
     container.ports = [
-      ContainerPort(name: "metricshttps", containerPort: ports.frrK8sMetrics, protocol: "TCP")
+      ContainerPort(name: "metricshttps", containerPort: ports.frrK8sMetrics, protocol: .tcp)
     ]
     container.livenessProbe = input.livenessProbe(
       port: ports.frrK8sHealth, host: "127.0.0.1")

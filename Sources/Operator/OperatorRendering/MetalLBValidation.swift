@@ -34,7 +34,7 @@ package enum MetalLBValidation {
   ) -> [MetalLBProblem] {
     (tolerations ?? []).enumerated().compactMap { index, toleration in
       guard let seconds = toleration.tolerationSeconds, seconds > 0,
-        toleration.effect != "NoExecute"
+        toleration.effect != .noExecute
       else { return nil }
       return MetalLBProblem(
         field: "\(field)[\(index)].tolerationSeconds",

@@ -23,7 +23,7 @@ enum MetricsServices {
     spec.clusterIP = "None"
     spec.selector = target.podLabels
     spec.ports = target.ports(input).map { name, port in
-      .init(name: name, protocol: "TCP", port: port, targetPort: .string(name))
+      .init(name: name, protocol: .tcp, port: port, targetPort: .string(name))
     }
     let name = target.serviceName
     return Service(

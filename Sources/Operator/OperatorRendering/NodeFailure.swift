@@ -145,7 +145,7 @@ extension NodeFailure {
 
 extension RenderingInput {
   fileprivate var wantsNodeFailure: Bool {
-    MetalLB.NodeFailureMode(anySpelling: spec.extensions?.nodeFailure) == .fast
+    spec.extensions?.nodeFailure?.value == .fast
   }
 
   /// Whether the Pods of dead nodes are removed from Services immediately. Upstream's controller does not support this

@@ -32,9 +32,9 @@ package enum OperatorDeployment {
     container.args = arguments(installation)
     container.env = variables(installation)
     container.ports = [
-      ContainerPort(name: "webhook", containerPort: WebhookServerNames.port, protocol: "TCP"),
-      ContainerPort(name: "metricshttps", containerPort: metricsPort, protocol: "TCP"),
-      ContainerPort(name: "health", containerPort: 8080, protocol: "TCP"),
+      ContainerPort(name: "webhook", containerPort: WebhookServerNames.port, protocol: .tcp),
+      ContainerPort(name: "metricshttps", containerPort: metricsPort, protocol: .tcp),
+      ContainerPort(name: "health", containerPort: 8080, protocol: .tcp),
     ]
     container.resources = Installation.defaultResources
     container.livenessProbe = .http(

@@ -158,7 +158,7 @@ extension Toleration {
   /// Control-plane nodes may have endpoints, and are connected to the network like any other.
   static let controlPlane = ["master", "control-plane"].map {
     Toleration(
-      key: "node-role.kubernetes.io/\($0)", operator: "Exists", effect: "NoSchedule")
+      key: "node-role.kubernetes.io/\($0)", operator: .exists, effect: .noSchedule)
   }
 }
 

@@ -52,9 +52,9 @@ enum SpeakerDaemonSet {
       + input.tlsArguments(generation)
     container.env = variables(input)
     container.ports = [
-      ContainerPort(name: "metricshttps", containerPort: ports.metrics, protocol: "TCP"),
-      ContainerPort(name: "memberlist-tcp", containerPort: ports.memberlist, protocol: "TCP"),
-      ContainerPort(name: "memberlist-udp", containerPort: ports.memberlist, protocol: "UDP"),
+      ContainerPort(name: "metricshttps", containerPort: ports.metrics, protocol: .tcp),
+      ContainerPort(name: "memberlist-tcp", containerPort: ports.memberlist, protocol: .tcp),
+      ContainerPort(name: "memberlist-udp", containerPort: ports.memberlist, protocol: .udp),
     ]
     input.setProbes(of: &container, generation, host: "127.0.0.1")
     container.resources = resources
@@ -114,7 +114,7 @@ enum SpeakerDaemonSet {
   /// Returns the variable for the gossip profile. It is omitted by default, because this DaemonSet may run upstream's
   /// speaker, which has no such variable.
   private static func gossipProfile(_ input: RenderingInput) -> [EnvVar] {
-    guard let profile = MetalLB.GossipProfile(anySpelling: input.spec.extensions?.gossipProfile)
+    guard let profile = input.spec.extensions?.gossipProfile?.value
     else { return [] }
     return [EnvVar(name: "METALLB_ML_PROFILE", value: profile.lowercase)]
   }
@@ -129,11 +129,11 @@ enum SpeakerDaemonSet {
   }
 
   private static func hasHostRules(_ input: RenderingInput) -> Bool {
-    input.spec.extensions?.hostRules == "Enabled"
+    input.spec.extensions?.hostRules == .enabled
   }
 
   private static func hasRealTimeBFD(_ input: RenderingInput) -> Bool {
-    MetalLB.BFDScheduling(anySpelling: input.spec.extensions?.bfdScheduling) == .realtime
+    input.spec.extensions?.bfdScheduling?.value == .realtime
   }
 
   /// Returns the settings of the native BGP engine that differ from the defaults.

@@ -61,7 +61,7 @@ enum StatusCleaner {
         "--namespace=$(NAMESPACE)",
       ] + input.tlsFlags
     container.env = [EnvVar(name: "NAMESPACE", fieldPath: "metadata.namespace")]
-    container.ports = [ContainerPort(name: portName, containerPort: port, protocol: "TCP")]
+    container.ports = [ContainerPort(name: portName, containerPort: port, protocol: .tcp)]
     container.livenessProbe = input.livenessProbe(port: port, scheme: "HTTPS")
     container.readinessProbe = input.readinessProbe(
       "/healthz", port: port, scheme: "HTTPS")
@@ -83,7 +83,7 @@ enum StatusCleaner {
     var spec = Service.Spec()
     spec.selector = ObjectLabel.statusCleanerPod
     spec.ports = [
-      .init(protocol: "TCP", port: 443, targetPort: .string(portName))
+      .init(protocol: .tcp, port: 443, targetPort: .string(portName))
     ]
     var annotations: [String: String] = [:]
     if input.platform == .openshift {

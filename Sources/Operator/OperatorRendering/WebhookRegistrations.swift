@@ -30,7 +30,7 @@ enum WebhookRegistrations {
     var spec = Service.Spec()
     spec.selector = pods
     spec.ports = [
-      .init(protocol: "TCP", port: 443, targetPort: .int(WebhookServerNames.port))
+      .init(protocol: .tcp, port: 443, targetPort: .int(WebhookServerNames.port))
     ]
     return Service(
       metadata: ObjectMeta(name: names.service, namespace: namespace), spec: spec)

@@ -31,8 +31,8 @@ enum WebhookServerDeployment {
       + tlsVariables
     container.ports = [
       ContainerPort(
-        name: "webhook", containerPort: WebhookServerNames.port, protocol: "TCP"),
-      ContainerPort(name: "metricshttps", containerPort: 9120, protocol: "TCP"),
+        name: "webhook", containerPort: WebhookServerNames.port, protocol: .tcp),
+      ContainerPort(name: "metricshttps", containerPort: 9120, protocol: .tcp),
     ]
     container.livenessProbe = .http(
       .init(path: "/healthz", port: 17472), .liveness, initialDelay: 10, period: 10)

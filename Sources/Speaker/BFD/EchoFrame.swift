@@ -73,9 +73,8 @@ package struct EchoFrame: Hashable, Sendable {
     datagram.append(network: 0 as UInt16)
     datagram += [1, 8, 0, 0]
     datagram.append(network: session)
-    // The pseudo-header ends with the length and the protocol (RFC 768, RFC 8200 §8.1).
-    let pseudoHeader = source.bytes + destination.bytes + [0, 16, 0, 17]
-    let checksum = Self.checksum(pseudoHeader + datagram)
+    let checksum = InternetChecksum.of(
+      datagram.span.bytes, from: source, to: destination, protocolNumber: 17)
     // A checksum of 0 would mean that there is no checksum.
     datagram.replaceSubrange(6..<8, with: Self.bytes(checksum == 0 ? 0xffff : checksum))
 
@@ -85,7 +84,8 @@ package struct EchoFrame: Hashable, Sendable {
       // Class of service 6 (network control).
       var header: [UInt8] = [0x45, 0xc0, 0, 36, 0, 0, 0, 0, timeToLive, 17, 0, 0]
       header += source.bytes + destination.bytes
-      header.replaceSubrange(10..<12, with: Self.bytes(Self.checksum(header)))
+      let checksum = InternetChecksum.of(header.span.bytes)
+      header.replaceSubrange(10..<12, with: Self.bytes(checksum))
       bytes += [0x08, 0x00] + header
     case .v6:
       bytes += [0x86, 0xdd, 0x6c, 0, 0, 0, 0, 16, 17, timeToLive]
@@ -96,16 +96,6 @@ package struct EchoFrame: Hashable, Sendable {
 
   private static func bytes(_ number: UInt16) -> [UInt8] {
     [UInt8(number >> 8), UInt8(truncatingIfNeeded: number)]
-  }
-
-  /// The Internet checksum (RFC 1071) of an even number of bytes.
-  private static func checksum(_ bytes: [UInt8]) -> UInt16 {
-    var sum: UInt32 = 0
-    for index in stride(from: 0, to: bytes.count - 1, by: 2) {
-      sum += UInt32(bytes[index]) << 8 | UInt32(bytes[index + 1])
-    }
-    while sum >> 16 != 0 { sum = sum & 0xffff + sum >> 16 }
-    return ~UInt16(truncatingIfNeeded: sum)
   }
 }
 

@@ -30,18 +30,18 @@ struct BFDObserver {
     case .statuses(let statuses, let dropped): follow(statuses, dropped)
     case .missingRight(let error):
       logger.warning(
-        "BFD is running without real-time priority", metadata: [LogKey.error: "\(error)"])
+        "BFD is running without real-time priority", metadata: ["error": "\(error)"])
     }
   }
 
   private func log(_ report: SessionTransition) {
     switch report.event {
     case .up:
-      logger.info("BFD session is up", metadata: [LogKey.peer: "\(report.key.peer)"])
+      logger.info("BFD session is up", metadata: ["peer": "\(report.key.peer)"])
     case .down(let reason):
       logger.warning(
         "BFD session is down",
-        metadata: [LogKey.peer: "\(report.key.peer)", LogKey.reason: "\(reason.rawValue)"])
+        metadata: ["peer": "\(report.key.peer)", "reason": "\(reason.rawValue)"])
     }
   }
 
@@ -55,7 +55,7 @@ struct BFDObserver {
       if let problem = status.problem {
         logger.warning(
           "cannot use the BFD sockets",
-          metadata: [LogKey.peer: "\(status.key.peer)", LogKey.error: "\(problem)"])
+          metadata: ["peer": "\(status.key.peer)", "error": "\(problem)"])
       }
     }
     let keys = Set(statuses.map(\.key))
@@ -117,10 +117,4 @@ private struct SessionSeries {
 
 extension SessionCounters {
   fileprivate var events: Int { upEvents + downEvents }
-}
-
-private enum LogKey {
-  static let error = "error"
-  static let peer = "peer"
-  static let reason = "reason"
 }

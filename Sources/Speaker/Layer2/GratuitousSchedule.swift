@@ -1,3 +1,5 @@
+import Timekeeping
+
 /// Schedules gratuitous frames, which announce the owner of an address.
 ///
 /// Each target gets a burst: one round immediately and further rounds one period apart. A rate limit shared by all
@@ -39,11 +41,11 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
   private var repetitions = DueQueue<Entry>()
   private var refreshments = DueQueue<Entry>()
   private var lastTicket: UInt64 = 0
-  private var pace: Pace
+  private var limiter: RateLimiter
 
   package init(timing: Timing = Timing()) {
     self.timing = timing
-    pace = Pace(burst: timing.paceBurst, interval: timing.paceInterval)
+    limiter = RateLimiter(burst: timing.paceBurst, interval: timing.paceInterval)
   }
 
   /// Starts or restarts a burst.
@@ -93,9 +95,9 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
   /// Call this method until it returns no targets, and again at ``nextRound(now:)``.
   package mutating func takeRounds(now: ContinuousClock.Instant) -> [Target] {
     var rounds: [Target] = []
-    while pace.allows(at: now), let entry = nextEntry(now: now) {
+    while limiter.allows(at: now), let entry = nextEntry(now: now) {
       rounds.append(entry.target)
-      pace.spend(at: now)
+      limiter.record(at: now)
       scheduleNext(after: entry, now: now)
     }
     return rounds
@@ -119,7 +121,7 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
     dropStaleEntries()
     let times = [firsts.first?.due, repetitions.first?.due, refreshments.first?.due]
     guard let due = times.compactMap({ $0 }).min() else { return nil }
-    return max(due, pace.opens ?? due)
+    return max(due, limiter.nextAllowed ?? due)
   }
 
   private mutating func nextEntry(now: ContinuousClock.Instant) -> Entry? {

@@ -1,4 +1,5 @@
 package import NetworkAddresses
+import Timekeeping
 
 /// Handling of other hosts that claim the same address.
 ///
@@ -7,7 +8,7 @@ package import NetworkAddresses
 /// | between probes, and after the last one | 100 ms | our choice; RFC 5227 §1.1 uses seconds |
 /// | before an unknown host's claim is rechecked | 1 s | ``Strangers`` |
 /// | before that claim is accepted while a peer is partitioned | 30 s | ``Strangers`` |
-/// | between peer queries on an interface | 500 ms, growing while new hosts make claims | ``InquiryPace`` |
+/// | between peer queries on an interface | 500 ms, growing while new hosts make claims | ``schedulePeerQuery(on:now:)`` |
 /// | before an address in use by another host is probed again | 500 ms | |
 /// | of silence before that host is assumed to have released the address | 1 s | |
 /// | between requests for a watched address | 1 s | |
@@ -175,7 +176,7 @@ extension Layer2Responder {
   mutating func inquire(
     on interface: Int32, now: ContinuousClock.Instant
   ) -> ContinuousClock.Instant {
-    let (due, isNew) = inquiries[interface, default: InquiryPace()].next(now: now)
+    let (due, isNew) = schedulePeerQuery(on: interface, now: now)
     // A query that is already scheduled also covers this claim.
     guard isNew else { return due }
     // Sorted, so that replays have the same order.
@@ -183,7 +184,7 @@ extension Layer2Responder {
       let question = Timer.inquiry(Target(address: address, interface: interface))
       // Send the request twice, because frames can be lost.
       timers.insert(question, due: due)
-      timers.insert(question, due: due + InquiryPace.interval)
+      timers.insert(question, due: due + Self.peerQueryInterval)
     }
     return due
   }
@@ -196,7 +197,7 @@ extension Layer2Responder {
     for tested in proxies.beginTest(of: host, claiming: address, on: interface, now: now) {
       let probe = Timer.inquiry(Target(address: tested, interface: interface.index, host: host))
       timers.insert(probe, due: now)
-      timers.insert(probe, due: now + InquiryPace.interval)
+      timers.insert(probe, due: now + Self.peerQueryInterval)
     }
   }
 
@@ -237,14 +238,14 @@ extension Layer2Responder {
 
   /// The time at which ``takeProbes(now:)`` must be called next.
   var nextTimer: ContinuousClock.Instant? {
-    timers.first.map { max($0.due, probePace.opens ?? $0.due) }
+    timers.first.map { max($0.due, probeLimiter.nextAllowed ?? $0.due) }
   }
 
   /// Runs the timers that are due and returns the targets to probe, as far as the rate limit allows. Call this method
   /// until it returns no targets.
   package mutating func takeProbes(now: ContinuousClock.Instant) -> [Target] {
     var targets: [Target] = []
-    while probePace.allows(at: now), let (due, timer) = timers.first, due <= now {
+    while probeLimiter.allows(at: now), let (due, timer) = timers.first, due <= now {
       timers.popFirst()
       let probed: [Target]
       switch timer {
@@ -256,7 +257,7 @@ extension Layer2Responder {
         guard let entry = entries[address], entry.ticket == ticket else { continue }
         probed = expire(address, entry, now: now)
       }
-      for _ in probed { probePace.spend(at: now) }
+      for _ in probed { probeLimiter.record(at: now) }
       targets += probed
     }
     return targets
@@ -350,5 +351,28 @@ extension Layer2Responder.Entry {
   /// The number of consecutive probes that must go unanswered before the address is announced.
   fileprivate var requiredProbes: Int {
     wasTaken ? Layer2Responder.releaseProbeCount : Layer2Responder.probeCount
+  }
+}
+
+extension Layer2Responder {
+  private static let peerQueryInterval = Duration.milliseconds(500)
+
+  /// Returns the time of the next peer query on an interface, and whether this call scheduled it.
+  ///
+  /// Each query sends frames for every peer, and an attacker can trigger queries by forging any number of hosts. The
+  /// interval therefore grows after a burst, which allows for interfaces and nodes that appear at the same time.
+  private mutating func schedulePeerQuery(on interface: Int32, now: ContinuousClock.Instant)
+    -> (due: ContinuousClock.Instant, isNew: Bool)
+  {
+    var limiter =
+      inquiries[interface]
+      ?? BackoffLimiter(
+        burst: 8, burstInterval: Self.peerQueryInterval,
+        intervals: Self.peerQueryInterval ... .seconds(30), resetAfter: .seconds(60))
+    if let scheduled = limiter.last, scheduled > now { return (scheduled, false) }
+    let due = now + limiter.delay(at: now)
+    limiter.record(at: due)
+    inquiries[interface] = limiter
+    return (due, true)
   }
 }

@@ -1,4 +1,5 @@
 package import NetworkAddresses
+import Timekeeping
 
 /// Announces addresses on a link with replies and gratuitous frames, using ARP for IPv4 (RFC 826) and neighbor
 /// discovery for IPv6 (RFC 4861).
@@ -97,10 +98,10 @@ package struct Layer2Responder: Sendable {
   /// The timers for probing, watching and handovers.
   var timers = DueQueue<Timer>()
   /// The rate limit for peer queries on each interface.
-  var inquiries: [Int32: InquiryPace] = [:]
+  var inquiries: [Int32: BackoffLimiter] = [:]
   var proxies = ProxyDetector()
   var lastTicket: UInt64 = 0
-  var probePace = Pace(burst: 64, interval: .microseconds(200))
+  var probeLimiter = RateLimiter(burst: 64, interval: .microseconds(200))
   /// By interface, as each link has its own rate limit.
   private var schedules: [Int32: GratuitousSchedule<IPAddress>] = [:]
   private let timing: GratuitousSchedule<IPAddress>.Timing

@@ -1,4 +1,5 @@
 import NetworkAddresses
+import Timekeeping
 
 /// The rate limit for replies to one requester, so that a single flooding host cannot monopolize this node.
 ///
@@ -15,36 +16,26 @@ package struct RequesterLimit: Hashable, Sendable {
 
 /// Tracks replies per requester in a fixed-size table, so that a flood of forged MAC addresses uses no extra memory.
 ///
-/// Each slot stores the theoretical arrival time of the generic cell rate algorithm. Two requesters that share a slot
-/// overwrite each other, because an extra reply is better than denying one to a well-behaved host.
+/// Two requesters that share a slot overwrite each other, because an extra reply is better than denying one to a
+/// well-behaved host.
 struct RequesterLimiter: Sendable {
   private static let slotCount = 1024
 
-  private struct Slot {
-    var requester = MACAddress.zero
-    var time: ContinuousClock.Instant
-  }
-
-  private let limit: RequesterLimit
-  private let interval: Duration
+  /// The limiter with which each requester starts.
+  private let initial: RateLimiter
   /// Empty before the first requester.
-  private var slots: [Slot] = []
+  private var slots: [(requester: MACAddress, limiter: RateLimiter)] = []
 
   init(_ limit: RequesterLimit) {
-    self.limit = limit
-    interval = .seconds(1) / max(1, limit.answersPerSecond)
+    initial = RateLimiter(
+      burst: limit.burst, interval: .seconds(1) / max(1, limit.answersPerSecond))
   }
 
   /// Returns whether the requester may get a reply now, and if so counts the reply.
   mutating func allows(_ requester: MACAddress, now: ContinuousClock.Instant) -> Bool {
-    if slots.isEmpty { slots = Array(repeating: Slot(time: now), count: Self.slotCount) }
-    var hasher = Hasher()
-    hasher.combine(requester)
-    let index = Int(UInt(bitPattern: hasher.finalize()) % UInt(Self.slotCount))
-    if slots[index].requester != requester { slots[index] = Slot(requester: requester, time: now) }
-    let time = max(slots[index].time, now)
-    guard time - now <= interval * (max(1, limit.burst) - 1) else { return false }
-    slots[index].time = time + interval
-    return true
+    if slots.isEmpty { slots = Array(repeating: (.zero, initial), count: Self.slotCount) }
+    let index = Int(UInt(bitPattern: requester.hashValue) % UInt(Self.slotCount))
+    if slots[index].requester != requester { slots[index] = (requester, initial) }
+    return slots[index].limiter.tryAcquire(at: now)
   }
 }

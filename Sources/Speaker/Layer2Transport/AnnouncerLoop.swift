@@ -105,7 +105,7 @@ final class AnnouncerLoop {
     let (isNews, next) = recovery.note("\(message) \(facts)", now: now)
     nextResynchronization = min(nextResynchronization, next)
     guard isNews else { return }
-    logger.warning(message, metadata: facts.merging([LogKey.error: "\(error)"]) { $1 })
+    logger.warning(message, metadata: facts.merging(["error": "\(error)"]) { $1 })
   }
 
   // MARK: Interfaces
@@ -193,7 +193,7 @@ final class AnnouncerLoop {
     let old = publish(nil, at: index)
     for family in AddressFamily.allCases { close(SocketKey(interface: index, family: family)) }
     guard let old else { return false }
-    logger.info("interface was removed", metadata: [LogKey.interface: "\(old.name)"])
+    logger.info("interface was removed", metadata: ["interface": "\(old.name)"])
     return true
   }
 
@@ -214,14 +214,14 @@ final class AnnouncerLoop {
       logger.info(
         "interface is usable",
         metadata: [
-          LogKey.interface: "\(interface.name)", LogKey.mac: "\(interface.hardwareAddress)",
-          LogKey.carrier: "\(interface.hasCarrier)", LogKey.arp: "\(interface.answersARP)",
-          LogKey.ndp: "\(interface.linkLocalAddress != nil)",
+          "interface": "\(interface.name)", "mac": "\(interface.hardwareAddress)",
+          "carrier": "\(interface.hasCarrier)", "arp": "\(interface.answersARP)",
+          "ndp": "\(interface.linkLocalAddress != nil)",
         ])
     case .unusable(let reason):
       logger.info(
         "interface is not usable",
-        metadata: [LogKey.interface: "\(status.name)", LogKey.reason: "\(reason.rawValue)"])
+        metadata: ["interface": "\(status.name)", "reason": "\(reason.rawValue)"])
     }
   }
 
@@ -245,7 +245,7 @@ final class AnnouncerLoop {
         guard isRunning || !error.isPermissionDenied else { throw error }
         note(
           error, "cannot listen on interface",
-          [LogKey.interface: "\(interface.name)", LogKey.family: "\(family)"])
+          ["interface": "\(interface.name)", "family": "\(family)"])
       }
     }
   }
@@ -298,7 +298,7 @@ final class AnnouncerLoop {
         // ENETDOWN: the socket reports it once when the interface goes down. Netlink reports the change, too.
         logger.debug(
           "cannot receive frames",
-          metadata: [LogKey.interface: "\(box.interfaceName)", LogKey.error: "\(error)"])
+          metadata: ["interface": "\(box.interfaceName)", "error": "\(error)"])
         return
       }
       answer(
@@ -357,12 +357,12 @@ final class AnnouncerLoop {
           address.family == .ipv4
             ? "got ARP request for service IP, sending response"
             : "got NDP request for service IP, sending response",
-          metadata: [LogKey.interface: "\(box.interfaceName)", LogKey.ip: "\(address)"])
+          metadata: ["interface": "\(box.interfaceName)", "ip": "\(address)"])
       case .ignored(let reason):
         logger.trace(
           "ignored frame",
           metadata: [
-            LogKey.interface: "\(box.interfaceName)", LogKey.reason: "\(reason.rawValue)",
+            "interface": "\(box.interfaceName)", "reason": "\(reason.rawValue)",
           ])
       }
     }
@@ -438,7 +438,7 @@ final class AnnouncerLoop {
         }
       }
     } catch {
-      logger.debug("cannot read the neighbor table", metadata: [LogKey.error: "\(error)"])
+      logger.debug("cannot read the neighbor table", metadata: ["error": "\(error)"])
     }
   }
 
@@ -449,7 +449,7 @@ final class AnnouncerLoop {
     } catch {
       logger.debug(
         "cannot send frames",
-        metadata: [LogKey.interface: "\(box.interfaceName)", LogKey.error: "\(error)"])
+        metadata: ["interface": "\(box.interfaceName)", "error": "\(error)"])
       return 0
     }
   }
@@ -500,16 +500,4 @@ extension [UInt8] {
   fileprivate init(_ frame: RawSpan) {
     self = frame.withUnsafeBytes { [UInt8]($0) }
   }
-}
-
-private enum LogKey {
-  static let arp = "arp"
-  static let carrier = "carrier"
-  static let error = "error"
-  static let family = "family"
-  static let interface = "interface"
-  static let ip = "ip"
-  static let mac = "mac"
-  static let ndp = "ndp"
-  static let reason = "reason"
 }

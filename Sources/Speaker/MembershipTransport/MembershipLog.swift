@@ -1,6 +1,7 @@
 import LinuxNetwork
 import Logging
 import Membership
+import Timekeeping
 
 /// Logs gossip events. Every join and leave is logged. Events that other hosts can trigger at will are rate-limited.
 struct MembershipLog {
@@ -10,7 +11,7 @@ struct MembershipLog {
   private static let limit = 256
 
   private struct Repetition {
-    var last: ContinuousClock.Instant
+    var limiter = RateLimiter(burst: 1, interval: MembershipLog.pause)
     var suppressed = 0
   }
 
@@ -22,7 +23,7 @@ struct MembershipLog {
   }
 
   func began(at address: MemberAddress) {
-    logger.info("memberlist started", metadata: [Key.address: "\(address)"])
+    logger.info("memberlist started", metadata: ["address": "\(address)"])
   }
 
   mutating func lostSockets(now: ContinuousClock.Instant) {
@@ -35,7 +36,7 @@ struct MembershipLog {
   mutating func cannotListen(_ error: MembershipError, now: ContinuousClock.Instant) {
     write(
       .warning, "cannot open the memberlist sockets; retrying",
-      [Key.reason: "\(error)"], key: "listen", now: now)
+      ["reason": "\(error)"], key: "listen", now: now)
   }
 
   mutating func cannotSend(
@@ -43,14 +44,14 @@ struct MembershipLog {
   ) {
     write(
       .warning, "cannot send a memberlist packet",
-      [Key.address: "\(address)", Key.reason: "\(error)"], key: "send \(error.code)",
+      ["address": "\(address)", "reason": "\(error)"], key: "send \(error.code)",
       now: now)
   }
 
   func outOfReach(_ peers: Set<MemberAddress>) {
     logger.warning(
       "memberlist cannot reach speakers in the other IP family; using their Pod readiness instead, which slows down failover",
-      metadata: [Key.address: "\(peers.map(\.description).sorted())"])
+      metadata: ["address": "\(peers.map(\.description).sorted())"])
   }
 
   mutating func note(_ event: Memberlist.Event, now: ContinuousClock.Instant) {
@@ -64,18 +65,18 @@ struct MembershipLog {
       logger.debug("member updated", metadata: Self.facts(member))
     case .suspected(let member, let accuser):
       var facts = Self.facts(member)
-      facts[Key.by] = "\(accuser)"
+      facts["by"] = "\(accuser)"
       logger.debug("member is suspected of having failed", metadata: facts)
     case .judged(let member, let verdict): note(verdict, of: member)
     case .conflict(let member, let claimed):
       var facts = Self.facts(member)
-      facts[Key.claimed] = "\(claimed)"
+      facts["claimed"] = "\(claimed)"
       write(
         .warning, "two members have the same name", facts, key: "conflict \(member.name)", now: now)
     case .refuted(let incarnation):
       write(
         .info, "refuted a report that this member is suspect or dead",
-        [Key.incarnation: "\(incarnation)"], key: "refuted", now: now)
+        ["incarnation": "\(incarnation)"], key: "refuted", now: now)
     case .answersOnlyStreams(let member):
       write(
         .warning,
@@ -83,16 +84,16 @@ struct MembershipLog {
         Self.facts(member), key: "streams \(member.name)", now: now)
     case .paused(let duration):
       write(
-        .warning, "this process stalled", [Key.duration: "\(duration)"], key: "paused",
+        .warning, "this process stalled", ["duration": "\(duration)"], key: "paused",
         now: now)
     case .peerJoined(let address):
       logger.debug(
-        "synchronized the member list with a peer", metadata: [Key.address: "\(address)"])
+        "synchronized the member list with a peer", metadata: ["address": "\(address)"])
     case .peerFailed(let address, let failure):
       noteFailure(address, failure, now: now)
     case .ignored(let reason, let sender):
-      var facts: Logger.Metadata = [Key.reason: "\(reason.text)"]
-      facts[Key.address] = sender.map { "\($0)" }
+      var facts: Logger.Metadata = ["reason": "\(reason.text)"]
+      facts["address"] = sender.map { "\($0)" }
       write(
         reason.isOrdinary ? .debug : .warning, "ignored a message from a peer", facts,
         key: "ignored \(reason.label)", now: now)
@@ -122,7 +123,7 @@ struct MembershipLog {
   private mutating func noteFailure(
     _ address: MemberAddress, _ failure: Memberlist.StreamFailure, now: ContinuousClock.Instant
   ) {
-    let facts: Logger.Metadata = [Key.address: "\(address)", Key.reason: "\(failure)"]
+    let facts: Logger.Metadata = ["address": "\(address)", "reason": "\(failure)"]
     switch failure {
     // The peer's speaker is down or has not started yet.
     case .closed, .timedOut:
@@ -141,33 +142,21 @@ struct MembershipLog {
     _ level: Logger.Level, _ message: Logger.Message, _ facts: Logger.Metadata, key: String,
     now: ContinuousClock.Instant
   ) {
-    var facts = facts
-    if let repetition = repetitions[key] {
-      guard now - repetition.last >= Self.pause else {
-        repetitions[key]?.suppressed += 1
-        return
-      }
-      if repetition.suppressed > 0 { facts[Key.suppressed] = "\(repetition.suppressed)" }
-    } else if repetitions.count >= Self.limit {
+    guard repetitions[key] != nil || repetitions.count < Self.limit else { return }
+    var repetition = repetitions[key] ?? Repetition()
+    defer { repetitions[key] = repetition }
+    guard repetition.limiter.tryAcquire(at: now) else {
+      repetition.suppressed += 1
       return
     }
-    repetitions[key] = Repetition(last: now)
+    var facts = facts
+    if repetition.suppressed > 0 { facts["suppressed"] = "\(repetition.suppressed)" }
+    repetition.suppressed = 0
     logger.log(level: level, message, metadata: facts)
   }
 
   private static func facts(_ member: Member) -> Logger.Metadata {
-    [Key.member: "\(member.name)", Key.address: "\(member.address)"]
-  }
-
-  private enum Key {
-    static let address = "address"
-    static let by = "by"
-    static let claimed = "claimed"
-    static let duration = "duration"
-    static let incarnation = "incarnation"
-    static let member = "member"
-    static let reason = "reason"
-    static let suppressed = "suppressed"
+    ["member": "\(member.name)", "address": "\(member.address)"]
   }
 }
 

@@ -1,5 +1,6 @@
 import Membership
 import NIOCore
+import LinuxNetwork
 
 /// Checks whether the kernel of an unresponsive node is still up, by briefly connecting to its gossip port.
 extension MembershipLoop {
@@ -16,7 +17,8 @@ extension MembershipLoop {
 
   func ask(_ question: KernelQuestion, of address: MemberAddress) {
     guard let target = address.socketAddress else { return }
-    questions.append(OpenQuestion(question: question, probe: KernelProbe(target)))
+    let probe = target.withSockAddr(KernelProbe.init)
+    questions.append(OpenQuestion(question: question, probe: probe))
     pollQuestions(after: Self.firstPollInterval)
   }
 
@@ -27,11 +29,12 @@ extension MembershipLoop {
     questions.removeAll { open in
       switch open.probe.outcome {
       case .pending: return now - open.start >= Self.questionTimeout
-      case .silence: return true
-      case .answer(let answer):
-        answers.append((open.question, answer))
-        return true
+      case .unreachable: break
+      case .accepted: answers.append((open.question, .accepted))
+      case .refused: answers.append((open.question, .refused))
+      case .notSent: answers.append((open.question, .impossible))
       }
+      return true
     }
     for (question, answer) in answers { noteAnswer(answer, to: question) }
   }

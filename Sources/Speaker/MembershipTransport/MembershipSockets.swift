@@ -17,7 +17,7 @@ struct MembershipSockets: Sendable {
   /// The listen backlog. When it is full, the kernel stops responding, and other members would declare the node of a
   /// stalled process dead.
   private static let backlog: CInt = 4096
-  /// The `TCP_DEFER_ACCEPT` time in seconds (tcp(7)). It keeps a ``KernelProbe``, which sends no data, out of the
+  /// The `TCP_DEFER_ACCEPT` time in seconds (tcp(7)). It keeps a `KernelProbe`, which sends no data, out of the
   /// accept queue.
   private static let deferral = 1
   /// The number of attempts to find a free port. The port chosen for TCP may be in use for UDP.

@@ -36,7 +36,7 @@ struct ExplainedFault: CustomTestStringConvertible {
 }
 
 extension ExplainedFault {
-  private static func web(ports: [(String, Int, String)]) -> Pod {
+  private static func web(ports: [(String, Int, PortProtocol)]) -> Pod {
     var pod = ShopCluster.pod("web", in: "shop", labels: ["app": "web"])
     pod.spec?.containers?[0].ports = ports.map {
       ContainerPort(name: $0.0, containerPort: $0.1, protocol: $0.2)

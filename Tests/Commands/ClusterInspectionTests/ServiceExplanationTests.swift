@@ -85,7 +85,9 @@ import Testing
 
   @Test func `The ping line shows the configuration and is never reported as a test result`() throws
   {
-    func check(_ hostRules: String?, _ change: (inout ShopCluster) -> Void = { _ in }) -> Check? {
+    func check(_ hostRules: FeatureState?, _ change: (inout ShopCluster) -> Void = { _ in })
+      -> Check?
+    {
       var cluster = ShopCluster {
         $0.metalLB = MetalLB(metadata: ObjectMeta(name: "metallb"), spec: MetalLB.Spec())
         $0.metalLB?.spec?.extensions = MetalLB.Extensions(hostRules: hostRules)

@@ -119,7 +119,7 @@ struct ShopCluster {
 
   /// Returns a MetalLB resource with the given conditions.
   static func metalLB(
-    _ conditions: (type: String, status: String, reason: String, message: String)...
+    _ conditions: (type: String, status: ConditionStatus, reason: String, message: String)...
   ) -> MetalLB {
     var metalLB = MetalLB(metadata: ObjectMeta(name: "metallb", namespace: namespace))
     metalLB.status = .init()

@@ -378,7 +378,7 @@ struct ValidatedConfigurationTests {
     let parsed = try ParsedL2Advertisement(
       advertisement("a") {
         $0.extensions = .init()
-        $0.extensions?.onRestart = onRestart
+        $0.extensions?.onRestart = onRestart.map(L2Advertisement.RestartPolicy.init(rawValue:))
       })
     #expect(parsed.staysOnRestart == stays)
   }
@@ -393,7 +393,7 @@ struct ValidatedConfigurationTests {
     let parsed = try ParsedL2Advertisement(
       advertisement("a") {
         $0.extensions = .init()
-        $0.extensions?.ownership = value
+        $0.extensions?.ownership = AnySpelling(rawValue: value)
       })
     #expect(parsed.isBalanced == isBalanced)
     #expect(parsed.needsCamelCaseSupport == needsSupport)

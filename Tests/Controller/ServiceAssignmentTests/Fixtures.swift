@@ -39,7 +39,7 @@ func service(
 }
 
 func dual(
-  _ name: String = "web", policy: String = "PreferDualStack", addresses: [String] = [],
+  _ name: String = "web", policy: IPFamilyPolicy = "PreferDualStack", addresses: [String] = [],
   pool: String? = nil, annotations: [String: String] = [:]
 ) -> Service {
   service(

@@ -240,7 +240,7 @@ extension ServiceConvergence {
 @Suite struct ExternalAddressTests {
   private let onRequest = extended(gold, .init(externalIPs: "Request"))
 
-  private func withExternalIP(_ address: String, type: String = "LoadBalancer") -> Service {
+  private func withExternalIP(_ address: String, type: ServiceType = .loadBalancer) -> Service {
     service("gateway") {
       $0.spec?.type = type
       $0.spec?.externalIPs = [address]
@@ -316,8 +316,10 @@ extension ServiceConvergence {
     #expect(recreated.ingressIPs == ["203.0.113.3"] && next.reasons == [.ipAllocated])
   }
 
-  @Test(arguments: ["PreferDualStack", "RequireDualStack"])
-  func `A dual-stack Service with one external IP also gets the other family`(policy: String) {
+  @Test(arguments: ["PreferDualStack" as IPFamilyPolicy, "RequireDualStack"])
+  func `A dual-stack Service with one external IP also gets the other family`(
+    policy: IPFamilyPolicy
+  ) {
     var convergence = ServiceConvergence(
       extended(pool("gold", ["203.0.113.0/29", "2001:db8::/125"]), .init(externalIPs: "Request")))
     var gateway = dual(policy: policy)

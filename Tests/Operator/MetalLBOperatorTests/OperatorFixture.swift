@@ -226,7 +226,8 @@ struct OperatorFixture {
 
   @discardableResult
   func eventuallyCondition(
-    _ type: String, _ status: String, reason: String? = nil, of metalLB: String = "metallb",
+    _ type: String, _ status: ConditionStatus, reason: String? = nil,
+    of metalLB: String = "metallb",
     namespace: String? = nil
   ) async throws -> Condition {
     let object = try await cluster.eventually(
@@ -241,7 +242,7 @@ struct OperatorFixture {
 
   @discardableResult
   func eventuallyPool(
-    _ name: String, namespace: String? = nil, accepted status: String, reason: String
+    _ name: String, namespace: String? = nil, accepted status: ConditionStatus, reason: String
   ) async throws -> Condition {
     let pool = try await cluster.eventually(
       AddressPool.self, name, namespace: namespace, "Accepted=\(status) \(reason)"

@@ -9,11 +9,13 @@ import Testing
   /// One connection of one process.
   struct Connection: Sendable, CustomTestStringConvertible {
     var pod: [String: String]
-    var transport = "TCP"
+    var transport = PortProtocol.tcp
     var port: Int
     var testDescription: String
 
-    init(_ pod: [String: String], _ port: Int, over transport: String = "TCP", _ purpose: String) {
+    init(
+      _ pod: [String: String], _ port: Int, over transport: PortProtocol = .tcp, _ purpose: String
+    ) {
       self.pod = pod
       self.transport = transport
       self.port = port

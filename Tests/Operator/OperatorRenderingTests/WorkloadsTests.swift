@@ -82,11 +82,13 @@ import Testing
   @Test(arguments: ["Fast", "Upstream"])
   func `The spelling of enum values does not change the workloads`(profile: String) throws {
     let camelCase = try Self.input {
-      $0.extensions = .init(gossipProfile: profile, bfdScheduling: "Realtime", nodeFailure: "Fast")
+      $0.extensions = .init(
+        gossipProfile: .init(rawValue: profile), bfdScheduling: "Realtime", nodeFailure: "Fast")
     }
     let lowercase = try Self.input {
       $0.extensions = .init(
-        gossipProfile: profile.lowercased(), bfdScheduling: "realtime", nodeFailure: "fast")
+        gossipProfile: .init(rawValue: profile.lowercased()), bfdScheduling: "realtime",
+        nodeFailure: "fast")
     }
     let rendered = try text(camelCase)
     #expect(try rendered == text(lowercase))

@@ -3,7 +3,7 @@ import KubernetesAPI
 import Testing
 
 @Suite struct SpeakerMembershipTests {
-  func node(_ name: String, ready: String? = "True") -> Node {
+  func node(_ name: String, ready: ConditionStatus? = "True") -> Node {
     var node = Node(metadata: ObjectMeta(name: name))
     var status = Node.Status()
     status.conditions = ready.map { [NodeCondition(type: "Ready", status: $0)] }
@@ -11,7 +11,7 @@ import Testing
     return node
   }
 
-  func speaker(on node: String, ready: String = "True", ending: Bool = false) -> Pod {
+  func speaker(on node: String, ready: ConditionStatus = "True", ending: Bool = false) -> Pod {
     var pod = Pod(metadata: ObjectMeta(name: "speaker-\(node)"))
     pod.metadata.deletionTimestamp = ending ? Timestamp(seconds: 0) : nil
     var spec = PodSpec()

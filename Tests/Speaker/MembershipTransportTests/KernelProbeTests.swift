@@ -2,6 +2,7 @@ import Membership
 import NIOCore
 import NIOPosix
 import Testing
+import LinuxNetwork
 
 @testable import MembershipTransport
 
@@ -11,14 +12,14 @@ import Testing
 
   /// The outcome is `pending` if the kernel does not respond.
   private func ask() throws -> KernelProbe.Outcome {
-    let probe = KernelProbe(try #require(try block.member(1).socketAddress))
+    let probe = try #require(try block.member(1).socketAddress).withSockAddr(KernelProbe.init)
     let end = ContinuousClock.now + .seconds(20)
     while probe.outcome == .pending, .now < end {}
     return probe.outcome
   }
 
   @Test func `A node without a speaker refuses the probe`() throws {
-    #expect(try ask() == .answer(.refused))
+    #expect(try ask() == .refused)
   }
 
   @Test func `The node of a stalled speaker accepts more probes than its listen backlog holds`()
@@ -32,6 +33,6 @@ import Testing
     defer { streams.close(promise: nil) }
     // Stop accepting connections.
     try await streams.setOption(.autoRead, value: false).get()
-    for _ in 0..<5000 { try #require(try ask() == .answer(.accepted)) }
+    for _ in 0..<5000 { try #require(try ask() == .accepted) }
   }
 }

@@ -60,7 +60,7 @@ package struct AddressExamination: Sendable {
 
   /// Whether the decision depends on the other Services: they may hold the requested address, or fill the pool.
   package var needsRivals: Bool {
-    guard service.spec?.type == "LoadBalancer", addresses.isEmpty else { return false }
+    guard service.spec?.type == .loadBalancer, addresses.isEmpty else { return false }
     // The other Services are needed to distinguish the stored addresses of existing Services from those of deleted
     // Services.
     if !cluster.assessment.retained.isEmpty { return true }

@@ -44,7 +44,7 @@ extension ProblemSearch {
     var messages: Set<String> = []
     let isRefusedByFRR = !ConfigurationState.refusalsByFRR(in: cluster.states.items).isEmpty
     return (cluster.metalLB?.status?.conditions ?? []).filter { condition in
-      ["Degraded", "Stalled"].contains(condition.type) && condition.status == "True"
+      ["Degraded", "Stalled"].contains(condition.type) && condition.status == .true
         // Configurations that FRR rejects are reported separately, per node.
         && !(isRefusedByFRR && condition.reason == "ConfigurationRefusedByFRR")
         && messages.insert(condition.message).inserted
@@ -162,7 +162,7 @@ extension ProblemSearch {
       0 < part.desired, part.desired < nodes.count, let first = bareNodes.first
     else { return [] }
     let bare = bareNodes.map(\.metadata.name)
-    let taint = first.spec?.taints?.first { $0.effect != "PreferNoSchedule" }
+    let taint = first.spec?.taints?.first { $0.effect != .preferNoSchedule }
     return [
       Problem(
         .warning, .nodesWithoutSpeaker, "DaemonSet speaker",
@@ -178,7 +178,7 @@ extension ProblemSearch {
 
   /// The Pods of MetalLB's components. The namespace may contain other workloads.
   private var ownPods: [Pod] {
-    (cluster.pods ?? []).filter { $0.isPart && $0.status?.phase != "Succeeded" }
+    (cluster.pods ?? []).filter { $0.isPart && $0.status?.phase != .succeeded }
   }
 
   /// The nodes without a speaker Pod, sorted by name. Empty if the Pods cannot be read.

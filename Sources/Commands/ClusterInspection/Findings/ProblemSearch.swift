@@ -81,7 +81,7 @@ struct ProblemSearch {
     var errors: Set<String> = []
     for state in cluster.states.items.sorted(by: { $0.metadata.name < $1.metadata.name }) {
       let warnings = (state.status?.conditions ?? [])
-        .filter { $0.type.hasSuffix("Warnings") && $0.status == "True" }
+        .filter { $0.type.hasSuffix("Warnings") && $0.status == .true }
         .flatMap { $0.message.split(separator: "\n").map(String.init) }
       errors.formUnion(state.errors)
       for line in state.errors + warnings
@@ -386,7 +386,7 @@ struct ProblemSearch {
     if let condition {
       // A supported platform can still have findings, such as a rejected priority class.
       let isQuiet = condition.message.isEmpty || condition.reason == "SupportedWithAdvice"
-      guard condition.status != "True" || !isQuiet else { return problems }
+      guard condition.status != .true || !isQuiet else { return problems }
       return problems + [
         Problem(
           Self.competingControllers.contains(condition.reason) ? .failed : .warning, .platform,

@@ -96,7 +96,7 @@ extension ServiceExamination {
       } ?? []
     case .useAllNodes:
       var changed = service.service
-      changed.spec?.externalTrafficPolicy = "Cluster"
+      changed.spec?.externalTrafficPolicy = .cluster
       let schedule = Advice.nextStep(
         "to keep the policy Local, run a Pod of the Service on an eligible node")
       return isAnnounced(changed, endpoints, cluster.view)
@@ -157,7 +157,7 @@ extension ServiceExamination {
     let reason =
       state.flatMap { $0.explanation ?? $0.reason }
       ?? failure?.split(separator: "\(source): ", maxSplits: 1).last.map(String.init)
-    let lacksInterface = state.map { $0.outcome == "interfacesMissing" } ?? (failure != nil)
+    let lacksInterface = state.map { $0.outcome == .interfacesMissing } ?? (failure != nil)
     let labels = service.service.metadata.labels
     let choosy = address.pool?.l2Advertisements.first {
       !$0.interfaces.isEmpty && $0.selectsService(labels: labels)

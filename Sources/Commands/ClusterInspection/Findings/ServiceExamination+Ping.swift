@@ -6,7 +6,7 @@ extension ServiceExamination {
   /// Returns nil if there is no readable MetalLB object.
   func pingCheck() -> Check? {
     guard let metalLB = cluster.metalLB else { return nil }
-    guard metalLB.spec?.extensions?.hostRules == "Enabled" else {
+    guard metalLB.spec?.extensions?.hostRules == .enabled else {
       return Check(
         .ping, .notLookedAt,
         "not tested; addresses reply to ping only if spec.extensions.hostRules is Enabled in the MetalLB resource"

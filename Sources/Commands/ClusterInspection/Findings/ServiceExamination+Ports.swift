@@ -46,7 +46,7 @@ extension ServiceExamination {
     let containers = containerPorts
     if let twin = containers.first(where: { $0.name == name }) {
       return
-        "container port \"\(name)\" uses \(twin.protocol ?? "TCP"), but the Service port uses \(port.protocol ?? "TCP")"
+        "container port \"\(name)\" uses \(twin.protocol ?? .tcp), but the Service port uses \(port.protocol ?? .tcp)"
     }
     let names = Set(containers.compactMap(\.name)).sorted()
     return "no container has a port named \"\(name)\""
@@ -83,7 +83,7 @@ extension ServiceExamination {
   /// Returns a command that sets the target port to the container port that was most likely intended, or nil if that port is
   /// unclear.
   private func retarget(_ port: Service.Port, at index: Int) -> String? {
-    let candidates = containerPorts.filter { ($0.protocol ?? "TCP") == (port.protocol ?? "TCP") }
+    let candidates = containerPorts.filter { ($0.protocol ?? .tcp) == (port.protocol ?? .tcp) }
     var value: JSONValue?
     if case .string(let name)? = port.targetPort {
       let near = name.nearestNames(among: candidates.compactMap(\.name))
@@ -162,11 +162,11 @@ extension EndpointSlice {
 extension EndpointSlice.Port {
   /// Returns whether a proxy would match the two ports. Proxies compare the name and the protocol.
   fileprivate func isSame(as port: Service.Port) -> Bool {
-    (name ?? "") == (port.name ?? "") && (self.protocol ?? "TCP") == (port.protocol ?? "TCP")
+    (name ?? "") == (port.name ?? "") && (self.protocol ?? .tcp) == (port.protocol ?? .tcp)
   }
 
   /// The name and protocol, for example `"http" (TCP)`.
   fileprivate var text: String {
-    "\((name ?? "").isEmpty ? "<unnamed>" : "\"\(name ?? "")\"") (\(self.protocol ?? "TCP"))"
+    "\((name ?? "").isEmpty ? "<unnamed>" : "\"\(name ?? "")\"") (\(self.protocol ?? .tcp))"
   }
 }

@@ -8,8 +8,8 @@ import ServiceAssignment
 /// The checks of the Service itself and its Pods.
 extension ServiceExamination {
   func classCheck() -> Check {
-    let type = service.service.spec?.type ?? "ClusterIP"
-    guard type == "LoadBalancer" else {
+    let type = service.service.spec?.type ?? .clusterIP
+    guard type == .loadBalancer else {
       return Check(
         .serviceClass, .failed, .notLoadBalancer, "spec.type is \(type)", advice: [typeAdvice],
         headline: "its type is not LoadBalancer")
@@ -104,7 +104,7 @@ extension ServiceExamination {
 
   private var typeAdvice: Advice {
     let spec = service.service.spec
-    guard spec?.type != "ExternalName", spec?.clusterIP != "None" else {
+    guard spec?.type != .externalName, spec?.clusterIP != "None" else {
       return .nextStep("create a Service of type LoadBalancer that has a cluster IP")
     }
     var change: JSONObject = ["type": "LoadBalancer"]
@@ -199,7 +199,7 @@ extension ServiceExamination {
     let affected = slices.filter { slice in
       (slice.endpoints ?? []).contains { $0.isUsable && $0.nodeName == nil }
     }.map(\.metadata.name).sorted()
-    guard service.service.spec?.externalTrafficPolicy == "Local", let first = affected.first
+    guard service.service.spec?.externalTrafficPolicy == .local, let first = affected.first
     else { return nil }
     return Check(
       .endpoints, areAll ? .failed : .warning, .endpointWithoutNode,
@@ -252,9 +252,10 @@ extension Pod {
       }
     }
     if metadata.deletionTimestamp != nil { return "terminating" }
-    let scheduled = status?.conditions?.first { $0.type == "PodScheduled" && $0.status == "False" }
+    let scheduled = status?.conditions?.first { $0.type == "PodScheduled" && $0.status == .false }
     if let scheduled { return scheduled.message ?? scheduled.reason ?? "not scheduled" }
-    return status?.phase == "Running" ? "not ready" : (status?.phase ?? "not started").lowercased()
+    return status?.phase == .running
+      ? "not ready" : (status?.phase?.rawValue ?? "not started").lowercased()
   }
 
   /// The text that follows "is not ready" in a message. Empty if the Pod's status gives no reason.

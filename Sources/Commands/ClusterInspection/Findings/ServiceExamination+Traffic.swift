@@ -12,7 +12,7 @@ extension ServiceExamination {
   /// - Parameter nodes: The nodes on which the packets arrive.
   func trafficCheck(by nodes: some Collection<String>) -> Check? {
     let spec = service.service.spec
-    guard !nodes.isEmpty, spec?.externalTrafficPolicy != "Local" else { return nil }
+    guard !nodes.isEmpty, spec?.externalTrafficPolicy != .local else { return nil }
     // A Pod has an endpoint in the slices of each IP family.
     let family = Dictionary(grouping: service.endpoints ?? [], by: \.addressType)
       .min { $0.key < $1.key }

@@ -225,19 +225,19 @@ extension ServiceExamination {
     let ports = Dictionary(grouping: tried, by: \.connection.port).sorted { $0.key < $1.key }
     var open: [String] = []
     for (port, attempts) in ports {
-      if let success = attempts.first(where: { $0.connection.outcome == "open" }) {
+      if let success = attempts.first(where: { $0.connection.outcome == .open }) {
         let time = success.connection.microseconds
           .map { " in \(Duration.microseconds($0).latencyText)" }
         let place = open.isEmpty ? " via \(owner)" : ""
         open.append("port \(port)\(place)\(time ?? "")")
         continue
       }
-      let isRefused = attempts.contains { $0.connection.outcome == "refused" }
-      let isAlone = !tried.contains { $0.connection.outcome == "open" }
+      let isRefused = attempts.contains { $0.connection.outcome == .refused }
+      let isAlone = !tried.contains { $0.connection.outcome == .open }
       return isRefused ? refused(port, by: owner) : noReply(port, by: owner, isAlone: isAlone)
     }
-    let deaf = Set(tried.filter { $0.connection.outcome != "open" }.map(\.witness)).sorted()
-    let witness = tried.first { $0.connection.outcome == "open" }?.witness ?? ""
+    let deaf = Set(tried.filter { $0.connection.outcome != .open }.map(\.witness)).sorted()
+    let witness = tried.first { $0.connection.outcome == .open }?.witness ?? ""
     let text = "\(witness) connected to \(open.joined(separator: ", "))"
     return deaf.isEmpty
       ? Check(.connection, .ok, text)
@@ -314,7 +314,7 @@ extension ServiceExamination {
 
   private var onlyTCP: Check? {
     let ports = service.service.spec?.ports ?? []
-    guard !ports.isEmpty, ports.allSatisfy({ ($0.protocol ?? "TCP") != "TCP" }) else { return nil }
+    guard !ports.isEmpty, ports.allSatisfy({ $0.transport != .tcp }) else { return nil }
     return Check(.connection, .unknown, .onlyTCP, "not tested: only TCP ports can be probed")
   }
 }

@@ -76,7 +76,7 @@ package struct ServiceExplanation: Sendable {
     let isKnown = checks.contains { $0.link == .address && $0.state != .unknown }
     guard isKnown, !checks.contains(where: { $0.reason == .unreadable }) else { return .unclear }
     let hasSomethingToTry =
-      service.service.spec?.ports?.contains { $0.protocol ?? "TCP" == "TCP" } ?? false
+      service.service.spec?.ports?.contains { $0.transport == .tcp } ?? false
     return !wire.isWanted || !hasSomethingToTry ? .looksRight : .unclear
   }
 }

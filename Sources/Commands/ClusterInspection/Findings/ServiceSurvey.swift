@@ -47,7 +47,7 @@ package struct ServiceSurvey: Sendable {
     _ = convergence.configure(cluster.assessment)
     for (address, _) in cluster.quarantines { _ = convergence.quarantine(address) }
     let own = services.filter {
-      $0.spec?.type == "LoadBalancer" && (convergence.isOurs($0) || cluster.announcesOtherClass($0))
+      $0.spec?.type == .loadBalancer && (convergence.isOurs($0) || cluster.announcesOtherClass($0))
     }
     convergence.now = cluster.now
     convergence.adopt(services)
@@ -111,7 +111,7 @@ package struct ServiceSurvey: Sendable {
         rows[index].state = .announced
       } else if canExplain {
         rows[index].obstacle =
-          service.spec?.externalTrafficPolicy == "Local" && usable.nodes.isEmpty
+          service.spec?.externalTrafficPolicy == .local && usable.nodes.isEmpty
           ? ServiceExamination.noEndpointHasNode
           : AnnouncementObstacle(
             cluster.situation(of: service, usable), cluster: view,
@@ -187,7 +187,7 @@ extension ServiceSurvey.Row: ReportRow {
     .init(key: "owners") { .list($0.owners) },
     .init(column: "STATE", key: "state") { .text($0.state.rawValue) },
     .init(column: "PORTS", detail: .wide) {
-      .list(($0.service.spec?.ports ?? []).map { "\($0.port)/\($0.protocol ?? "TCP")" })
+      .list(($0.service.spec?.ports ?? []).map { "\($0.port)/\($0.protocol ?? .tcp)" })
     },
     .init(column: "ANNOUNCED FOR", detail: .wide) { .text($0.age?.ageText) },
     .init(key: "since") { .text($0.since?.rfc3339) },

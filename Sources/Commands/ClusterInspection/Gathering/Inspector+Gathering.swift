@@ -43,7 +43,7 @@ extension Inspector {
       }
     }
     // Without host rules, the speakers lack the capability that is needed to read nftables.
-    if cluster.metalLB?.spec?.extensions?.hostRules == "Enabled" {
+    if cluster.metalLB?.spec?.extensions?.hostRules == .enabled {
       let answers = try await ask(.rules, in: cluster, reader).answers
       for node in SpeakerInquiry.speakers(cluster.states.items).keys.sorted() {
         if let rules = answers[node]?.rules {

@@ -56,7 +56,7 @@ struct MigrationPreview: Sendable {
       else { return nil }
       var pod = Pod(metadata: template.metadata, spec: PodSpec(), status: PodStatus())
       pod.spec?.nodeName = node.metadata.name
-      pod.status?.conditions = [PodCondition(type: "Ready", status: "True")]
+      pod.status?.conditions = [PodCondition(type: "Ready", status: .true)]
       return pod
     }
     return result
@@ -148,7 +148,7 @@ extension PodSpec {
   /// taints.
   private func tolerates(_ node: Node) -> Bool {
     (node.spec?.taints ?? []).allSatisfy { taint in
-      taint.effect == "PreferNoSchedule" || taint.key.hasPrefix("node.kubernetes.io/")
+      taint.effect == .preferNoSchedule || taint.key.hasPrefix("node.kubernetes.io/")
         || (tolerations ?? []).contains { $0.tolerates(taint) }
     }
   }

@@ -245,7 +245,7 @@ extension SourceReader {
 extension ConfigurationState {
   /// The errors of a component that rejects the configuration, one per line of its summary.
   var errors: [String] {
-    guard status?.result == "Invalid" else { return [] }
+    guard status?.result == .invalid else { return [] }
     let lines = (status?.errorSummary ?? "").split(separator: "\n").map(String.init)
     return lines.isEmpty ? ["the configuration is invalid"] : lines
   }

@@ -27,7 +27,7 @@ extension Inspector {
       }
     }
     // Some implementations also create internal Services with the same labels.
-    let loadBalancers = services.filter { $0.spec?.type == "LoadBalancer" }
+    let loadBalancers = services.filter { $0.spec?.type == .loadBalancer }
     guard !services.isEmpty else {
       throw InspectionError(
         "no readable Service is labeled as belonging to Gateway \(name); check the Gateway's status with: \(commands.kubectl("describe gateways.\(GatewayExamination.resource.group) \(name.name)", in: name.namespace))"

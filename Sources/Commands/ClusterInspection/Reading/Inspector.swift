@@ -179,7 +179,7 @@ package struct Inspector: Sendable {
     let addresses = scene.address.addresses
     guard probes else { return .none }
     guard !addresses.isEmpty else { return WireProof(silence: .nobody) }
-    let ports = (scene.service.service.spec?.ports ?? []).filter { $0.protocol ?? "TCP" == "TCP" }
+    let ports = (scene.service.service.spec?.ports ?? []).filter { $0.transport == .tcp }
       .map(\.port).prefix(Self.portLimit)
     async let attempts = WireProof.Attempt.all(to: addresses, ports: Array(ports))
     // If the API objects already show a problem, there is no need to probe the link.
@@ -402,7 +402,7 @@ extension SourceReader {
   func endpoints(
     ofLocal services: [Service]
   ) async throws -> [NamespacedName: UsableEndpoints] {
-    let local = services.filter { $0.spec?.externalTrafficPolicy == "Local" }
+    let local = services.filter { $0.spec?.externalTrafficPolicy == .local }
     return try await endpoints(of: local.map(\.namespacedName))
   }
 

@@ -154,7 +154,7 @@ extension SourceReader {
     try await client.forEach(Service.resource, namespace: namespace, options: options) { item in
       var service = try item.decode(Service.self)
       guard
-        service.spec?.type == "LoadBalancer"
+        service.spec?.type == .loadBalancer
           || includesExternalIPs && service.spec?.externalIPs != nil
       else { return }
       service.metadata.ownerReferences = []

@@ -29,13 +29,13 @@ package struct ParsedL2Advertisement: Sendable, Hashable {
     preferredNodes = []
     // The schema allows no other values; those of a newer version are ignored.
     let extensions = spec.extensions
-    detectsDuplicates = extensions?.duplicateAddressDetection != "Disabled"
+    detectsDuplicates = extensions?.duplicateAddressDetection != .disabled
     refreshInterval = extensions?.gratuitousRefreshSeconds.map { .seconds(max(10, Int64($0))) }
     drainTriggers = DrainTrigger.triggers(extensions?.drainOn)
-    isBalanced = L2Advertisement.Ownership(anySpelling: extensions?.ownership) == .balanced
-    needsCamelCaseSupport = extensions?.ownership == L2Advertisement.Ownership.balanced.rawValue
-    staysOnRestart = extensions?.onRestart != "Move"
-    resolvesAddresses = extensions?.addressResolution != "Disabled"
+    isBalanced = extensions?.ownership?.value == .balanced
+    needsCamelCaseSupport = extensions?.ownership == AnySpelling(.balanced)
+    staysOnRestart = extensions?.onRestart != .move
+    resolvesAddresses = extensions?.addressResolution != .disabled
     hook = extensions?.floatingIPHook
 
     try SelectorValidation.check(nodeSelectors, field: "spec.nodeSelectors")

@@ -43,13 +43,13 @@ enum SelectorValidation {
     try checkKey(requirement.key, field: "\(field).key")
     let values = requirement.values ?? []
     switch requirement.operator {
-    case "In", "NotIn":
+    case .in, .notIn:
       guard !values.isEmpty else {
         throw ConfigurationFault(
           .invalidSelector, field: "\(field).values",
           "operator \(requirement.operator) requires values: add at least one value")
       }
-    case "Exists", "DoesNotExist":
+    case .exists, .doesNotExist:
       guard values.isEmpty else {
         throw ConfigurationFault(
           .invalidSelector, field: "\(field).values",
@@ -131,7 +131,7 @@ extension LabelSelector {
 }
 
 extension LabelSelector.Requirement {
-  fileprivate var sortKey: [String] { [key, `operator`] + (values ?? []) }
+  fileprivate var sortKey: [String] { [key, `operator`.rawValue] + (values ?? []) }
 
   fileprivate var normalized: LabelSelector.Requirement {
     let values = (values ?? []).sorted()

@@ -27,16 +27,13 @@ enum FloatingIPStep: Hashable {
       self = .call(
         L2Advertisement.FloatingIP(
           address: address, node: owner,
-          previousNode: known.flatMap { $0.state == Self.accepted ? $0.node : $0.previousNode },
-          number: max((known?.number ?? 0) + 1, milliseconds), state: Self.calling))
+          previousNode: known.flatMap { $0.state == .accepted ? $0.node : $0.previousNode },
+          number: max((known?.number ?? 0) + 1, milliseconds), state: .calling))
       return
     }
     // Repeat the call, unless the endpoint has accepted it.
-    self = known.state == Self.accepted ? .done : .call(known)
+    self = known.state == .accepted ? .done : .call(known)
   }
-
-  static let accepted = "Accepted"
-  static let calling = "Calling"
 }
 
 /// The result of a call.
@@ -52,7 +49,7 @@ extension L2Advertisement.FloatingIP {
   func after(_ answer: FloatingIPAnswer) -> Self {
     var next = self
     switch answer {
-    case .accepted: (next.state, next.message) = (FloatingIPStep.accepted, nil)
+    case .accepted: (next.state, next.message) = (.accepted, nil)
     case .outdated(let last):
       next.number = max(number, last ?? number) + 1
       next.message = "the hook endpoint rejected request number \(number) as outdated"

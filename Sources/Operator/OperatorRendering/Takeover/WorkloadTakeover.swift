@@ -140,7 +140,7 @@ package struct WorkloadTakeover: Sendable {
     case "--ml-profile":
       guard let profile = MetalLB.GossipProfile(anySpelling: value) else { return .unsupported }
       return set(
-        \.extensions.orEmpty.gossipProfile, "extensions.gossipProfile", to: profile.rawValue)
+        \.extensions.orEmpty.gossipProfile, "extensions.gossipProfile", to: AnySpelling(profile))
     case "--frrk8s-namespace", "--frrk8s-secret-passthrough":
       let external = BGPBackend.frrK8sExternal.rawValue
       guard ["", external].contains(input.spec.bgpBackend ?? "") else { return nil }
@@ -285,7 +285,7 @@ package struct WorkloadTakeover: Sendable {
       record("no gossip key in a Secret", of: old, .unsupported)
     }
     let tolerations = old.template.spec.tolerations ?? []
-    let taints = Toleration.controlPlane.map { Taint(key: $0.key ?? "", effect: "NoSchedule") }
+    let taints = Toleration.controlPlane.map { Taint(key: $0.key ?? "", effect: .noSchedule) }
     if !taints.contains(where: { taint in tolerations.contains { $0.tolerates(taint) } }) {
       record("no toleration for control plane nodes", of: old, .unsupported)
     }

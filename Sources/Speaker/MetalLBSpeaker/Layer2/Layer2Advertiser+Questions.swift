@@ -107,12 +107,12 @@ extension Duration {
 }
 
 extension Layer2Ownership.Outcome {
-  fileprivate var word: String {
+  fileprivate var word: SpeakerAnswer.State.Outcome {
     switch self {
-    case .announced: "announced"
-    case .withheld: "withheld"
-    case .interfacesMissing: "interfacesMissing"
-    case .yielded: "yielded"
+    case .announced: .announced
+    case .withheld: .withheld
+    case .interfacesMissing: .interfacesMissing
+    case .yielded: .yielded
     }
   }
 }

@@ -1,13 +1,11 @@
-import NetworkAddresses
-
-/// The checksum of IP, ICMPv6 and TCP: the one's complement of the sum of all 16-bit words (RFC 1071).
+/// The checksum of IP, ICMPv6, TCP and UDP: the one's complement of the sum of all 16-bit words (RFC 1071).
 ///
 /// The result is 0 if the bytes contain a correct checksum. If the checksum field is zero, the result is its value.
-enum InternetChecksum {
-  static func of(_ bytes: RawSpan) -> UInt16 { finish(sum(bytes)) }
+package enum InternetChecksum {
+  package static func of(_ bytes: RawSpan) -> UInt16 { finish(sum(bytes)) }
 
   /// The checksum of a message with its pseudo-header (RFC 8200 §8.1, RFC 9293 §3.1).
-  static func of(
+  package static func of(
     _ message: RawSpan, from source: IPAddress, to destination: IPAddress, protocolNumber: UInt8
   ) -> UInt16 {
     var total = sum(message) + UInt32(message.byteCount) + UInt32(protocolNumber)
@@ -22,12 +20,10 @@ enum InternetChecksum {
   /// A message is at most 65,535 bytes, so 32 bits hold the sum of all words.
   private static func sum(_ bytes: RawSpan) -> UInt32 {
     var sum: UInt32 = 0
-    var offset = 0
-    while let word = bytes.networkUInt16(at: offset) {
-      sum += UInt32(word)
-      offset += 2
+    for offset in 0..<bytes.byteCount {
+      let byte = UInt32(bytes.unsafeLoad(fromByteOffset: offset, as: UInt8.self))
+      sum += offset.isMultiple(of: 2) ? byte << 8 : byte
     }
-    if let last = bytes.byte(at: offset) { sum += UInt32(last) << 8 }
     return sum
   }
 

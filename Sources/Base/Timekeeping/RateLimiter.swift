@@ -1,0 +1,85 @@
+/// A token bucket that allows a burst of events, and then one event per interval.
+///
+/// It uses the generic cell rate algorithm, so it needs no timer. The caller passes in the current time.
+package struct RateLimiter: Sendable {
+  private let interval: Duration
+  /// How far events may run ahead of the steady rate.
+  private let tolerance: Duration
+  /// The time at which the bucket is full again, or nil before the first event.
+  private var fullAt: ContinuousClock.Instant?
+
+  /// - Parameters:
+  ///   - burst: The number of events that may happen back to back. Values below 1 count as 1.
+  ///   - interval: The time between events after the burst.
+  package init(burst: Int, interval: Duration) {
+    self.interval = interval
+    tolerance = interval * (max(1, burst) - 1)
+  }
+
+  /// The earliest time at which the next event is allowed, or nil before the first event.
+  package var nextAllowed: ContinuousClock.Instant? { fullAt.map { $0 - tolerance } }
+
+  /// Returns whether an event is allowed, without recording it.
+  package func allows(at now: ContinuousClock.Instant) -> Bool {
+    nextAllowed.map { $0 <= now } ?? true
+  }
+
+  /// Records an event, even if it exceeds the limit.
+  package mutating func record(at now: ContinuousClock.Instant) {
+    fullAt = max(fullAt ?? now, now) + interval
+  }
+
+  /// Records an event if it is allowed, and returns whether it was.
+  package mutating func tryAcquire(at now: ContinuousClock.Instant) -> Bool {
+    guard allows(at: now) else { return false }
+    record(at: now)
+    return true
+  }
+}
+
+/// Allows a burst of events, and then doubles the interval with each event until the events stop for a while.
+package struct BackoffLimiter: Sendable {
+  /// Limits how fast two writers can overwrite each other's changes to an API object.
+  package static let repairs = BackoffLimiter(
+    burst: 5, burstInterval: .zero, intervals: .seconds(1) ... .seconds(60),
+    resetAfter: .seconds(300))
+
+  private let burst: Int
+  private let burstInterval: Duration
+  private let intervals: ClosedRange<Duration>
+  private let resetAfter: Duration
+  private var count = 0
+  /// The time of the latest event.
+  package private(set) var last: ContinuousClock.Instant?
+
+  /// - Parameters:
+  ///   - burst: The number of events before the backoff starts.
+  ///   - burstInterval: The minimum time between the events of the burst.
+  ///   - intervals: The first and the longest interval after the burst.
+  ///   - resetAfter: The time without an event after which a new burst is allowed.
+  package init(
+    burst: Int, burstInterval: Duration, intervals: ClosedRange<Duration>, resetAfter: Duration
+  ) {
+    self.burst = burst
+    self.burstInterval = burstInterval
+    self.intervals = intervals
+    self.resetAfter = resetAfter
+  }
+
+  /// Returns the delay before the next event, or zero if it may happen now.
+  package func delay(at now: ContinuousClock.Instant) -> Duration {
+    guard let last, now - last < resetAfter else { return .zero }
+    let interval =
+      count < burst
+      ? burstInterval
+      : min(intervals.upperBound, intervals.lowerBound * (1 << min(30, count - burst)))
+    return max(.zero, last + interval - now)
+  }
+
+  /// Records an event.
+  package mutating func record(at now: ContinuousClock.Instant) {
+    if let last, now - last >= resetAfter { count = 0 }
+    count += 1
+    last = now
+  }
+}
