@@ -226,7 +226,7 @@ extension Layer2Responder {
     _ address: IPAddress, on selection: NameSelection, options: AnnouncementOptions,
     now: ContinuousClock.Instant
   ) {
-    entries[address] = entry(selection, options, .probing(sent: 0))
+    replace(address, with: entry(selection, options, .probing(sent: 0)), now: nil)
     setTimer(address, due: now)
   }
 

@@ -87,7 +87,9 @@ package struct Layer2Responder: Sendable {
     case assisting
   }
 
+  /// Add and remove entries only through ``replace(_:with:now:)``.
   var entries: [IPAddress: Entry] = [:]
+  private var ipv6EntryCount = 0
   var interfaces: [Int32: ResponderInterface] = [:]
   var peers = PeerTable()
   var ownHardwareAddresses: Set<MACAddress> = []
@@ -191,6 +193,7 @@ package struct Layer2Responder: Sendable {
   ) {
     let old = entries[address]
     entries[address] = entry
+    if address.family == .ipv6 { ipv6EntryCount += (entry == nil ? 0 : 1) - (old == nil ? 0 : 1) }
     for interface in interfaces.values where interface.answers(address.family) {
       let before = old.map { $0.isAnswered && interface.isSelected(by: $0.selection) } ?? false
       let after = entry.map { $0.isAnswered && interface.isSelected(by: $0.selection) } ?? false
@@ -355,7 +358,7 @@ package struct Layer2Responder: Sendable {
         target: address, targetLinkLayerAddress: owner
       ).encodeFrame(
         from: owner, to: IPv6Address.allNodes.multicastHardwareAddress, into: &frame)
-      guard solicitsRouters else { return [frame] }
+      guard ipv6EntryCount <= Self.routerSolicitationLimit else { return [frame] }
       return [frame, RouterSolicitation(source: address, sourceLinkLayerAddress: owner).frame]
     }
   }
@@ -365,10 +368,6 @@ package struct Layer2Responder: Sendable {
   /// The solicitation creates a cache entry on every host that forwards packets, including all nodes. Linux has room for
   /// 1,024 entries by default.
   static let routerSolicitationLimit = 100
-
-  private var solicitsRouters: Bool {
-    entries.keys.lazy.filter { $0.family == .ipv6 }.dropFirst(Self.routerSolicitationLimit).isEmpty
-  }
 }
 
 extension ResponderInterface {
