@@ -82,6 +82,7 @@ nav:
   - operations/monitoring.md
   - operations/runbooks.md
   - operations/node-maintenance.md
+  - operations/connection-handover.md
   - operations/failover.md
   - operations/sizing.md
   - operations/troubleshooting.md

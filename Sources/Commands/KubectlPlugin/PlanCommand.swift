@@ -17,6 +17,11 @@ package struct PlanCommand: AsyncParsableCommand {
       disruptive if a Service would lose or change its address or stop being announced, or if an object would be \
       rejected. A drain is disruptive if an address has no other eligible node.
 
+      If connection handover is enabled, --drain also shows how many open connections the node holds. With --wait, the \
+      command exits with 0 as soon as the node announces no address and holds no connection. When the timeout expires, \
+      it exits with 3 if addresses or connections remain, 2 if an address has no other eligible node, and 1 if the \
+      connections cannot be counted.
+
       Examples:
         # Preview the effect of a changed pool
         kubectl metallb plan -f pool.yaml
@@ -26,6 +31,9 @@ package struct PlanCommand: AsyncParsableCommand {
 
         # Show where the addresses of a node would move
         kubectl metallb plan --drain worker-1
+
+        # Wait up to 10 minutes for the connections on a cordoned node to close
+        kubectl metallb plan --drain worker-1 --wait 10m
       """)
 
   @Option(
@@ -43,6 +51,12 @@ package struct PlanCommand: AsyncParsableCommand {
 
   @Option(help: ArgumentHelp("Preview draining this node.", valueName: "node"))
   var drain: String?
+
+  @Option(
+    help: ArgumentHelp(
+      "With --drain, wait until the node announces no address and holds no connection, or until the timeout expires, for example 30s or 10m.",
+      valueName: "duration"))
+  var wait: WaitDuration?
 
   @Option(help: "Alias for --metallb-namespace.")
   var namespace: String?
@@ -62,6 +76,7 @@ package struct PlanCommand: AsyncParsableCommand {
     guard drain == nil || filename.isEmpty && delete.isEmpty else {
       throw ValidationError("--drain cannot be used with --filename or --delete.")
     }
+    guard wait == nil || drain != nil else { throw ValidationError("--wait requires --drain.") }
     guard delete.allSatisfy({ $0.split(separator: "/").count == 2 }) else {
       throw ValidationError(
         "--delete must have the form KIND/NAME, for example ipaddresspool/gold.")
@@ -95,7 +110,14 @@ package struct PlanCommand: AsyncParsableCommand {
     do {
       var cluster = cluster
       if let namespace { cluster.metalLBNamespace = namespace }
-      plan = try await cluster.inspector("plan", probes: false).drain(node)
+      let inspector = try cluster.inspector("plan")
+      if let timeout = wait?.duration {
+        plan = try await Progress.showing("Waiting for \(node) to drain") {
+          try await inspector.waitUntilDrained(node, timeout: timeout)
+        }
+      } else {
+        plan = try await inspector.drain(node)
+      }
     } catch {
       writeToStandardError("error: \(cluster.text(of: error))")
       throw ExitCode(1)
@@ -105,6 +127,7 @@ package struct PlanCommand: AsyncParsableCommand {
     case .json: print(plan.json.jsonText)
     case .yaml: print(try plan.json.yamlText(), terminator: "")
     }
+    if wait != nil, plan.progress != .drained { throw ExitCode(plan.progress.exitStatus) }
     if plan.isDisruptive { throw ExitCode(2) }
   }
 

@@ -57,6 +57,9 @@ package struct MetalLB: KubernetesResource {
     /// `Disabled` (the default) or `Enabled`, which makes announced addresses reply to ping and reject connections to
     /// closed ports.
     package var hostRules: FeatureState?
+    /// `Disabled` (the default) or `Enabled`, which keeps TCP connections open when their traffic moves to another
+    /// node.
+    package var connectionHandover: FeatureState?
     /// Whether speakers announce from nodes that are labeled as excluded from external load balancers. If omitted, the
     /// operator's `IGNORE_EXCLUDE_LB` variable decides.
     package var exclusionLabelPolicy: ExclusionLabelPolicy?
@@ -66,14 +69,19 @@ package struct MetalLB: KubernetesResource {
     package init(
       gossipProfile: AnySpelling<GossipProfile>? = nil, bmpCollector: BMPCollector? = nil,
       bfdScheduling: AnySpelling<BFDScheduling>? = nil,
-      nodeFailure: AnySpelling<NodeFailureMode>? = nil, hostRules: FeatureState? = nil
+      nodeFailure: AnySpelling<NodeFailureMode>? = nil, hostRules: FeatureState? = nil,
+      connectionHandover: FeatureState? = nil
     ) {
       self.gossipProfile = gossipProfile
       self.bmpCollector = bmpCollector
       self.bfdScheduling = bfdScheduling
       self.nodeFailure = nodeFailure
       self.hostRules = hostRules
+      self.connectionHandover = connectionHandover
     }
+
+    /// Whether a feature is enabled for which the speakers maintain nftables rules.
+    package var needsNftables: Bool { hostRules == .enabled || connectionHandover == .enabled }
   }
 
   /// How speakers treat the node label `node.kubernetes.io/exclude-from-external-load-balancers`.

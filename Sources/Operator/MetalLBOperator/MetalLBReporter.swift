@@ -23,8 +23,7 @@ struct MetalLBReporter: Sendable {
       platform: PlatformVerdict(
         survey.facts, loadBalancerClass: metalLB.spec?.loadBalancerClass,
         refusals: priorities.refusals,
-        hostRulesObstacles: metalLB.spec?.extensions?.hostRules == "Enabled"
-          ? speakerReports.hostRulesObstacles : [],
+        extensions: metalLB.spec?.extensions, hostRulesObstacles: speakerReports.hostRulesObstacles,
         contestedServices: speakerReports.contestedServices))
     let change = try await status.update(
       metalLB, conditions: metalLB.status?.conditions,

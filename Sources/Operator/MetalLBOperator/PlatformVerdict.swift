@@ -41,16 +41,17 @@ struct PlatformVerdict: Sendable, Hashable {
   ///   - loadBalancerClass: The class in the MetalLB resource. If it is set, there is no conflict with controllers that
   ///     handle Services without a class.
   ///   - refusals: Why the Pods of each component do not get their default priority class.
-  ///   - hostRulesObstacles: Why nodes lack host rules even though they are enabled.
+  ///   - extensions: The extensions in the MetalLB resource.
+  ///   - hostRulesObstacles: Why nodes cannot use nftables rules. Ignored unless an extension needs such rules.
   ///   - contestedServices: The Services whose status another controller keeps overwriting.
   init(
     _ facts: PlatformFacts, loadBalancerClass: String? = nil, refusals: [String: String] = [:],
-    hostRulesObstacles: [String] = [], contestedServices: [ConfigurationState.ContestedService] = []
+    extensions: MetalLB.Extensions? = nil, hostRulesObstacles: [String] = [], contestedServices: [ConfigurationState.ContestedService] = []
   ) {
     let findings =
       Self.findings(facts, hasClass: loadBalancerClass?.isEmpty == false)
       + (refusals.isEmpty ? [] : [Self.finding(refusals)])
-      + (hostRulesObstacles.isEmpty ? [] : [Self.finding(hostRulesObstacles)])
+      + Self.findings(hostRulesObstacles, affecting: extensions)
       + (contestedServices.isEmpty ? [] : [Self.finding(contestedServices)])
     // The sort is stable, so the first of several equally severe findings wins.
     let ranked = findings.enumerated().sorted {
@@ -88,14 +89,28 @@ struct PlatformVerdict: Sendable, Hashable {
         """)
   }
 
-  private static func finding(_ hostRulesObstacles: [String]) -> Finding {
-    Finding(
-      status: .supported, reason: .hostRulesOff,
-      message: """
+  private static func findings(
+    _ hostRulesObstacles: [String], affecting extensions: MetalLB.Extensions?
+  ) -> [Finding] {
+    guard let extensions, extensions.needsNftables, !hostRulesObstacles.isEmpty else { return [] }
+    var effects: [String] = []
+    if extensions.hostRules == .enabled {
+      effects.append(
+        """
         spec.extensions.hostRules is Enabled but inactive on some nodes, so addresses on those \
-        nodes neither respond to ping nor reject connections to closed ports: \
-        \(hostRulesObstacles.joined(separator: "; "))
+        nodes neither respond to ping nor reject connections to closed ports
         """)
+    }
+    if extensions.connectionHandover == .enabled {
+      effects.append(
+        """
+        spec.extensions.connectionHandover is Enabled but inactive on some nodes, so connections \
+        are reset when traffic moves to or from those nodes
+        """)
+    }
+    let message =
+      "\(effects.joined(separator: "; ")): \(hostRulesObstacles.joined(separator: "; "))"
+    return [Finding(status: .supported, reason: .hostRulesOff, message: message)]
   }
 
   private static func finding(_ conflicts: [ConfigurationState.ContestedService]) -> Finding {

@@ -49,7 +49,7 @@ enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   case strictARPRequired = "StrictARPRequired"
   /// Speakers or controller run without their priority class, and may get too little CPU on a busy node.
   case priorityClassRefused = "PriorityClassRefused"
-  /// Some nodes have no host rules even though `hostRules` is enabled.
+  /// Some nodes have no host rules even though `hostRules` or `connectionHandover` is enabled.
   case hostRulesOff = "HostRulesOff"
 }
 

@@ -106,6 +106,7 @@ enum SpeakerDaemonSet {
       EnvVar(name: "METALLB_ML_SECRET_KEY_PATH", value: MountPath.memberlistSecret),
     ] + gossipProfile(input) + input.backendVariables + bgpVariables(input)
       + (hasHostRules(input) ? [EnvVar(name: "METALLB_HOST_RULES", value: "Enabled")] : [])
+      + connectionHandover(input)
       + (input.runsFRRInSpeaker ? frrVariables : [])
       + (input.reactsToNodeFailure ? [NodeFailure.variable] : [])
       + [EnvVar(name: "METALLB_POD_NAME", fieldPath: "metadata.name")]
@@ -124,12 +125,18 @@ enum SpeakerDaemonSet {
   /// speaker must also run on nodes where another process uses that port.
   static func capabilities(_ input: RenderingInput) -> [String] {
     let isNative = input.backend == .native
-    return (hasHostRules(input) ? ["NET_ADMIN"] : []) + (isNative ? ["NET_BIND_SERVICE"] : [])
+    let needsNftables = input.spec.extensions?.needsNftables == true
+    return (needsNftables ? ["NET_ADMIN"] : []) + (isNative ? ["NET_BIND_SERVICE"] : [])
       + ["NET_RAW"] + (isNative && hasRealTimeBFD(input) ? ["SYS_NICE"] : [])
   }
 
   private static func hasHostRules(_ input: RenderingInput) -> Bool {
     input.spec.extensions?.hostRules == .enabled
+  }
+
+  private static func connectionHandover(_ input: RenderingInput) -> [EnvVar] {
+    guard input.spec.extensions?.connectionHandover == .enabled else { return [] }
+    return [EnvVar(name: "METALLB_CONNECTION_HANDOVER", value: FeatureState.enabled.rawValue)]
   }
 
   private static func hasRealTimeBFD(_ input: RenderingInput) -> Bool {

@@ -5,6 +5,7 @@ import KubernetesTesting
 import LabCluster
 import MetalLBAPI
 import NetworkAddresses
+import Synchronization
 import Testing
 
 /// Tests of the commands against an API server, including users with few permissions. Nothing is announced, and a stub
@@ -283,6 +284,39 @@ import Testing
           ConfigurationState.self, "speaker-\(node)", namespace: scene.cluster.namespace)
         #expect(state.metadata.annotations == [SpeakerAnswer.readiness: "1"])
       }
+    }
+  }
+
+  /// Enables connection handover in a new MetalLB resource.
+  private func enableHandover(_ scene: Scene) async throws {
+    var spec = MetalLB.Spec()
+    spec.extensions = .init(connectionHandover: .enabled)
+    _ = try await scene.cluster.client.create(
+      MetalLB(
+        metadata: ObjectMeta(name: MetalLB.singletonName, namespace: scene.cluster.namespace),
+        spec: spec))
+  }
+
+  @Test func `Waiting for a drain ends only when the speaker reports zero connections`()
+    async throws
+  {
+    try await withScene { scene in
+      let (inspector, node) = (scene.inspector(), scene.nodes[1])
+      await #expect(throws: InspectionError.self) {
+        _ = try await inspector.waitUntilDrained(node, timeout: .seconds(600))
+      }
+      try await enableHandover(scene)
+      let counts = Mutex<[Int?]>([2, nil, 0])
+      let change = { @Sendable (answer: inout SpeakerAnswer) in
+        answer.handover = .init(connections: counts.withLock { $0.isEmpty ? 0 : $0.removeFirst() })
+      }
+      let plan = try await withSpeakers(scene, change: change) {
+        try await inspector.waitUntilDrained(node, timeout: .seconds(600), interval: .zero)
+      }
+      let remaining = counts.withLock { $0 }
+      #expect(plan.progress == .drained && remaining.isEmpty)
+      // No speaker responds now.
+      #expect(try await inspector.waitUntilDrained(node, timeout: .zero).progress == .unknown)
     }
   }
 

@@ -42,6 +42,33 @@ import Testing
     #expect(plan.isDisruptive)
   }
 
+  @Test func `A node is drained only if it has no addresses and a connection count of zero`() {
+    func plan(_ node: String, connections: Int, _ shop: ShopCluster = ShopCluster()) -> DrainPlan {
+      var plan = drain(node, shop)
+      plan.heldConnections = .counted(connections)
+      return plan
+    }
+    #expect(plan("worker-1", connections: 0).progress.exitStatus == 0)
+    #expect(plan("worker-1", connections: 17).progress.exitStatus == 3)
+    #expect(plan("worker-1", connections: 17).json["heldConnections"] == 17)
+    #expect(plan("worker-1", connections: 17).text.contains("17"))
+    #expect(plan("worker-2", connections: 0).progress.exitStatus == 3)
+    let alone = ShopCluster { $0.speakers = [ShopCluster.speaker(on: "worker-2")] }
+    #expect(plan("worker-2", connections: 0, alone).progress.exitStatus == 2)
+  }
+
+  @Test func `A missing connection count is never treated as zero`() {
+    var unreadable = SpeakerAnswer(id: "1")
+    unreadable.handover = .init()
+    var plan = drain("worker-1", ShopCluster())
+    #expect(plan.progress.exitStatus == 1)
+    for answer in [nil, SpeakerAnswer(id: "1"), SpeakerAnswer(id: "1", error: .busy), unreadable] {
+      plan.heldConnections = HeldConnections(answer)
+      #expect(plan.progress.exitStatus == 1)
+      #expect(plan.json["heldConnections"] == .null)
+    }
+  }
+
   @Test func `With one next hop, another node takes over the route`() {
     let shop = ShopCluster {
       $0.useRouter()

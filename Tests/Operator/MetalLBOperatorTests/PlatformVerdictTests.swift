@@ -210,9 +210,23 @@ import Testing
     }
   }
 
+  @Test func `Reports the nodes without connection handover only while it is enabled`() {
+    func verdict(_ state: FeatureState) -> PlatformVerdict {
+      PlatformVerdict(
+        PlatformFacts(), extensions: .init(connectionHandover: state),
+        hostRulesObstacles: ["n1: IPVS"])
+    }
+    let message = verdict(.enabled).message
+    #expect(verdict(.enabled).reason == .hostRulesOff)
+    #expect(message.contains("connectionHandover") && message.contains("n1: IPVS"))
+    #expect(!message.contains("hostRules"))
+    #expect(verdict(.disabled) == .supported)
+  }
+
   @Test func `Reports the nodes that have no host rules`() {
     let verdict = PlatformVerdict(
-      PlatformFacts(), hostRulesObstacles: ["n1, n2: kube-proxy runs in IPVS mode"])
+      PlatformFacts(), extensions: .init(hostRules: .enabled),
+      hostRulesObstacles: ["n1, n2: kube-proxy runs in IPVS mode"])
     #expect(verdict.status == .supported)
     #expect(verdict.reason == .hostRulesOff)
     #expect(verdict.message.contains("n1, n2: kube-proxy runs in IPVS mode"))

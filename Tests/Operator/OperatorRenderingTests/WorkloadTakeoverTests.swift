@@ -111,6 +111,10 @@ import Testing
       "{loadBalancerClass: a}"
     ),
     (Customization(args: ["--ignore-exclude-lb"]), "{extensions: {exclusionLabelPolicy: Ignore}}"),
+    (
+      Customization(env: "[{name: METALLB_CONNECTION_HANDOVER, value: Enabled}]"),
+      "{extensions: {connectionHandover: Enabled}}"
+    ),
     (Customization(args: ["--log-level=debug"]), "{logLevel: debug}"),
     (Customization(args: ["--gratuitous-arp-interval=9"]), "{speakerGratuitousARPInterval: 9s}"),
     (

@@ -79,6 +79,17 @@ import Testing
     try expectGolden(try text(input), "every-field.yaml")
   }
 
+  @Test(arguments: [FeatureState.enabled, .disabled])
+  func `connectionHandover adds its variable and NET_ADMIN without hostRules`(state: FeatureState)
+    throws
+  {
+    let text = try text(try Self.input(.openshift) { $0.extensions = .init(connectionHandover: state) })
+    #expect(text.contains("METALLB_CONNECTION_HANDOVER") == (state == .enabled))
+    // Both the SCC and the container list the capability.
+    #expect(text.ranges(of: "NET_ADMIN").count == (state == .enabled ? 2 : 0))
+    #expect(!text.contains("METALLB_HOST_RULES"))
+  }
+
   @Test(arguments: ["Fast", "Upstream"])
   func `The spelling of enum values does not change the workloads`(profile: String) throws {
     let camelCase = try Self.input {

@@ -20,7 +20,7 @@ package struct Check: Sendable, Hashable {
     case flows = "UDP"
     case answer, connection
     case fromHere = "from here"
-    case ping
+    case handover, ping
     case peer, router
   }
 
@@ -160,6 +160,10 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case onlyTCP = "OnlyTCP"
   /// The address does not behave like a host, although `hostRules` are enabled.
   case withoutHostRules = "WithoutHostRules"
+  /// Connection handover is enabled, but does not cover all connections of the Service.
+  case handoverLimited = "HandoverLimited"
+  /// Connection handover may forward a packet through more nodes than is recommended.
+  case longHandoverChain = "LongHandoverChain"
   // BGP
   case noPeer = "NoPeer"
   case sessionDown = "SessionDown"

@@ -125,8 +125,8 @@ struct ServiceExamination {
     if let check = proxyNameCheck(probes: checks) {
       checks.insert(check, at: checks.firstIndex { $0.link == .answer } ?? checks.endIndex)
     }
-    let ping = checks.contains { $0.state == .failed } ? nil : pingCheck()
-    return checks + localConnectionChecks(after: checks) + (ping.map { [$0] } ?? [])
+    let features = checks.contains { $0.state == .failed } ? [] : [handoverCheck(), pingCheck()]
+    return checks + localConnectionChecks(after: checks) + features.compactMap(\.self)
   }
 
   private mutating func announcedOnLink() -> [Check] {

@@ -4,7 +4,7 @@ package import KubernetesAPI
 import MetalLBAPI
 package import NetworkAddresses
 
-/// The output of `metallb plan --drain NODE`: the next node of each address.
+/// The output of `metallb plan --drain NODE`: the next node of each address, and the connections that the node holds.
 package struct DrainPlan: Sendable {
   package enum Way: String, Sendable, Hashable {
     case layer2, bgp
@@ -21,7 +21,30 @@ package struct DrainPlan: Sendable {
     package var movesOnCordon: Bool
   }
 
+  /// Whether a node can be shut down without breaking connections.
+  package enum Progress: Sendable, Hashable {
+    /// The node announces no address and holds no connection.
+    case drained
+    /// The node still announces addresses or holds connections.
+    case draining
+    /// The node announces an address that no other node can take over.
+    case blocked
+    /// The number of connections is unknown.
+    case unknown
+
+    /// The exit status of `plan --drain --wait`.
+    package var exitStatus: Int32 {
+      switch self {
+      case .drained: 0
+      case .unknown: 1
+      case .blocked: 2
+      case .draining: 3
+      }
+    }
+  }
+
   package var node: String
+  package var heldConnections = HeldConnections.notCounted
   /// Sorted by the Service's name.
   package private(set) var rows: [Row] = []
 
@@ -90,16 +113,36 @@ package struct DrainPlan: Sendable {
   /// Whether the drain leaves an address without a node.
   package var isDisruptive: Bool { rows.contains { $0.next.isEmpty } }
 
+  package var progress: Progress {
+    if isDisruptive { return .blocked }
+    guard let count = heldConnections.count else { return .unknown }
+    return rows.isEmpty && count == 0 ? .drained : .draining
+  }
+
   package var text: String { text(.plain) }
 
   package func text(_ style: TerminalStyle) -> String {
+    switch heldConnections {
+    case .notCounted: movesText(style)
+    case .counted(let count):
+      movesText(style) + "Node \(node) holds \(count.counted("open connection")).\n"
+    case .unknown(let reason):
+      movesText(style) + style.wrapped("Cannot count the open connections on \(node): \(reason).")
+        + "\n"
+    }
+  }
+
+  private func movesText(_ style: TerminalStyle) -> String {
     guard !rows.isEmpty else { return "Node \(node) does not announce any addresses.\n" }
     var text = TextTable(rows).text(style)
     let late = rows.contains { !$0.movesOnCordon && !$0.next.isEmpty }
     if rows.contains(where: { !$0.next.isEmpty }) {
+      let outlook =
+        heldConnections == .notCounted
+        ? "may break" : "continue while the node runs, if connection handover covers their Service"
       text +=
         style.wrapped(
-          "When an address moves, new connections immediately use the next node. Open connections through \(node) may break."
+          "When an address moves, new connections immediately use the next node. Open connections through \(node) \(outlook)."
         ) + "\n"
     }
     if late {
@@ -118,7 +161,10 @@ package struct DrainPlan: Sendable {
   }
 
   package var json: JSONValue {
-    ["node": .string(node), "disruptive": .bool(isDisruptive), "moves": rows.json]
+    [
+      "node": .string(node), "disruptive": .bool(isDisruptive), "moves": rows.json,
+      "heldConnections": heldConnections.count.map { .integer(Int64($0)) } ?? .null,
+    ]
   }
 }
 

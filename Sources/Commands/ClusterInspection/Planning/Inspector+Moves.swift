@@ -2,6 +2,7 @@ import Announcement
 import KubernetesAPI
 import KubernetesClient
 import MetalLBAPI
+import Timekeeping
 
 /// Plans for moving addresses between nodes.
 extension Inspector {
@@ -11,7 +12,56 @@ extension Inspector {
     guard cluster.nodes?.contains(where: { $0.metadata.name == node }) == true else {
       throw InspectionError("node \"\(node)\" not found")
     }
-    return DrainPlan(node, services: services, endpoints: endpoints, in: cluster)
+    var plan = DrainPlan(node, services: services, endpoints: endpoints, in: cluster)
+    if cluster.hasConnectionHandover {
+      plan.heldConnections = try await heldConnections(on: node, in: cluster)
+    }
+    return plan
+  }
+
+  /// Waits until the node announces no address and holds no connection, and returns the last plan.
+  ///
+  /// - Parameter interval: The time between two checks. A speaker responds to at most 30 queries per minute.
+  /// - Throws: ``InspectionError`` if connection handover is disabled.
+  package func waitUntilDrained(
+    _ node: String, timeout: Duration, interval: Duration = .seconds(3)
+  ) async throws -> DrainPlan {
+    let deadline = time.now.advanced(by: timeout)
+    while true {
+      do {
+        let plan = try await drain(node)
+        switch plan.heldConnections {
+        case .notCounted:
+          throw InspectionError(
+            "cannot count the connections on \(node): set spec.extensions.connectionHandover to Enabled in the MetalLB resource"
+          )
+        case .forbidden: return plan
+        case .counted, .unknown: if plan.progress == .drained || time.now >= deadline { return plan }
+        }
+      } catch let error as KubernetesError where error.isTransient && time.now < deadline {
+        // The API server may be restarting as part of the same maintenance.
+      }
+      try await time.sleep(for: min(interval, max(deadline - time.now, .zero)))
+    }
+  }
+
+  private func heldConnections(
+    on node: String, in cluster: ClusterKnowledge
+  ) async throws -> HeldConnections {
+    if case .forbidden = cluster.states { return .forbidden }
+    let state = cluster.states.items.first { $0.speakerNode == node && $0.acceptsQueries }
+    guard let state, let key = state.metadata.labels[StatusLabel.nodeName] else {
+      return .unknown(reason: "the node has no speaker that responds to queries")
+    }
+    do {
+      let replies = try await SpeakerInquiry(
+        client: client, namespace: cluster.location.namespace, time: time
+      ).ask([.init(speaker: state, want: [.handover])], about: nil)
+      return replies.silence(of: key).map { .unknown(reason: $0.text) }
+        ?? HeldConnections(replies.answers[key])
+    } catch let error as KubernetesError where error.isMissingRight {
+      return .forbidden
+    }
   }
 
   /// - Parameter isWanted: A closure that receives the plan and returns whether to execute it.

@@ -22,7 +22,7 @@ package struct Inspector: Sendable {
   private let settles: Bool
   /// The MetalLB namespace that the user specified.
   private let metalLBNamespace: String?
-  private let time: TimeSource
+  let time: TimeSource
   private let sample = SpeakerSample()
 
   package init(
@@ -230,24 +230,29 @@ package struct Inspector: Sendable {
 
   /// Returns the queries for each node. The owner, or the expected owner, reports its own state. The next two nodes in
   /// election order probe the addresses on the link. Two nodes without an established BGP session report the session's
-  /// error.
+  /// error. The owner and one node that announces with BGP report whether connection handover covers the Service.
   private static func wants(
     about scene: Scene, of speakers: Set<String>
   ) -> [String: [SpeakerQuestion.Want]] {
     let (service, cluster) = (scene.service, scene.cluster)
     var wants: [String: [SpeakerQuestion.Want]] = [:]
+    let handover: [SpeakerQuestion.Want] = cluster.hasConnectionHandover ? [.handover] : []
     if scene.address.pool?.isAnnouncedOnLinks(service.service) ?? true {
       let owner = cluster.owners(of: service).nodes.first?.name
       let order = (try? cluster.standing(of: service).order) ?? []
-      if let node = owner ?? order.first { wants[node] = [.state] }
+      if let node = owner ?? order.first { wants[node] = [.state] + handover }
       // Nodes that are not eligible to announce can still probe.
       let candidates = order + speakers.sorted().filter { !order.contains($0) }
       for node in candidates.filter({ $0 != owner && speakers.contains($0) }).prefix(2) {
         wants[node, default: []] += [.answer, .connection]
       }
     }
-    for node in BGPAnnouncers(of: service, in: cluster).withoutSession(in: cluster).prefix(2) {
+    let announcers = BGPAnnouncers(of: service, in: cluster)
+    for node in announcers.withoutSession(in: cluster).prefix(2) {
       wants[node, default: []].append(.peers)
+    }
+    if !handover.isEmpty, let node = speakers.intersection(announcers.peers.keys).min() {
+      wants[node, default: []] += handover
     }
     return wants
   }

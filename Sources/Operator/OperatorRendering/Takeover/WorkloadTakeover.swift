@@ -141,6 +141,9 @@ package struct WorkloadTakeover: Sendable {
       guard let profile = MetalLB.GossipProfile(anySpelling: value) else { return .unsupported }
       return set(
         \.extensions.orEmpty.gossipProfile, "extensions.gossipProfile", to: AnySpelling(profile))
+    case "METALLB_CONNECTION_HANDOVER" where value == FeatureState.enabled.rawValue:
+      return set(
+        \.extensions.orEmpty.connectionHandover, "extensions.connectionHandover", to: .enabled)
     case "--frrk8s-namespace", "--frrk8s-secret-passthrough":
       let external = BGPBackend.frrK8sExternal.rawValue
       guard ["", external].contains(input.spec.bgpBackend ?? "") else { return nil }

@@ -1,0 +1,28 @@
+package import MetalLBAPI
+
+/// The number of open connections to load balancer addresses that pass through a node, as reported by its speaker.
+package enum HeldConnections: Sendable, Hashable {
+  case counted(Int)
+  /// Connection handover is disabled, so the speaker does not count connections.
+  case notCounted
+  /// The speaker did not report a number. The node may hold connections.
+  case unknown(reason: String)
+
+  /// The user may not query the speaker.
+  static let forbidden = unknown(reason: WireProof.Silence.forbidden.text)
+
+  /// - Parameter answer: The speaker's response, or nil if it did not respond.
+  package init(_ answer: SpeakerAnswer?) {
+    if let silence = WireProof.Silence(answer) {
+      self = .unknown(reason: silence.text)
+    } else if let count = answer?.handover?.connections {
+      self = .counted(count)
+    } else if answer?.handover == nil {
+      self = .unknown(reason: "connection handover is not active in the speaker")
+    } else {
+      self = .unknown(reason: "the speaker is starting or cannot read the conntrack table")
+    }
+  }
+
+  var count: Int? { if case .counted(let count) = self { count } else { nil } }
+}

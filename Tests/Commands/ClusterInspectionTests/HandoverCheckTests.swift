@@ -1,0 +1,53 @@
+import KubernetesAPI
+import MetalLBAPI
+import Testing
+
+@testable import ClusterInspection
+
+/// Tests of the `handover` line of `metallb explain`.
+@Suite struct HandoverCheckTests {
+  /// Returns the check for the coverage that each speaker reports, keyed by node name.
+  private func check(
+    _ reports: [String: SpeakerAnswer.Coverage], state: FeatureState? = .enabled,
+    _ change: (inout ShopCluster) -> Void = { _ in }
+  ) throws -> Check {
+    var shop = ShopCluster(change)
+    shop.metalLB = MetalLB(metadata: ObjectMeta(name: "metallb"), spec: MetalLB.Spec())
+    shop.metalLB?.spec?.extensions = .init(connectionHandover: state)
+    let answers = reports.mapValues { coverage in
+      var answer = SpeakerAnswer(id: "1")
+      answer.handover = .init(coverage: coverage)
+      return answer
+    }
+    let checks = shop.explain(WireProof(silence: nil, answers: answers)).checks
+    return try #require(checks.first { $0.link == .handover })
+  }
+
+  @Test func `A Service is covered only if a speaker confirms it`() throws {
+    let covered = try check(["worker-2": .covered(chain: ["worker-2", "worker-3"])])
+    #expect(covered.state == .ok && covered.message.mentions("worker-2", "worker-3"))
+    #expect(try check([:]).state == .unknown)
+    let disabled = try check([:], state: nil)
+    #expect(disabled.state == .notLookedAt && disabled.message.contains("connectionHandover"))
+  }
+
+  @Test func `Each limitation has its own warning, which does not change the result`() throws {
+    let checks = try HandoverLimitation.allCases.map {
+      try check(["worker-1": .covered(chain: ["worker-1"]), "worker-2": .notCovered(reason: $0)])
+    }
+    #expect(checks.allSatisfy { $0.reason == .handoverLimited && !$0.isInconclusive })
+    #expect(Set(checks.map(\.message)).count == checks.count)
+  }
+
+  @Test(arguments: [16, 17])
+  func `A chain of more than 16 nodes leads to advice on maxNextHops`(length: Int) throws {
+    let check = try check(["worker-2": .covered(chain: (1...length).map { "worker-\($0)" })])
+    #expect(check.reason == (length > 16 ? .longHandoverChain : nil))
+    #expect(check.advice.text(.plain).contains("maxNextHops") == (length > 16))
+  }
+
+  @Test func `Upstream speakers are reported without a query`() throws {
+    let check = try check([:]) { $0.make = "quay.io/metallb/speaker:v0.15.3" }
+    #expect(check.reason == .handoverLimited && check.message.contains("upstream"))
+  }
+}
