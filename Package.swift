@@ -556,7 +556,8 @@ let wings: [[Target]] = [
         subprocess,
       ],
       exclude: [
-        "Releases", "chart.py", "disruptions.py", "host-rules.sh", "load.py", "release-faults.sh",
+        "Releases", "chart.py", "disruptions.py", "handover.py", "host-rules.sh", "load.py",
+        "release-faults.sh",
         "requirements.txt",
         "shadow.py",
       ],

@@ -46,7 +46,8 @@ struct PlatformVerdict: Sendable, Hashable {
   ///   - contestedServices: The Services whose status another controller keeps overwriting.
   init(
     _ facts: PlatformFacts, loadBalancerClass: String? = nil, refusals: [String: String] = [:],
-    extensions: MetalLB.Extensions? = nil, hostRulesObstacles: [String] = [], contestedServices: [ConfigurationState.ContestedService] = []
+    extensions: MetalLB.Extensions? = nil, hostRulesObstacles: [String] = [],
+    contestedServices: [ConfigurationState.ContestedService] = []
   ) {
     let findings =
       Self.findings(facts, hasClass: loadBalancerClass?.isEmpty == false)

@@ -427,7 +427,10 @@ enum ReasonDescriptions {
         "The namespace does not allow the system-critical priority classes, so the Pods run without a priority class and without a CPU request."
       )
     case .hostRulesOff:
-      (.platformSupported, "`hostRules` or `connectionHandover` is enabled, but the rules are not in effect on some nodes.")
+      (
+        .platformSupported,
+        "`hostRules` or `connectionHandover` is enabled, but the rules are not in effect on some nodes."
+      )
     }
   }
 

@@ -83,7 +83,8 @@ import Testing
   func `connectionHandover adds its variable and NET_ADMIN without hostRules`(state: FeatureState)
     throws
   {
-    let text = try text(try Self.input(.openshift) { $0.extensions = .init(connectionHandover: state) })
+    let text = try text(
+      try Self.input(.openshift) { $0.extensions = .init(connectionHandover: state) })
     #expect(text.contains("METALLB_CONNECTION_HANDOVER") == (state == .enabled))
     // Both the SCC and the container list the capability.
     #expect(text.ranges(of: "NET_ADMIN").count == (state == .enabled ? 2 : 0))

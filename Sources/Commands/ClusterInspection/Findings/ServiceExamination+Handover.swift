@@ -99,6 +99,8 @@ extension ClusterKnowledge {
   var hasConnectionHandover: Bool {
     if let metalLB { return metalLB.spec?.extensions?.connectionHandover == .enabled }
     let variables = (speakers ?? []).flatMap { $0.spec?.containers ?? [] }.flatMap { $0.env ?? [] }
-    return variables.contains { $0.name == "METALLB_CONNECTION_HANDOVER" && $0.value == FeatureState.enabled.rawValue }
+    return variables.contains {
+      $0.name == "METALLB_CONNECTION_HANDOVER" && $0.value == FeatureState.enabled.rawValue
+    }
   }
 }

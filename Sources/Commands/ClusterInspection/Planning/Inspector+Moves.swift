@@ -36,7 +36,8 @@ extension Inspector {
             "cannot count the connections on \(node): set spec.extensions.connectionHandover to Enabled in the MetalLB resource"
           )
         case .forbidden: return plan
-        case .counted, .unknown: if plan.progress == .drained || time.now >= deadline { return plan }
+        case .counted, .unknown:
+          if plan.progress == .drained || time.now >= deadline { return plan }
         }
       } catch let error as KubernetesError where error.isTransient && time.now < deadline {
         // The API server may be restarting as part of the same maintenance.

@@ -1,0 +1,316 @@
+#!/usr/bin/env python3
+"""Measures how many open connections survive when traffic moves between nodes, with and without connection handover.
+
+Run it with `hack/bench handover`. It starts a three-node lab for each kube-proxy mode and prints a table. It exits with status 1
+if a result with handover exceeds its threshold.
+"""
+import argparse
+import concurrent.futures
+import contextlib
+import ctypes
+import functools
+import ipaddress
+import itertools
+import math
+import os
+import pathlib
+import re
+import select
+import socket
+import statistics
+import subprocess
+import sys
+import threading
+import time
+
+ROOT = pathlib.Path(__file__).resolve().parent.parent
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(ROOT / "Tests/EndToEndTests"))
+import handover as lab  # noqa: E402
+from handover import NODES, on, run  # noqa: E402
+
+UPSTREAM = os.environ.get("METALLB_UPSTREAM")
+# Clients in these networks are behind a link with MTU 1400.
+REMOTE_NETWORKS = {"IPv4": "198.18.0.0/16", "IPv6": "2001:db8:1400::/64"}
+ROUND_TRIP_PORT = 9000
+client_numbers = itertools.count(1)
+
+
+@contextlib.contextmanager
+def network_namespace(path):
+    """Moves this thread to a network namespace. Sockets and processes stay in the namespace in which they were created."""
+    def enter(file):
+        if ctypes.CDLL(None, use_errno=True).setns(file.fileno(), 0) != 0:
+            raise OSError(ctypes.get_errno(), f"cannot enter {file.name}")
+
+    with open("/proc/thread-self/ns/net") as original, open(path) as target:
+        enter(target)
+        try:
+            yield
+        finally:
+            enter(original)
+
+
+@contextlib.contextmanager
+def cluster(proxy):
+    """Starts a lab and enters the network namespace of its client."""
+    command = [f"{options.binaries}/metallb-lab", "up", "--dual-stack", "--router", "bird", "--proxy", proxy,
+               "--kubernetes", options.kubernetes, *(["--upstream", UPSTREAM] if UPSTREAM else [])]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
+        try:
+            name = next((match[0] for line in process.stdout if (match := re.search("mlab-[0-9a-f]+", line))), None)
+            if not name:
+                sys.exit("error: the lab did not start")
+            variables = run(f"""eval "$(hack/lab env {name})"
+                CLIENT=/run/netns/$LAB_CLIENT_NETNS ADDRESSES=$LAB_ADDRESSES ADDRESSES6=$LAB_IPV6_ADDRESSES env -0""")
+            os.environ.update(variable.split("=", 1) for variable in variables.split("\0") if variable)
+            with network_namespace(os.environ["CLIENT"]):
+                # A veth passes the sender's flow hash to the router, and by default each retransmission changes that hash.
+                pathlib.Path("/proc/sys/net/core/txrehash").write_text("0")
+                yield
+        finally:
+            process.terminate()
+
+
+class Installation:
+    """MetalLB and a Deployment with one Pod on each node, behind a layer 2 Service and two BGP Services."""
+
+    def __init__(self, is_upstream):
+        manifest = (ROOT / "bundle/metallb-operator.yaml").read_text()
+        for component in ("controller", "speaker") if is_upstream else ():
+            image = f"localhost/{component}:{pathlib.Path(UPSTREAM).name}"
+            manifest = re.sub(rf"(name: {component.upper()}_IMAGE\n *value: ).*", rf"\g<1>{image}", manifest)
+        lab.deploy("web", len(NODES))
+        run("""kubectl apply --server-side -f -
+            kubectl -n metallb-system wait --for=condition=Available deployment --all --timeout=3m
+            kubectl apply -f samples/metallb.yaml
+            kubectl -n metallb-system wait --for=condition=Available metallb/metallb --timeout=3m""", input=manifest)
+        # Upstream's native backend does not support IPv6.
+        lab.configure(["IPv4"] if is_upstream else ["IPv4", "IPv6"])
+        self.layer2 = lab.expose("web", "layer2", "Cluster")
+        self.cluster_policy = lab.expose("web", "bgp", "Cluster")
+        self.local_policy = lab.expose("web", "bgp", "Local", [{"name": "round-trip", "port": ROUND_TRIP_PORT}])
+        self.routed = self.cluster_policy + self.local_policy
+
+    def settle(self):
+        run("""kubectl wait nodes --all --for=condition=Ready --timeout=2m
+            kubectl rollout status deployment/web --timeout=3m""")
+        lab.wait_for_routes(self.routed, len(NODES))
+        lab.wait_until_serving(self.layer2 + self.routed)
+        time.sleep(5)  # Lets the speakers finish handing addresses back.
+
+    def name(self, address):
+        mode = "Layer 2" if address in self.layer2 else "BGP, `Local`" if address in self.local_policy else "BGP, `Cluster`"
+        return f"{mode}, {lab.family(address)}"
+
+
+@contextlib.contextmanager
+def disconnected(node):
+    """Drops the node's frames in the switch. The link stays up."""
+    rules = f"type filter hook forward priority 0; iifname {node} drop; oifname {node} drop;"
+    on("switch", "nft -f -", input=f"table bridge outage {{ chain forward {{ {rules} }}; }}\n")
+    try:
+        yield
+    finally:
+        on("switch", "nft delete table bridge outage")
+
+
+# Each scenario yields rows. A row consists of a name, the text of the result, and whether the result is within its threshold.
+
+def lost_connections(installation, event, requests):
+    for address, failed in requests.finish(patience=10).items():
+        yield f"{installation.name(address)}: {event}", f"{failed} of {requests.count} lost", failed == 0
+
+
+def exclusion(installation):
+    layer2, routed = installation.layer2, installation.routed
+    node = lab.owner(layer2)
+    for event, change in ("a node is excluded", lab.exclude), ("the node returns", lab.include):
+        requests = lab.Requests(layer2 + routed, options.connections)
+        change(node, layer2, routed)
+        time.sleep(3)
+        yield from lost_connections(installation, event, requests)
+
+
+def silence(installation):
+    """By default, an address moves after more than 3 s of silence. With handover, it moves in less than a second."""
+    for seconds in 2, 7:
+        node = lab.owner(installation.layer2)
+        requests = lab.Requests(installation.layer2, options.connections)
+        with disconnected(node):
+            time.sleep(seconds)
+            has_moved = node not in lab.owners(installation.layer2)
+        installation.settle()
+        for name, text, is_good in lost_connections(installation, f"the owner is silent for {seconds} s", requests):
+            yield name, text + (", moved" if has_moved else ", did not move"), is_good and has_moved
+
+
+def crash(installation):
+    node, addresses = NODES[0], installation.local_policy
+    # Subtract the entries that earlier scenarios left behind.
+    stale = {address: lab.tracked_connections(node, address) for address in addresses}
+    requests = lab.Requests(addresses, options.connections)
+    shares = {address: lab.tracked_connections(node, address) - stale[address] for address in addresses}
+    with disconnected(node):
+        lab.wait_for_routes(addresses, len(NODES) - 1)
+        time.sleep(2)
+        failures = requests.finish(patience=5)
+    for address, failed in failures.items():
+        text = f"{failed} of {requests.count} lost, {shares[address]} on that node"
+        yield f"{installation.name(address)}: a node dies", text, failed <= shares[address]
+
+
+def mtu(installation, downloads=12):
+    for address in installation.local_policy:
+        family = lab.family(address)
+        network = ipaddress.ip_network(REMOTE_NETWORKS[family])
+        on("router", f"ip route replace {network} via {lab.lan_address('client', family)} mtu lock 1400")
+        for node in NODES:
+            on(node, f"ip route replace {network} via {lab.lan_address('router', family)}")
+
+        def download(source):
+            run(f"ip address add {source} dev lo {'nodad' if family == 'IPv6' else ''}")
+            host = f"[{address}]" if family == "IPv6" else address
+            command = f"curl -gsf --noproxy * --max-time 5 --interface {source} -o /dev/null http://{host}/large"
+            return subprocess.run(command.split()).returncode == 0
+
+        # Each download has a new source address, because a Pod caches the path MTU of each client.
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            complete = sum(pool.map(download, [network[next(client_numbers)] for _ in range(downloads)]))
+        name = f"{installation.name(address)}: downloads over a path with MTU 1400"
+        yield name, f"{complete} of {downloads} complete", complete == downloads
+
+
+def rollout(installation):
+    """Replaces two Pods on three nodes, so that nodes lose their last Pod. Each request takes one second."""
+    def request(address):
+        with contextlib.suppress(OSError), lab.Requests.start(address) as connection:
+            time.sleep(1)
+            connection.settimeout(10)
+            connection.sendall(b"\r\n")
+            return connection.recv(4096).startswith(b"HTTP/1.1 200")
+        return False
+
+    lab.deploy("rolling", 2, lifecycle={"preStop": {"sleep": {"seconds": 5}}})
+    layer2, routed = lab.expose("rolling", "layer2", "Local"), lab.expose("rolling", "bgp", "Local")
+    run("kubectl rollout status deployment/rolling --timeout=3m")
+    lab.wait_for_routes(routed, 2)
+    lab.wait_until_serving(layer2 + routed)
+    time.sleep(5)
+    update = threading.Thread(target=run, args=["""kubectl rollout restart deployment/rolling
+        kubectl rollout status deployment/rolling --timeout=3m
+        until [ $(kubectl get pods -l app=rolling -o name | wc -l) = 2 ]; do sleep 0.5; done"""])
+    results = {address: [] for address in layer2 + routed}
+    with concurrent.futures.ThreadPoolExecutor(400) as pool:
+        update.start()
+        while update.is_alive():
+            for address, attempts in results.items():
+                attempts.append(pool.submit(request, address))
+            time.sleep(0.1)
+    run("kubectl delete deployment/rolling service/rolling-{layer2,bgp}-local --cascade=foreground")
+    for address, attempts in results.items():
+        failed = sum(not attempt.result() for attempt in attempts)
+        name = f"{'Layer 2' if address in layer2 else 'BGP'}, `Local`, {lab.family(address)}: rolling update"
+        yield name, f"{failed} of {len(attempts)} requests failed", failed == 0
+
+
+@functools.cache
+def pod_listeners(lab_name):
+    """Returns a listening socket in the network namespace of each Pod of the Deployment `web`."""
+    pods, listeners = run("kubectl get pods -l app=web -o jsonpath='{..metadata.name}'").split(), {}
+    for process in pathlib.Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):
+            variables = (process / "environ").read_bytes().split(b"\0")
+            for pod in pods:
+                if f"HOSTNAME={pod}".encode() in variables:
+                    with network_namespace(process / "ns/net"):
+                        listeners[pod] = socket.create_server(("", ROUND_TRIP_PORT), family=socket.AF_INET6, dualstack_ipv6=True)
+    return list(listeners.values())
+
+
+def round_trip_time(address):
+    """Returns the time to exchange one byte with a Pod. One thread runs both ends, so the result is the cost of the packet path."""
+    listeners, batches = pod_listeners(os.environ["LAB_NAME"]), []
+    for _ in range(20):
+        with socket.create_connection((address, ROUND_TRIP_PORT)) as client:
+            with select.select(listeners, [], [], 10)[0][0].accept()[0] as server:
+                start = time.thread_time()
+                for _ in range(2000):
+                    client.send(b"x")
+                    server.send(server.recv(1))
+                    client.recv(1)
+                batches.append((time.thread_time() - start) / 2000)
+    return statistics.median(batches)
+
+
+def overhead(installation):
+    """Compares traffic that is not handed over. A slowdown is beyond noise if it exceeds three standard errors."""
+    times = {address: {"Enabled": [], "Disabled": []} for address in installation.local_policy}
+    for pair in range(options.pairs):
+        # Alternating the order cancels drift and halves the number of speaker restarts.
+        for state in ("Enabled", "Disabled")[::-1 if pair % 2 else 1]:
+            lab.set_handover(state)
+            installation.settle()
+            for address in times:
+                times[address][state].append(round_trip_time(address))
+    for address, samples in times.items():
+        changes = [100 * (enabled / disabled - 1) for enabled, disabled in zip(samples["Enabled"], samples["Disabled"])]
+        mean, error = statistics.mean(changes), statistics.stdev(changes) / math.sqrt(len(changes))
+        name = f"{installation.name(address)}: CPU time of a round trip that is not handed over"
+        enabled, disabled = (f"{statistics.mean(samples[state]) * 1e6:.1f} µs" for state in ("Enabled", "Disabled"))
+        yield name, "Disabled", disabled, True
+        yield name, "Enabled", f"{enabled} ({mean:+.1f}%, standard error {error:.1f}%, {len(changes)} pairs)", mean <= 3 * error
+
+
+SCENARIOS = {scenario.__name__: scenario for scenario in (exclusion, mtu, rollout, silence, crash)}
+
+
+def measure(proxy):
+    """Yields the row name, variant, result and verdict of each measurement."""
+    own = [variant for variant in options.variants if variant != "Upstream"]
+    # Upstream gets its own lab, because the pools and peers differ.
+    for variants in filter(None, [own, ["Upstream"] * ("Upstream" in options.variants)]):
+        with cluster(proxy):
+            installation = Installation(is_upstream=variants is not own)
+            for variant in variants:
+                lab.set_handover("Enabled" if variant == "Enabled" else "Disabled")
+                for scenario in (SCENARIOS[name] for name in SCENARIOS if name in options.scenarios):
+                    installation.settle()
+                    for name, text, is_good in scenario(installation):
+                        yield name, variant, text, is_good or variant != "Enabled"
+            if "overhead" in options.scenarios and variants is own:
+                yield from overhead(installation)
+
+
+def main():
+    os.chdir(ROOT)
+    failures = 0
+    for proxy in options.proxies:
+        table = {}
+        for name, variant, text, is_good in measure(proxy):
+            failures += not is_good
+            table.setdefault(name, {})[variant] = text if is_good else f"{text} **(exceeds the threshold)**"
+            print(f"{proxy}, {variant}: {name}: {table[name][variant]}", file=sys.stderr, flush=True)
+        columns = [variant for variant in VARIANTS if any(variant in results for results in table.values())]
+        rows = [[name, *(results.get(column, "-") for column in columns)] for name, results in table.items()]
+        print()
+        for row in [f"Connection handover with kube-proxy in {proxy} mode", *columns], ["---"] * (len(columns) + 1), *rows:
+            print(f"| {' | '.join(row)} |", flush=True)
+    if failures:
+        sys.exit(f"error: {failures} of the results exceeded their thresholds")
+
+
+VARIANTS = ["Enabled", "Disabled", *(["Upstream"] if UPSTREAM else [])]
+parser = argparse.ArgumentParser(prog="hack/bench handover", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+for option, choices in ("--scenarios", [*SCENARIOS, "overhead"]), ("--proxies", ["nftables", "iptables"]), ("--variants", VARIANTS):
+    parser.add_argument(option, nargs="+", choices=choices, default=choices, metavar="NAME", help=f"any of {', '.join(choices)} (default: all)")
+parser.add_argument("--connections", type=int, default=1000, metavar="COUNT", help="open connections to each address (default: 1000)")
+parser.add_argument("--pairs", type=int, default=10, metavar="COUNT", help="paired runs of the scenario overhead (default: 10)")
+parser.add_argument("--binaries", type=os.path.abspath, required=True, metavar="DIRECTORY",
+                    help="directory with metallb and metallb-lab (default in hack/bench: a new release build)")
+parser.add_argument("--kubernetes", type=os.path.abspath, default=ROOT / ".build/kubernetes/bin", metavar="DIRECTORY",
+                    help="directory with the Kubernetes binaries (default: .build/kubernetes/bin)")
+options = parser.parse_args()
+if options.connections < 1 or options.pairs < 2:
+    parser.error("--connections must be at least 1, and --pairs must be at least 2")
+main()
