@@ -82,7 +82,7 @@ struct OperatorCommand: AsyncParsableCommand {
     if !environment.tls.cipherSuites.isEmpty, environment.tls.forServers.cipherSuites.isEmpty {
       logger.warning("TLS_CIPHER_SUITES has no effect without TLS_MIN_VERSION=VersionTLS12")
     }
-    let servers = SettingsFollower(installer.tls, logger: logger) { tls in
+    let servers = RestartingServiceGroup(installer.tls, logger: logger) { tls in
       let limits = try TLSLimits(
         minimumVersion: tls.minVersion, cipherSuites: tls.cipherSuites,
         curvePreferences: tls.curvePreferences)

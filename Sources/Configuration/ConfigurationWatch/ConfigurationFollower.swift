@@ -20,11 +20,12 @@ package final class ConfigurationFollower: Sendable {
 
   private struct Assembly {
     var assembler = ConfigurationAssembler()
-    var told: Set<ConfigurationProblem> = []
-    var passing = DelayedProblems()
+    var reported: Set<ConfigurationProblem> = []
+    var transient = DelayedProblems()
   }
 
   private let sources: @Sendable () -> ConfigurationSources
+  private let retained: @Sendable () -> [RetainedAddresses]
   private let time: TimeSource
   private let assembly = Mutex(Assembly())
   private let assessment = Mutex<ConfigurationAssessment?>(nil)
@@ -33,6 +34,7 @@ package final class ConfigurationFollower: Sendable {
   ///   - nodes: the labels of all nodes; nil while unknown.
   ///   - occupied: addresses that pools should not contain, for the component that warns about them.
   ///   - retained: the stored addresses of pools that set `retainFor`, for the component that allocates addresses.
+  ///     Only the first assessment includes them, because the allocator keeps track of them from then on.
   ///   - bgpType: the value of `METALLB_BGP_TYPE`; empty for native.
   package convenience init(
     _ informers: ConfigurationInformers, nodes: @escaping @Sendable () -> [[String: String]]?,
@@ -41,16 +43,19 @@ package final class ConfigurationFollower: Sendable {
     bgpType: String, time: TimeSource
   ) {
     let backend = ConfigurationSources.Backend(nil, bgpType: bgpType)
-    self.init(time: time) {
+    self.init(time: time, retained: retained) {
       var sources = informers.sources(nodes: nodes(), backend: backend)
       sources.occupied = occupied()
-      sources.retained = retained()
       return sources
     }
   }
 
   /// - Parameter sources: Returns the current sources.
-  package init(time: TimeSource, sources: @escaping @Sendable () -> ConfigurationSources) {
+  package init(
+    time: TimeSource, retained: @escaping @Sendable () -> [RetainedAddresses] = { [] },
+    sources: @escaping @Sendable () -> ConfigurationSources
+  ) {
+    self.retained = retained
     self.time = time
     self.sources = sources
   }
@@ -64,22 +69,21 @@ package final class ConfigurationFollower: Sendable {
   package func step(for consumer: ConfigurationConsumer? = nil) -> Step {
     // Hold the lock for the whole step, so that a later step never uses older sources.
     assembly.withLock { assembly in
-      var new = assembly.assembler.assemble(sources())
+      var sources = sources()
+      if current == nil { sources.retained = retained() }
+      var new = assembly.assembler.assemble(sources)
       if let consumer { new = new.affecting(consumer) }
-      let old = assessment.withLock { current in
-        defer { current = new }
-        return current
-      }
-      let lasting = new.problems.filter { !$0.fault.isPassing }
-      let news =
-        lasting.filter { !assembly.told.contains($0) }
-        + assembly.passing.due(new.problems.filter(\.fault.isPassing), now: time.now)
-      assembly.told = Set(lasting)
+      let old = assessment.withLock { exchange(&$0, with: new) }
+      let persistent = new.problems.filter { !$0.fault.isPassing }
+      let problems =
+        persistent.filter { !assembly.reported.contains($0) }
+        + assembly.transient.due(new.problems.filter(\.fault.isPassing), now: time.now)
+      assembly.reported = Set(persistent)
       return Step(
         assessment: new,
         isNew: old?.configuration != new.configuration
           || old?.mayMissAddresses != new.mayMissAddresses,
-        problems: news, isWaiting: assembly.passing.isWaiting)
+        problems: problems, isWaiting: assembly.transient.isWaiting)
     }
   }
 }

@@ -87,8 +87,8 @@ package struct ConfigurationInformers: Sendable {
   }
 
   package var all: [any AnyInformer] {
-    let further: [(any AnyInformer)?] = [namespaces, secrets]
-    return current.informers + further.compactMap(\.self) + [configMaps]
+    let optional: [(any AnyInformer)?] = [namespaces, secrets]
+    return current.informers + optional.compactMap(\.self) + [configMaps]
   }
 
   /// Returns once every source is in sync.
@@ -118,7 +118,7 @@ package struct ConfigurationInformers: Sendable {
 
   /// Calls the handler after each relevant change of the sources. Status writes do not count.
   package func onChange(_ handler: @escaping @Sendable () -> Void) {
-    current.onSpecificationChange(handler)
+    current.onSpecChange(handler)
     configMaps.onChange { change in
       // Other ConfigMaps, such as leader election locks, may change constantly.
       if change.old?.data != nil || change.new?.data != nil || change.key.name == configMapName {

@@ -25,13 +25,13 @@ extension ConfigurationSources {
   ) async throws {
     typealias Part = @Sendable (inout ConfigurationSources) -> Void
     @Sendable func read<Kind: AnyConfiguringKind>(_ kind: Kind) async throws -> Part {
-      let (place, isRequired) = (kind.objects, kind.resource == IPAddressPool.resource)
+      let (keyPath, isRequired) = (kind.objects, kind.resource == IPAddressPool.resource)
       let objects =
         isRequired && onOmission == nil
         ? try await client.list(Kind.Object.self, namespace: namespace).items
         : try await client.listIfReadable(Kind.Object.self, namespace, onOmission: onOmission)
       return { sources in
-        if let objects { sources[keyPath: place] = objects }
+        if let objects { sources[keyPath: keyPath] = objects }
       }
     }
     async let parts = withThrowingTaskGroup(of: Part.self) { group in

@@ -8,16 +8,16 @@ package import Timekeeping
 
 /// Watches the objects of all current kinds (``ConfigurationSources/currentKinds``) in one namespace.
 package struct CurrentObjects: Sendable {
-  /// The watch for one kind.
-  private struct Watch: Sendable {
+  /// The informer of one kind.
+  private struct Entry: Sendable {
     var informer: any AnyInformer
-    var onSpecificationChange: @Sendable (@escaping @Sendable () -> Void) -> Void
+    var onSpecChange: @Sendable (@escaping @Sendable () -> Void) -> Void
     var fill: @Sendable (inout ConfigurationSources) -> Void
   }
 
   package let ipAddressPools: Informer<IPAddressPool>
   package let l2Advertisements: Informer<L2Advertisement>
-  private let watches: [Watch]
+  private let entries: [Entry]
 
   /// - Parameter required: kinds that must be readable. Others count as empty when they are missing or forbidden.
   package init(
@@ -32,38 +32,43 @@ package struct CurrentObjects: Sendable {
     let ipAddressPools = informer(IPAddressPool.self)
     let l2Advertisements = informer(L2Advertisement.self)
     let named: [any AnyInformer] = [ipAddressPools, l2Advertisements]
-    func watch<Kind: AnyConfiguringKind>(_ kind: Kind) -> Watch {
+    func entry<Kind: AnyConfiguringKind>(_ kind: Kind) -> Entry {
       let informer =
         named.lazy.compactMap { $0 as? Informer<Kind.Object> }.first ?? informer(Kind.Object.self)
-      let place = kind.objects
-      return Watch(
-        informer: informer, onSpecificationChange: informer.onSpecificationChange,
+      let keyPath = kind.objects
+      return Entry(
+        informer: informer, onSpecChange: informer.onSpecChange,
         fill: { sources in
           let objects = informer.store.values
           // A kind that was never readable stays unknown.
-          if informer.unavailable == nil || !objects.isEmpty { sources[keyPath: place] = objects }
+          if informer.unavailable == nil || !objects.isEmpty { sources[keyPath: keyPath] = objects }
         })
     }
     self.ipAddressPools = ipAddressPools
     self.l2Advertisements = l2Advertisements
-    watches = ConfigurationSources.currentKinds.map { watch($0) }
+    entries = ConfigurationSources.currentKinds.map { entry($0) }
   }
 
-  package var informers: [any AnyInformer] { watches.map(\.informer) }
+  package var informers: [any AnyInformer] { entries.map(\.informer) }
+
+  /// Watches the specs and labels of all objects.
+  package var watch: Watch<Void> {
+    Watch(waitingFor: informers) { enqueue in onSpecChange { enqueue(()) } }
+  }
 
   /// Calls the handler after changes of specifications only, as the status may change with every Service.
-  package func onSpecificationChange(_ handler: @escaping @Sendable () -> Void) {
-    for watch in watches { watch.onSpecificationChange(handler) }
+  func onSpecChange(_ handler: @escaping @Sendable () -> Void) {
+    for entry in entries { entry.onSpecChange(handler) }
   }
 
   /// Adds the cached objects to the sources.
   package func fill(_ sources: inout ConfigurationSources) {
-    for watch in watches { watch.fill(&sources) }
+    for entry in entries { entry.fill(&sources) }
   }
 }
 
 extension Informer {
-  fileprivate func onSpecificationChange(_ handler: @escaping @Sendable () -> Void) {
+  fileprivate func onSpecChange(_ handler: @escaping @Sendable () -> Void) {
     onChange { change in
       guard
         change.isGenerationChange || change.old?.metadata.labels != change.new?.metadata.labels

@@ -7,20 +7,20 @@ package typealias DelayedWarnings = DelayedReports<ConfigurationWarning>
 package typealias DelayedProblems = DelayedReports<ConfigurationProblem>
 
 /// Delays reports about conditions that may not last: each is reported once, if it is still true after ``delay``.
-package struct DelayedReports<News: Hashable & Sendable>: Sendable {
+package struct DelayedReports<Report: Hashable & Sendable>: Sendable {
   package static var delay: Duration { .seconds(10) }
 
   /// When each current condition was first seen, or nil once it has been reported.
-  private var seen: [News: ContinuousClock.Instant?] = [:]
+  private var seen: [Report: ContinuousClock.Instant?] = [:]
 
   package init() {}
 
-  /// - Parameter news: All current conditions.
+  /// - Parameter reports: All current conditions.
   /// - Returns: The conditions to report now.
-  package mutating func due(_ news: [News], now: ContinuousClock.Instant) -> [News] {
-    var present: [News: ContinuousClock.Instant?] = [:]
-    var due: [News] = []
-    for item in news where present[item] == nil {
+  package mutating func due(_ reports: [Report], now: ContinuousClock.Instant) -> [Report] {
+    var present: [Report: ContinuousClock.Instant?] = [:]
+    var due: [Report] = []
+    for item in reports where present[item] == nil {
       let since = seen[item] ?? now
       if let since, since.duration(to: now) >= Self.delay {
         due.append(item)

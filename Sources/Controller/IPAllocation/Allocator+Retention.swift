@@ -91,10 +91,14 @@ extension Allocator {
 
   /// Completes a placement with the addresses that have been retained longest, because no pool has enough free ones.
   func placementFromRetained(_ request: ServiceRequest) -> Placement? {
-    let oldestFirst = retentions.values.sorted { ($0.since, $0.service) < ($1.since, $1.service) }
-    let places = oldestFirst.flatMap(\.addresses).compactMap { address in
-      externalUsers[address].isEmpty ? selectablePlace(of: address, for: request) : nil
+    // Filter before sorting: a Service that keeps failing typically cannot use any retained address.
+    let candidates = retentions.values.compactMap { retention in
+      let places = retention.addresses.compactMap { address in
+        externalUsers[address].isEmpty ? selectablePlace(of: address, for: request) : nil
+      }
+      return places.isEmpty ? nil : (order: (retention.since, retention.service), places: places)
     }
+    let places = candidates.sorted { $0.order < $1.order }.flatMap(\.places)
     var tried: Set<Int> = []
     for pool in places.map({ table.pool(of: $0) }) where tried.insert(pool).inserted {
       let found = request.families.families.compactMap { family in

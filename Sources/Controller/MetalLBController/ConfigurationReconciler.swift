@@ -8,40 +8,64 @@ import Synchronization
 import Timekeeping
 
 /// Keeps the active configuration in sync with the configuration resources, and reports invalid resources.
-final class ConfigurationReconciler: Sendable {
-  let queue: WorkQueue<SingleKey>
-  private let key = SingleKey("configuration")
+final class ConfigurationReconciler: SingletonReconciler {
+  let trigger: Trigger
+  /// Sends every assessment that changes the effective configuration.
+  let changes = EventSource<ConfigurationAssessment>()
+  /// Sends every assessment, after ``changes``.
+  let assessments = EventSource<ConfigurationAssessment>()
+  private let informers: Informers
   private let follower: ConfigurationFollower
   private let recorder: EventRecorder
   private let metrics: ControllerMetrics
   private let time: TimeSource
   private let logger: Logger
-  /// Called with every new configuration.
-  private let apply: @Sendable (ConfigurationAssessment) -> Void
-  /// Called with every assessment.
-  private let report: @Sendable (ConfigurationAssessment) -> Void
   private let warnings = Mutex(DelayedWarnings())
 
   init(
-    follower: ConfigurationFollower, recorder: EventRecorder,
-    metrics: ControllerMetrics, time: TimeSource,
-    logger: Logger, apply: @escaping @Sendable (ConfigurationAssessment) -> Void,
-    report: @escaping @Sendable (ConfigurationAssessment) -> Void
+    _ informers: Informers, follower: ConfigurationFollower, recorder: EventRecorder,
+    metrics: ControllerMetrics, manager: Manager
   ) {
+    self.informers = informers
     self.follower = follower
     self.recorder = recorder
     self.metrics = metrics
-    self.time = time
-    self.logger = logger
-    self.apply = apply
-    self.report = report
-    queue = WorkQueue(time: time)
+    (trigger, time, logger) = (manager.makeTrigger(), manager.time, manager.logger)
   }
 
-  /// Schedules an assessment after a configuration source changes.
-  func schedule() { queue.add(key) }
-
+  /// The last assessment, or `nil` before the first reconcile.
   var current: ConfigurationAssessment? { follower.current }
+
+  var watches: [Watch<Void>] {
+    [
+      informers.configuration.watch,
+      // Retained addresses are restored from the first configuration, so their cache must have synced.
+      .changes(of: informers.retained) { _ in false },
+      .changes(of: informers.services) { self.changesClusterIPInPool($0) },
+      .changes(of: informers.speakerStates, waitsForSync: false) {
+        $0.old?.status?.extensions?.nodeAddresses != $0.new?.status?.extensions?.nodeAddresses
+      },
+      .changes(of: informers.nodes, waitsForSync: false) {
+        $0.old?.status != $0.new?.status || $0.old?.spec != $0.new?.spec
+          || $0.old?.metadata.labels != $0.new?.metadata.labels
+      },
+      .changes(of: informers.serviceCIDRs, waitsForSync: false),
+      .changes(of: informers.apiServerSlices, waitsForSync: false),
+    ]
+  }
+
+  private func changesClusterIPInPool(_ change: Change<Service>) -> Bool {
+    guard change.old?.spec?.clusterIPs != change.new?.spec?.clusterIPs,
+      let configuration = current?.configuration
+    else { return false }
+    return [change.old, change.new].flatMap { $0?.parsedClusterIPs ?? [] }
+      .contains { configuration.pool(containing: $0) != nil }
+  }
+
+  func waitUntilReady() async throws {
+    try await informers.waitForOccupiedAddresses(time)
+    trigger.schedule()
+  }
 
   func reconcile() -> ReconcileResult {
     // The controller records events for all problems, but its own state shows only the problems that affect it.
@@ -51,16 +75,16 @@ final class ConfigurationReconciler: Sendable {
       logger.info(
         "configuration applied",
         metadata: ["pools": "\(assessment.configuration.pools.map(\.name))"])
-      apply(assessment)
+      changes.send(assessment)
     }
-    metrics.configured(isStale: !assessment.isValid)
-    let isWaiting = tell(step)
-    report(assessment)
+    metrics.recordConfiguration(isStale: !assessment.isValid)
+    let isWaiting = reportProblems(step)
+    assessments.send(assessment)
     return isWaiting ? .requeue(after: DelayedWarnings.delay) : .done
   }
 
   /// Logs and records new problems. Returns whether other problems are still pending and may need reporting later.
-  private func tell(_ step: ConfigurationFollower.Step) -> Bool {
+  private func reportProblems(_ step: ConfigurationFollower.Step) -> Bool {
     let (due, isWaiting) = warnings.withLock { warnings in
       (warnings.due(step.assessment.warnings, now: time.now), warnings.isWaiting)
     }

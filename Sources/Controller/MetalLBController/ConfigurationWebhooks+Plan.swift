@@ -11,12 +11,12 @@ extension ConfigurationWebhooks {
   private static let limit = 5
 
   /// Allows every change, and warns about its effects on Services.
-  func adviser<R: KubernetesResource>(_ place: Place<R>) -> WebhookHandler {
-    .admission { request in await advise(request, place) }
+  func advisoryHandler<R: KubernetesResource>(_ list: ObjectList<R>) -> WebhookHandler {
+    .admission { request in await warnAboutDisruptions(request, list) }
   }
 
-  private func advise<R: KubernetesResource>(
-    _ request: AdmissionRequest, _ place: Place<R>
+  private func warnAboutDisruptions<R: KubernetesResource>(
+    _ request: AdmissionRequest, _ list: ObjectList<R>
   ) async -> AdmissionResponse {
     guard request.namespace == options.namespace else { return .allowed() }
     do {
@@ -27,7 +27,7 @@ extension ConfigurationWebhooks {
       let before = try await sources()
       var after = before
       after.replace(
-        NamespacedName(namespace: request.namespace, name: name), by: new, in: place)
+        NamespacedName(namespace: request.namespace, name: name), by: new, in: list)
       return .allowed(warnings: try await disruptions(from: before, to: after))
     } catch {
       // This webhook is only advisory. The validating webhook reports errors in the object.

@@ -31,10 +31,10 @@ package struct ConfigurationWebhooks: Sendable {
       ValidatingWebhookName.community.path: handler(\.communities),
       ValidatingWebhookName.bfdProfile.path: bfdProfileHandler,
       ValidatingWebhookName.bgpPeer.path: handler(\.knownPeers),
-      ValidatingWebhookName.ipAddressPoolPlan.path: adviser(\.ipAddressPools),
-      ValidatingWebhookName.l2AdvertisementPlan.path: adviser(\.l2Advertisements),
-      ValidatingWebhookName.bgpAdvertisementPlan.path: adviser(\.bgpAdvertisements),
-      ValidatingWebhookName.addressPoolPlan.path: adviser(\.addressPools),
+      ValidatingWebhookName.ipAddressPoolPlan.path: advisoryHandler(\.ipAddressPools),
+      ValidatingWebhookName.l2AdvertisementPlan.path: advisoryHandler(\.l2Advertisements),
+      ValidatingWebhookName.bgpAdvertisementPlan.path: advisoryHandler(\.bgpAdvertisements),
+      ValidatingWebhookName.addressPoolPlan.path: advisoryHandler(\.addressPools),
       WebhookServerNames.conversionPath: .conversion { object, version in
         try BGPPeerConversion.convert(object, to: version)
       },
@@ -49,16 +49,16 @@ package struct ConfigurationWebhooks: Sendable {
   }
 
   /// A key path to the objects of one kind in `ConfigurationSources`.
-  typealias Place<R> = any WritableKeyPath<ConfigurationSources, [R]> & Sendable
+  typealias ObjectList<R> = any WritableKeyPath<ConfigurationSources, [R]> & Sendable
 
-  private func handler<R: KubernetesResource>(_ place: Place<R>) -> WebhookHandler {
+  private func handler<R: KubernetesResource>(_ list: ObjectList<R>) -> WebhookHandler {
     .admission { request in
-      await request.judged(R.self) { object in await judge(object, request, place) }
+      await request.validated(R.self) { object in await validate(object, request, list) }
     }
   }
 
-  private func judge<R: KubernetesResource>(
-    _ object: R, _ request: AdmissionRequest, _ place: Place<R>
+  private func validate<R: KubernetesResource>(
+    _ object: R, _ request: AdmissionRequest, _ list: ObjectList<R>
   ) async -> AdmissionResponse {
     guard object.metadata.namespace == options.namespace else {
       // The object may predate this rule. It is not in use, so its errors do not matter.
@@ -72,7 +72,7 @@ package struct ConfigurationWebhooks: Sendable {
     do {
       let before = try await sources()
       var after = before
-      after.put(object, in: place)
+      after.put(object, in: list)
       let admission = ConfigurationAdmission(
         before: before, after: after, object: ConfigurationObject(describing: object),
         isNew: request.operation == .create)
@@ -91,16 +91,16 @@ package struct ConfigurationWebhooks: Sendable {
   private var bfdProfileHandler: WebhookHandler {
     .admission { request in
       guard request.operation == .delete else {
-        return await request.judged(BFDProfile.self) { profile in
-          await judge(profile, request, \.bfdProfiles)
+        return await request.validated(BFDProfile.self) { profile in
+          await validate(profile, request, \.bfdProfiles)
         }
       }
-      return await judgeDeletion(ofBFDProfile: request)
+      return await validateDeletion(ofBFDProfile: request)
     }
   }
 
   /// Denies deleting a BFDProfile that is in use, because its peers would be left without a session.
-  private func judgeDeletion(ofBFDProfile request: AdmissionRequest) async -> AdmissionResponse {
+  private func validateDeletion(ofBFDProfile request: AdmissionRequest) async -> AdmissionResponse {
     guard request.namespace == options.namespace else { return .allowed() }
     let peers: [BGPPeer]
     do {

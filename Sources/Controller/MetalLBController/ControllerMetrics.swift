@@ -29,15 +29,15 @@ struct ControllerMetrics: Sendable {
   }
 
   /// Records that a configuration is loaded. `isStale` is `true` if it lacks the latest version of any object.
-  func configured(isStale: Bool) {
+  func recordConfiguration(isStale: Bool) {
     isLoaded.record(1)
     self.isStale.record(isStale ? 1 : 0)
   }
 
   /// Counts a call to a floating IP hook endpoint.
-  func countFloatingIPCall(_ answer: FloatingIPAnswer) {
+  func countFloatingIPCall(_ response: FloatingIPResponse) {
     let result =
-      switch answer {
+      switch response {
       case .accepted: "accepted"
       case .outdated: "outdated"
       case .failed: "failed"

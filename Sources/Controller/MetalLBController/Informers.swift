@@ -106,11 +106,12 @@ struct Informers: Sendable {
       + configuration.all + secrets
   }
 
-  /// Returns once all sources of the configuration and all Services are in sync.
-  func waitForSync() async throws {
-    try await services.waitForSync()
-    try await configuration.waitForSync()
-    try await retained.waitForSync()
+  /// Creates the follower that assembles the configuration from the caches.
+  func makeFollower(bgpType: String, time: TimeSource) -> ConfigurationFollower {
+    ConfigurationFollower(
+      configuration, nodes: { nodeLabels }, occupied: { occupied },
+      retained: { RetainedAddresses.entries(of: retained.store.values.first) }, bgpType: bgpType,
+      time: time)
   }
 
   /// Waits until ``occupied`` is known, with a short timeout so that address assignment is not held up.
@@ -124,8 +125,8 @@ struct Informers: Sendable {
   }
 
   /// The cluster's own addresses, limited to those that the controller has permission to read.
-  var occupied: OccupiedAddresses {
-    let nodes = knownNodes
+  private var occupied: OccupiedAddresses {
+    let nodes = nodes.unavailable == nil ? nodes.store.values : []
     var occupied = OccupiedAddresses(
       nodes, services: services.store.snapshot.values, serviceCIDRs: serviceCIDRs.store.values,
       apiServerSlices: apiServerSlices.store.values)
@@ -133,11 +134,8 @@ struct Informers: Sendable {
     return occupied
   }
 
-  /// All nodes, or none if reading them is not permitted.
-  var knownNodes: [Node] { nodes.unavailable == nil ? nodes.store.values : [] }
-
   /// The labels of all nodes; nil while they are not known.
-  var nodeLabels: [[String: String]]? {
+  private var nodeLabels: [[String: String]]? {
     guard nodes.hasSynced, nodes.unavailable == nil else { return nil }
     return nodes.store.values.map(\.metadata.labels)
   }

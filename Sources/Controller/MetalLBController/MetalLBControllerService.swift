@@ -20,17 +20,17 @@ package import Timekeeping
 /// One replica is the leader, and the others wait for the Lease. A new leader starts its informers only after it is
 /// elected, so it works from fresh objects. It checks the lease deadline on the monotonic clock before every write. A
 /// leader that loses the Lease discards its state and becomes a candidate again. All replicas serve webhooks and mark
-/// the Pods of dead nodes (``PodMarker``).
+/// the Pods of dead nodes (``NodeFailureReconciler``).
 package struct MetalLBControllerService: ServiceLifecycle.Service {
-  private let options: ControllerOptions
-  private let client: APIClient
-  private let time: TimeSource
+  let options: ControllerOptions
+  let client: APIClient
+  let time: TimeSource
   private let timing: LeaseTiming
-  private let logger: Logger
-  private let metrics: ControllerMetrics
-  private let readiness: @Sendable (_ failure: String?) -> Void
+  let logger: Logger
+  let metrics: ControllerMetrics
+  let readiness: @Sendable (_ failure: String?) -> Void
   /// Creates the client that calls floating IP hook endpoints.
-  var makeEndpoint: @Sendable () -> any FloatingIPCalling = { FloatingIPEndpoint() }
+  var makeEndpoint: @Sendable () -> any FloatingIPClient = { FloatingIPEndpoint() }
 
   /// Creates the controller service.
   ///
@@ -60,45 +60,41 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
       try await gracefulShutdown()
       return
     }
-    guard options.marksPodsOfDeadNodes else { return try await assign() }
+    guard options.marksPodsOfDeadNodes else { return try await runElection() }
     // Every replica marks Pods, including standby replicas.
-    let marker = PodMarker(
-      client: client, namespace: options.namespace, metrics: metrics, time: time, logger: logger)
+    let manager = Manager(time: time, logger: logger)
+    let nodeFailures = NodeFailureReconciler(
+      client: client, namespace: options.namespace, metrics: metrics, manager: manager)
+    manager.add(services: nodeFailures.services)
+    manager.add(nodeFailures, name: "deadNodes")
     try await withThrowingTaskGroup(of: Void.self) { group in
-      group.addTask { try await marker.run() }
-      group.addTask { try await assign() }
+      group.addTask { try await manager.run() }
+      group.addTask { try await runElection() }
       try await group.waitForAll()
     }
   }
 
-  /// Takes part in leader election until graceful shutdown, rejoining whenever leadership is lost.
-  private func assign() async throws {
+  /// Takes part in leader election until graceful shutdown, and runs the reconcilers while this replica is the leader.
+  private func runElection() async throws {
     // Read the owner at startup, so that a lease created while the Deployment is being deleted still gets an owner.
     let owner = await leaseOwner()
     let identity = identity
-    while true {
-      do {
-        return try await stand(as: identity, leaseOwner: owner)
-      } catch LeaderElectionError.lost(let lease) {
-        logger.warning(
-          "lost leadership; rejoining the leader election", metadata: ["lease": "\(lease)"])
-      }
+    try await Manager.runRejoiningElection {
+      makeLeaderManager(
+        elector: LeaderElector(
+          client: client, lease: options.lease, identity: identity, timing: timing, time: time,
+          logger: logger, owner: { [self] in if let owner { owner } else { await leaseOwner() } },
+          mayRunUnelected: mayRunUnelected, onRoleChange: reportReadiness))
     }
   }
 
-  /// Waits for the lease and leads, until graceful shutdown. Throws `LeaderElectionError`.
-  private func stand(as identity: String, leaseOwner owner: OwnerReference?) async throws {
-    let elector = LeaderElector(
-      client: client, lease: options.lease, identity: identity, timing: timing, time: time,
-      logger: logger, owner: { [self] in if let owner { owner } else { await leaseOwner() } },
-      mayRunUnelected: mayRunUnelected)
-    let guarded = client.timeout(.seconds(4)).guardingWrites { try elector.checkDeadline() }
-    let recorder = EventRecorder(
-      client: guarded, component: "metallb-controller", time: time, logger: logger)
-    let leader = Leader(
-      elector: elector, client: guarded, recorder: recorder, options: options, metrics: metrics,
-      time: time, logger: logger, readiness: readiness, makeEndpoint: makeEndpoint)
-    try await ServiceGroup(parts: [elector, recorder, leader], logger: logger).run()
+  /// Reports the readiness of a new role. The leader becomes ready later, when it has loaded the configuration.
+  @Sendable private func reportReadiness(as role: LeaderElector.Role) {
+    switch role {
+    case .candidate: readiness("waiting for leadership")
+    case .standby: readiness(nil)
+    case .leader: readiness("loading the cluster state")
+    }
   }
 
   /// The leader election identity. A Pod runs one controller at a time, so using the Pod name lets a restarted process

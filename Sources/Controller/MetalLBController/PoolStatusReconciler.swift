@@ -6,60 +6,37 @@ import KubernetesClient
 import Logging
 import MetalLBAPI
 import Synchronization
-import Timekeeping
 
 /// Publishes address counts in the status of every IPAddressPool and in the metrics. It is level-triggered and writes
 /// changed counts at most every 500 ms.
-final class PoolStatusReconciler: Sendable {
-  /// Debounces reconciles. Every allocation calls `schedule()`, but only the first call adds a key to the queue.
-  final class Agenda: Sendable {
-    private static let delay = Duration.milliseconds(500)
-
-    let queue: WorkQueue<SingleKey>
-    private let key = SingleKey("pool status")
-    private let isScheduled = Atomic(false)
-
-    init(time: TimeSource) { queue = WorkQueue(time: time) }
-
-    func schedule() {
-      guard !isScheduled.load(ordering: .relaxed),
-        !isScheduled.exchange(true, ordering: .acquiringAndReleasing)
-      else { return }
-      queue.add(key, after: Self.delay)
-    }
-
-    /// Marks the start of a reconcile, so that later changes schedule another one.
-    fileprivate func begin() { isScheduled.store(false, ordering: .sequentiallyConsistent) }
-  }
-
-  private let agenda: Agenda
-  private let pools: Store<IPAddressPool>
+final class PoolStatusReconciler: SingletonReconciler {
+  let trigger: Trigger
+  private let pools: Informer<IPAddressPool>
+  private let configuration: ConfigurationReconciler
+  private let services: ServiceReconciler
   private let client: APIClient
   private let metrics: ControllerMetrics
   private let logger: Logger
-  private let configuration: @Sendable () -> ValidatedConfiguration?
-  private let counters: @Sendable ([String]) -> [String: PoolCounters]
   private let isForbidden = Mutex(false)
 
   init(
-    agenda: Agenda, pools: Store<IPAddressPool>, client: APIClient,
-    metrics: ControllerMetrics, logger: Logger,
-    configuration: @escaping @Sendable () -> ValidatedConfiguration?,
-    counters: @escaping @Sendable ([String]) -> [String: PoolCounters]
+    pools: Informer<IPAddressPool>, configuration: ConfigurationReconciler,
+    services: ServiceReconciler, client: APIClient, metrics: ControllerMetrics, manager: Manager
   ) {
-    self.agenda = agenda
     self.pools = pools
+    self.configuration = configuration
+    self.services = services
     self.client = client
     self.metrics = metrics
-    self.logger = logger
-    self.configuration = configuration
-    self.counters = counters
+    logger = manager.logger
+    trigger = manager.makeTrigger(debounce: .milliseconds(500))
   }
 
+  var watches: [Watch<Void>] { [.changes(of: pools), services.allocationChanges.watch] }
+
   func reconcile() async throws -> ReconcileResult {
-    agenda.begin()
-    guard let configuration = configuration() else { return .done }
-    let counters = counters(configuration.pools.map(\.name))
+    guard let configuration = configuration.current?.configuration else { return .done }
+    let counters = services.counters(ofPools: configuration.pools.map(\.name))
     metrics.record(counters)
     var failure: (any Error)?
     for pool in configuration.pools where pool.source.reference.kind == IPAddressPool.resource.kind
@@ -79,7 +56,8 @@ final class PoolStatusReconciler: Sendable {
     let name = NamespacedName(
       namespace: pool.source.reference.namespace ?? "", name: pool.name)
     let status = IPAddressPool.Status(counters)
-    guard var object = pools[name], object.status != status, !isForbidden.withLock({ $0 }) else {
+    guard var object = pools.store[name], object.status != status, !isForbidden.withLock({ $0 })
+    else {
       return
     }
     object.status = status
@@ -89,7 +67,7 @@ final class PoolStatusReconciler: Sendable {
       return  // The pool has been deleted.
     } catch let error as KubernetesError where error.isConflict {
       // Retry once the store has the newer version.
-      agenda.schedule()
+      trigger.schedule()
     } catch let error as KubernetesError where error.isForbidden {
       isForbidden.withLock { $0 = true }
       logger.warning(

@@ -3,38 +3,38 @@ import ControllerRuntime
 import KubernetesAPI
 import KubernetesClient
 import Synchronization
-import Timekeeping
 
 /// Keeps the ConfigMap of ``RetainedAddresses`` in sync with the allocator, and expires retentions.
 ///
 /// An administrator releases retained addresses by removing their entry. The ConfigMap is created only when a pool that
 /// sets `retainFor` has assigned an address.
-final class RetentionReconciler: Sendable {
+final class RetentionReconciler: SingletonReconciler {
   /// Batches the changes of many Services into one write.
   private static let debounce = Duration.milliseconds(200)
 
+  let trigger: Trigger
   private let name: NamespacedName
-  private let configMaps: Store<ConfigMap>
+  private let configMaps: Informer<ConfigMap>
   private let services: ServiceReconciler
   private let client: APIClient
   /// The entries after the last reconcile, or `nil` before the first.
   private let stored = Mutex<[String: String]?>(nil)
 
   init(
-    namespace: String, configMaps: Store<ConfigMap>, services: ServiceReconciler, client: APIClient
+    namespace: String, configMaps: Informer<ConfigMap>, services: ServiceReconciler,
+    client: APIClient, manager: Manager
   ) {
     name = NamespacedName(namespace: namespace, name: RetainedAddresses.configMapName)
     self.configMaps = configMaps
     self.services = services
     self.client = client
+    trigger = manager.makeTrigger(debounce: Self.debounce)
   }
 
-  static func schedule(in queue: WorkQueue<SingleKey>) {
-    queue.add(SingleKey("retained addresses"), after: debounce)
-  }
+  var watches: [Watch<Void>] { [.changes(of: configMaps), services.allocationChanges.watch] }
 
   func reconcile() async throws -> ReconcileResult {
-    let cached = configMaps[name]?.data ?? [:]
+    let cached = configMaps.store[name]?.data ?? [:]
     let known = stored.withLock { $0 } ?? cached
     guard var state = services.updateRetentions(releasing: []) else { return .done }
     var current = known

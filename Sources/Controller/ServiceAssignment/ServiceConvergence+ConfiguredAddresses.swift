@@ -37,6 +37,9 @@ extension ServiceConvergence {
     return annotation
   }
 
+  /// Whether any speaker reports an address that is configured on its node.
+  package var hasConfiguredAddresses: Bool { !occupied.configured.holders.isEmpty }
+
   /// Returns the Service's addresses that are configured on a node, unless they are shared or were requested.
   package func unrequestedNodeAddresses(of service: Service) -> [IPAddress] {
     let key = ServiceKey(service.namespacedName)

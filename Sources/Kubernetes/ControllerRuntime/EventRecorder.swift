@@ -22,12 +22,12 @@ package final class EventRecorder: ServiceLifecycle.Service {
   /// The maximum number of attempts per event while the server is overloaded or unreachable.
   private static let attempts = 4
   /// How long events are still sent after a graceful shutdown begins.
-  private static let farewell = Duration.seconds(2)
+  private static let flushTimeout = Duration.seconds(2)
   /// The maximum time that an event waits for more urgent work, and the polling interval while it waits.
-  private static let courtesy = Duration.seconds(5)
+  private static let maximumDeferral = Duration.seconds(5)
   private static let pollInterval = Duration.milliseconds(50)
   /// How long events are suppressed after the server responds with 403 Forbidden.
-  private static let mute = Duration.seconds(60)
+  private static let suppressionPeriod = Duration.seconds(60)
 
   private struct State {
     var queue = Deque<EventFacts>()
@@ -38,7 +38,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
     /// Whether there is more urgent work for the same server.
     var isBusy: (@Sendable (_ waiting: Int) -> Bool)?
     /// The time until which events are suppressed because the server responded with 403 Forbidden.
-    var mutedUntil: ContinuousClock.Instant?
+    var suppressedUntil: ContinuousClock.Instant?
     /// The deadline for sending queued events during a graceful shutdown.
     var end: ContinuousClock.Instant?
 
@@ -129,7 +129,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
       // The loop exits when the stream finishes or the task is canceled.
       await drain(&aggregation)
     } onGracefulShutdown: {
-      let end = self.time.now.advanced(by: Self.farewell)
+      let end = self.time.now.advanced(by: Self.flushTimeout)
       self.state.withLock { $0.end = end }
       wake.finish()
     }
@@ -141,15 +141,15 @@ package final class EventRecorder: ServiceLifecycle.Service {
       guard !Task.isCancelled else { return }
       let facts = state.withLock { $0.remove(at: 0) }
       let now = time.now
-      let isSilent = state.withLock { state in
-        state.end.map { now >= $0 } ?? false || state.mutedUntil.map { now < $0 } ?? false
+      let isSuppressed = state.withLock { state in
+        state.end.map { now >= $0 } ?? false || state.suppressedUntil.map { now < $0 } ?? false
       }
-      if isSilent { drop() } else { await send(facts, &aggregation) }
+      if isSuppressed { drop() } else { await send(facts, &aggregation) }
     }
   }
 
   private func waitForWork() async {
-    let end = time.now.advanced(by: Self.courtesy)
+    let end = time.now.advanced(by: Self.maximumDeferral)
     while time.now < end {
       // A shutdown does not wait for other work.
       let (isBusy, waiting) = state.withLock { ($0.end == nil ? $0.isBusy : nil, $0.queue.count) }
@@ -182,7 +182,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
         failures += 1
         // An earlier attempt created the event, but its response was lost.
         if failures > 1, error.isAlreadyExists { return }
-        guard error.isTransient, failures < Self.attempts else { return refuse(error) }
+        guard error.isTransient, failures < Self.attempts else { return handleFailure(error) }
         var generator = SystemRandomNumberGenerator()
         let delay = backoff.delay(afterFailures: failures, using: &generator)
         do {
@@ -198,14 +198,14 @@ package final class EventRecorder: ServiceLifecycle.Service {
 
   private func drop() { state.withLock { $0.dropped += 1 } }
 
-  private func refuse(_ error: KubernetesError) {
+  private func handleFailure(_ error: KubernetesError) {
     drop()
     // A terminating namespace rejects events. That is expected, so it is not logged.
     let causes = error.status?.details?.causes ?? []
     if causes.contains(where: { $0.reason == "NamespaceTerminating" }) { return }
     if error.isForbidden {
-      let end = time.now.advanced(by: Self.mute)
-      state.withLock { $0.mutedUntil = end }
+      let end = time.now.advanced(by: Self.suppressionPeriod)
+      state.withLock { $0.suppressedUntil = end }
     }
     logger.warning("cannot write an event", metadata: ["error": "\(error.plainText)"])
   }

@@ -156,7 +156,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     let reflector = Reflector(
       client: client, selection: selection.adding(filter), policy: policy, ownWrites: ownWrites,
       transform: transform, store: store, time: time, logger: logger
-    ) { self.note($0) }
+    ) { self.handle($0) }
     do {
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask(executorPreference: RequestThread.shared) { try await reflector.run() }
@@ -180,7 +180,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     }
   }
 
-  private func note(_ report: Reflector<R>.Report) {
+  private func handle(_ report: Reflector<R>.Report) {
     switch report {
     case .changed(let change):
       for handler in state.withLock({ $0.handlers }) { handler(change) }
@@ -192,11 +192,11 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
       if wasUnavailable { logger.info("the resource type is now available") }
       synced.open()
     case .unavailable(let error):
-      let isNews = state.withLock { state in
+      let hasChanged = state.withLock { state in
         defer { state.unavailable = error }
         return state.unavailable?.failure != error.failure
       }
-      if isNews {
+      if hasChanged {
         // A missing optional kind is expected.
         logger.log(
           level: isOptional && error.isNotFound ? .info : .warning,

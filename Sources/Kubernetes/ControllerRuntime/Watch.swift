@@ -21,6 +21,16 @@ package struct Watch<Key>: Sendable {
     self.waitForSync = waitForSync
   }
 
+  /// Watches a source of events that is derived from several informers, and waits for all of their caches to sync.
+  package init(
+    waitingFor informers: [any AnyInformer],
+    subscribe: @escaping @Sendable (@escaping Enqueue) -> Void
+  ) {
+    self.init(
+      waitForSync: { for informer in informers { try await informer.waitForSync() } },
+      subscribe: subscribe)
+  }
+
   /// Watches an informer.
   ///
   /// - Parameters:
@@ -48,6 +58,13 @@ package struct Watch<Key>: Sendable {
       handler(change)
       return nil
     }
+  }
+
+  /// Watches an event source with a handler that updates the reconciler's state and queues keys itself.
+  package static func handling<Event>(
+    _ source: EventSource<Event>, with handler: @escaping @Sendable (Event) -> Void
+  ) -> Watch {
+    Watch { _ in source.subscribe(handler) }
   }
 
   /// Returns a watch that queues the transformed keys, and ignores those for which `transform` returns `nil`.

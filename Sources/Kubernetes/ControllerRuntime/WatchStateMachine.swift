@@ -106,7 +106,7 @@ struct WatchStateMachine<R: KubernetesResource> {
   private var collected = WatchSnapshot<R>()
   private var failures = 0
   /// The number of consecutive 401 responses.
-  private var refusals = 0
+  private var unauthorizedCount = 0
 
   init(
     streamsLists: Bool = true,
@@ -128,7 +128,7 @@ struct WatchStateMachine<R: KubernetesResource> {
     case (.waitingToWatch(let version), .waited): return [watch(from: version, &generator)]
 
     case (.listing, .listed(let snapshot)):
-      (failures, refusals) = (0, 0)
+      (failures, unauthorizedCount) = (0, 0)
       return [.replace(snapshot), watch(from: snapshot.version, &generator)]
     case (.listing, .failed(let error)): return failed(error, version: nil, &generator)
 
@@ -143,7 +143,7 @@ struct WatchStateMachine<R: KubernetesResource> {
 
     case (.watching(var watching), .watchOpened):
       watching.openedAt = now
-      refusals = 0
+      unauthorizedCount = 0
       state = .watching(watching)
       return []
     case (.watching(let watching), .received(let delivery)):
@@ -209,7 +209,7 @@ struct WatchStateMachine<R: KubernetesResource> {
     case .bookmark(let version, let isEndOfInitialEvents):
       collected.version = version
       guard isEndOfInitialEvents else { break }
-      (failures, refusals) = (0, 0)
+      (failures, unauthorizedCount) = (0, 0)
       state = .watching(Watching(version: version, openedAt: now, hasReceived: true))
       defer { collected = WatchSnapshot() }
       return [.replace(collected)]
@@ -295,9 +295,9 @@ struct WatchStateMachine<R: KubernetesResource> {
       // A first 410 is normal after a long time without events.
       if failures == 1 { return [.report(error, retry: nil), startOver(&generator)] }
     case .unauthorized:
-      refusals += 1
+      unauthorizedCount += 1
       actions.append(.renewCredentials)
-      if refusals == 1 {
+      if unauthorizedCount == 1 {
         return [.report(error, retry: nil)] + actions + [again(from: resume, &generator)]
       }
     case .badRequest, .forbidden, .notFound, .methodNotAllowed, .alreadyExists, .conflict,
@@ -311,7 +311,9 @@ struct WatchStateMachine<R: KubernetesResource> {
       return [.report(error, retry: nil), .wait(delay)]
     }
     var delay = backoff.delay(afterFailures: failures, using: &generator)
-    if let wish = error.retryAfter { delay = max(delay, min(wish, Self.longestRetryAfter)) }
+    if let retryAfter = error.retryAfter {
+      delay = max(delay, min(retryAfter, Self.longestRetryAfter))
+    }
     state = resume.map { .waitingToWatch(version: $0) } ?? .waitingToList
     return [.report(error, retry: delay)] + actions + [.wait(delay)]
   }

@@ -89,13 +89,13 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
     }
     return await withTaskCancellationHandler {
       await withCheckedContinuation { continuation in
-        let answer: Key?? = state.withLock { state in
+        let result: Key?? = state.withLock { state in
           if state.isShutDown || Task.isCancelled { return .some(nil) }
           if let key = state.core.next() { return .some(key) }
           state.waiters.append((id, continuation))
           return .none
         }
-        if let answer { continuation.resume(returning: answer) }
+        if let result { continuation.resume(returning: result) }
       }
     } onCancel: {
       let waiter = state.withLock { state in

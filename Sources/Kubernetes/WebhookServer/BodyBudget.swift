@@ -21,13 +21,13 @@ final class BodyBudget: Sendable {
 
     /// Reserves `more` bytes. Returns `false` if the budget is exhausted.
     func take(_ more: Int) -> Bool {
-      let isThere = budget.remaining.withLock { remaining in
+      let isAvailable = budget.remaining.withLock { remaining in
         guard more <= remaining else { return false }
         remaining -= more
         return true
       }
-      if isThere { bytes.withLock { $0 += more } }
-      return isThere
+      if isAvailable { bytes.withLock { $0 += more } }
+      return isAvailable
     }
   }
 

@@ -3,8 +3,8 @@ import KubernetesAPI
 
 /// The next step for the certificates of a Secret.
 enum CertificatePlan: Sendable, Equatable {
-  /// Keep the certificates, and check them again at `nextLook`.
-  case keep(WebhookCertificates, nextLook: Timestamp)
+  /// Keep the certificates, and check them again at `nextCheck`.
+  case keep(WebhookCertificates, nextCheck: Timestamp)
   /// Store these certificates for the given reason.
   case write(WebhookCertificates, reason: String)
 }
@@ -17,10 +17,10 @@ struct CertificatePlanner: Sendable {
   var policy = CertificatePolicy()
 
   /// The longest interval between checks, in seconds.
-  static let longestWait: Int64 = 12 * 3600
+  static let maximumCheckInterval: Int64 = 12 * 3600
 
   /// The maximum number of previous CAs that stay trusted.
-  private static let earlierLimit = 3
+  private static let previousAuthorityLimit = 3
 
   /// Returns the next step for the Secret.
   ///
@@ -33,7 +33,7 @@ struct CertificatePlanner: Sendable {
     let now = now.seconds
     let stored = StoredCertificates(data ?? [:])
     let present: WebhookCertificates
-    do throws(CertificateFault) {
+    do throws(UnusableCertificateError) {
       present = try stored.usable(names: names, at: now)
     } catch {
       let reason = data == nil ? "the Secret does not exist" : error.description
@@ -45,7 +45,7 @@ struct CertificatePlanner: Sendable {
       return .write(
         try renewed(stored, served: served, now: now), reason: "the certificates expire soon")
     }
-    var nextLook = min(now + Self.longestWait, renewal(of: leaf), renewal(of: authority))
+    var nextCheck = min(now + Self.maximumCheckInterval, renewal(of: leaf), renewal(of: authority))
     if present.authorities.count > 1, stored.canSign {
       let end = authority.validity.lowerBound + CertificatePolicy.backdating + policy.overlap
       // Remove the previous CAs only once the server certificate is signed by the current CA.
@@ -54,9 +54,9 @@ struct CertificatePlanner: Sendable {
         trimmed.authorities = [authority]
         return .write(trimmed, reason: "a previous CA is no longer needed")
       }
-      if end > now { nextLook = min(nextLook, end) }
+      if end > now { nextCheck = min(nextCheck, end) }
     }
-    return .keep(present, nextLook: Timestamp(seconds: nextLook))
+    return .keep(present, nextCheck: Timestamp(seconds: nextCheck))
   }
 
   /// Returns the Unix time at which the certificate is due for renewal.
@@ -94,7 +94,7 @@ struct CertificatePlanner: Sendable {
   ) throws -> WebhookCertificates {
     let leaf = try authority.issue(names: names, now: now, policy: policy)
     return WebhookCertificates(
-      authorities: [authority.certificate] + earlier.prefix(Self.earlierLimit),
+      authorities: [authority.certificate] + earlier.prefix(Self.previousAuthorityLimit),
       authorityKey: authority.key, chain: [leaf.certificate], key: leaf.key)
   }
 }

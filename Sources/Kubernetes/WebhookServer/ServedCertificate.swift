@@ -22,7 +22,7 @@ package final class ServedCertificate: Sendable {
   package var source: CertificateSource {
     .changing { [self] in
       guard let serving = current.withLock({ $0?.serving }) else {
-        throw CertificateFault("no certificate is available yet")
+        throw UnusableCertificateError("no certificate is available yet")
       }
       return serving
     }

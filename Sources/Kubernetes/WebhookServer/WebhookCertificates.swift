@@ -57,7 +57,7 @@ struct WebhookCertificates: Sendable, Hashable {
 }
 
 /// The reason why certificates cannot be used.
-struct CertificateFault: Error, Hashable, CustomStringConvertible {
+struct UnusableCertificateError: Error, Hashable, CustomStringConvertible {
   var description: String
 
   init(_ description: String) { self.description = description }
@@ -103,29 +103,33 @@ struct StoredCertificates: Sendable {
 
   /// Returns the certificates if a client that trusts the CAs would accept the server under every name at Unix time
   /// `now`. Otherwise throws the reason.
-  func usable(names: [String], at now: Int64) throws(CertificateFault) -> WebhookCertificates {
+  func usable(names: [String], at now: Int64) throws(UnusableCertificateError)
+    -> WebhookCertificates
+  {
     guard let leaf = chain.first, let key else {
-      throw CertificateFault("the Secret does not contain a server certificate and key")
+      throw UnusableCertificateError("the Secret does not contain a server certificate and key")
     }
     guard let authority = authorities.first else {
-      throw CertificateFault("the Secret does not contain a CA certificate")
+      throw UnusableCertificateError("the Secret does not contain a CA certificate")
     }
     guard authority.validity.contains(now) else {
-      throw CertificateFault("the CA certificate has expired or is not yet valid")
+      throw UnusableCertificateError("the CA certificate has expired or is not yet valid")
     }
     guard leaf.validity.contains(now) else {
-      throw CertificateFault("the server certificate has expired or is not yet valid")
+      throw UnusableCertificateError("the server certificate has expired or is not yet valid")
     }
     guard (try? PrivateKey(pem: key.bytes))?.publicKey == leaf.publicKey else {
-      throw CertificateFault("the server key does not match the server certificate")
+      throw UnusableCertificateError("the server key does not match the server certificate")
     }
     let covered = leaf.dnsNames
     if let missing = names.first(where: { !covered.contains($0) }) {
-      throw CertificateFault("the server certificate is not valid for \(missing)")
+      throw UnusableCertificateError("the server certificate is not valid for \(missing)")
     }
     let isChained = zip(chain, chain.dropFirst()).allSatisfy { $0.isSigned(by: $1) }
     guard isChained, let last = chain.last, authorities.contains(where: { last.isSigned(by: $0) })
-    else { throw CertificateFault("the server certificate is not signed by any CA in the Secret") }
+    else {
+      throw UnusableCertificateError("the server certificate is not signed by any CA in the Secret")
+    }
     return WebhookCertificates(
       authorities: authorities, authorityKey: authorityKey, chain: chain, key: key)
   }

@@ -15,7 +15,7 @@ package import Timekeeping
 /// ```
 ///  API server ── POST /validate-… ──▶ WebhookEndpoint ──▶ WebhookHandler (the rules)
 ///        ▲                                  ▲ certificate, at each handshake
-///        └── caBundle ── CertificateKeeper ─┘
+///        └── caBundle ── CertificateReconciler ─┘
 /// ```
 ///
 /// A body that is not a review gets an HTTP error, which the API server treats as a failed call. An object that does
@@ -144,7 +144,7 @@ package struct WebhookEndpoint: ServiceLifecycle.Service {
       return error.response
     }
     do throws(ReviewError) {
-      return .json(try await handler.answer(body.bytes.readableBytesView))
+      return .json(try await handler.respond(to: body.bytes.readableBytesView))
     } catch {
       logger.warning(
         "received an invalid review request",

@@ -18,11 +18,11 @@ package enum WebhookHandler: Sendable {
   }
 
   /// Handles a request body and returns the response body.
-  func answer(_ body: some Collection<UInt8>) async throws(ReviewError) -> JSONValue {
+  func respond(to body: some Collection<UInt8>) async throws(ReviewError) -> JSONValue {
     switch self {
-    case .admission(let judge):
+    case .admission(let validate):
       let request = try AdmissionRequest(review: body)
-      return await judge(request).review(uid: request.uid)
+      return await validate(request).review(uid: request.uid)
     case .conversion(let convert):
       let request = try ConversionRequest(review: body)
       return Self.convert(request, convert).review(uid: request.uid)

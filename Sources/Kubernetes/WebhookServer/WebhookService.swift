@@ -74,11 +74,13 @@ package struct WebhookService: ServiceLifecycle.Service {
   package func run() async throws {
     switch options.certificates {
     case .issued(let secret, let targets):
-      let keeper = CertificateKeeper(
+      let reconciler = CertificateReconciler(
         secret: secret, names: [options.dnsName], targets: targets, client: client, time: time,
-        logger: logger, readiness: { report($0) }, onSwitchedOff: { markOff() })
-      let endpoint = endpoint(keeper.served.source) { try await keeper.served.waitForFirst() }
-      try await ServiceGroup(parts: [keeper, endpoint], logger: logger).run()
+        logger: logger, readiness: { report($0) }, onDisabled: { markDisabled() })
+      let endpoint = endpoint(reconciler.served.source) {
+        try await reconciler.served.waitForFirst()
+      }
+      try await ServiceGroup(parts: [reconciler, endpoint], logger: logger).run()
     case .directory(let path):
       let source = CertificateSource.directory(path)
       try await endpoint(source) { try await waitForFiles(source) }.run()
@@ -107,7 +109,7 @@ package struct WebhookService: ServiceLifecycle.Service {
   }
 
   /// Marks the checks as ready, so that disabled webhooks do not block readiness.
-  private func markOff() {
+  private func markDisabled() {
     for check in Check.all { readiness.markReady(check) }
   }
 

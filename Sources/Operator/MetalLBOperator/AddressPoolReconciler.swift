@@ -1,6 +1,7 @@
 import ClusterConfiguration
 import ConfigurationWatch
 import ControllerRuntime
+import ErrorText
 import KubernetesAPI
 import KubernetesClient
 import LegacyConfiguration
@@ -10,9 +11,10 @@ import OperatorRendering
 import Timekeeping
 
 /// Renders all AddressPools into the ConfigMap `config`, and reports in each pool's status whether it was included.
-struct AddressPoolReconciler: Sendable {
+struct AddressPoolReconciler: SingletonReconciler {
   let metalLBs: MetalLBObjects
   let addressPools: Informer<AddressPool>
+  /// These objects are read to detect overlaps, and to check whether they replace all entries of a user's ConfigMap.
   let currentObjects: CurrentObjects
   /// All ConfigMaps of the namespace, including `config`.
   let configMaps: Informer<LiveObject>
@@ -20,11 +22,46 @@ struct AddressPoolReconciler: Sendable {
   let status: StatusWriter
   let recorder: EventRecorder
   let logger: Logger
+  let trigger: Trigger
+  /// Sends the error message of each reconcile, or `nil` if it succeeded.
+  let failures = EventSource<String?>()
 
   private var namespace: String { metalLBs.namespace }
   private var configKey: ObjectKey { .configuration(in: namespace) }
 
-  func reconcile() async throws {
+  var informers: [any AnyInformer] { [addressPools, configMaps] + currentObjects.informers }
+
+  var watches: [Watch<Void>] {
+    [
+      .changes(of: addressPools),
+      currentObjects.watch,
+      // The creation and the deletion of the MetalLB resource decide whether there is a ConfigMap.
+      .changes(of: metalLBs.informer) {
+        $0.key == metalLBs.singleton && ($0.old == nil || $0.new?.isBeingDeleted ?? true)
+      },
+      .changes(of: configMaps) {
+        $0.key == configKey.name || $0.old?.configMap != nil || $0.new?.configMap != nil
+      },
+      objects.watch { key, repairDelay in
+        if key == configKey { trigger.schedule(after: repairDelay ?? .zero) }
+      },
+    ]
+  }
+
+  func waitUntilReady() { trigger.schedule() }
+
+  func reconcile() async throws -> ReconcileResult {
+    do {
+      try await renderPools()
+    } catch let error where !(error is CancellationError) {
+      failures.send("AddressPools: \(error.plainText)")
+      throw error
+    }
+    failures.send(nil)
+    return .done
+  }
+
+  private func renderPools() async throws {
     let pools = addressPools.store.values
     let own = pools.filter { $0.metadata.namespace == namespace && !$0.isBeingDeleted }
     let configMap = objects.object(configKey) ?? configMaps.store[configKey.name]
@@ -44,11 +81,11 @@ struct AddressPoolReconciler: Sendable {
     }
     for verdict in admission.verdicts {
       try await report(
-        Answer(verdict, ownership, configMap: configKey.name, isUsed: metalLBs.current != nil),
+        Acceptance(verdict, ownership, configMap: configKey.name, isUsed: metalLBs.current != nil),
         on: verdict.pool)
     }
     for pool in pools where pool.metadata.namespace != namespace && !pool.isBeingDeleted {
-      try await refuse(pool)
+      try await reportIgnored(pool)
     }
     status.forget(
       except: Set(
@@ -73,15 +110,15 @@ struct AddressPoolReconciler: Sendable {
   }
 
   /// The result for one pool, as reported in its status.
-  fileprivate struct Answer {
+  fileprivate struct Acceptance {
     var isAccepted: Bool
     var reason: String
     var message: String
   }
 
-  private func report(_ answer: Answer, on pool: AddressPool) async throws {
+  private func report(_ acceptance: Acceptance, on pool: AddressPool) async throws {
     let type = "Accepted"
-    let status = ConditionStatus(answer.isAccepted)
+    let status = ConditionStatus(acceptance.isAccepted)
     let change = try await self.status.update(pool, conditions: pool.status?.conditions) {
       previous, now in
       let old = previous.first { $0.type == type }
@@ -90,30 +127,30 @@ struct AddressPoolReconciler: Sendable {
           type: type, status: status, observedGeneration: pool.metadata.generation,
           lastTransitionTime: old?.status == status
             ? old?.lastTransitionTime ?? now : now,
-          reason: answer.reason, message: answer.message)
+          reason: acceptance.reason, message: acceptance.message)
       ]
     }
-    guard let change, change.news(of: type) != nil else { return }
-    if !answer.isAccepted {
-      recorder.record(.warning, reason: answer.reason, answer.message, on: pool)
+    guard let change, change.transition(of: type) != nil else { return }
+    if !acceptance.isAccepted {
+      recorder.record(.warning, reason: acceptance.reason, acceptance.message, on: pool)
       logger.warning(
         "AddressPool was not accepted",
         metadata: [
-          "pool": "\(pool.namespacedName)", "reason": "\(answer.reason)",
-          "message": "\(answer.message)",
+          "pool": "\(pool.namespacedName)", "reason": "\(acceptance.reason)",
+          "message": "\(acceptance.message)",
         ])
     } else if !change.previous.isEmpty {
-      recorder.record(.normal, reason: answer.reason, answer.message, on: pool)
+      recorder.record(.normal, reason: acceptance.reason, acceptance.message, on: pool)
     }
   }
 
   /// Reports that a pool in another namespace has no effect.
-  private func refuse(_ pool: AddressPool) async throws {
+  private func reportIgnored(_ pool: AddressPool) async throws {
     let reason = AddressPoolReason.incorrectNamespace.rawValue
     // The namespace may have an operator of its own, whose status must not be overwritten.
     if let present = pool.status?.conditions?.first, present.reason != reason { return }
     try await report(
-      Answer(
+      Acceptance(
         isAccepted: false, reason: reason,
         message: """
           this AddressPool is ignored because it is not in the operator's namespace; create it \
@@ -122,7 +159,7 @@ struct AddressPoolReconciler: Sendable {
   }
 }
 
-extension AddressPoolReconciler.Answer {
+extension AddressPoolReconciler.Acceptance {
   fileprivate init(
     _ verdict: AddressPoolAdmission.Verdict, _ ownership: ConfigMapOwner,
     configMap name: NamespacedName, isUsed: Bool

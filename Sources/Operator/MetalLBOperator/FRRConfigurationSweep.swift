@@ -50,9 +50,9 @@ final class FRRConfigurationSweep: Sendable {
   ///   - backend: The backend that the speakers are going to use.
   ///   - target: The namespace in which they will create FRRConfigurations, if any.
   func run(
-    leaving speaker: DaemonSet?, for backend: BGPBackend, telling target: String?
+    leaving speaker: DaemonSet?, for backend: BGPBackend, targetNamespace target: String?
   ) async throws {
-    note(speaker)
+    recordNamespace(of: speaker)
     if let target { state.withLock { _ = $0.pending.insert(target) } }
     guard isEarly, backend == .native || backend == .frr else { return }
     try await sweepAll(isLast: false)
@@ -70,7 +70,7 @@ final class FRRConfigurationSweep: Sendable {
   ///   - speaker: The last known DaemonSet of the speakers.
   ///   - isLast: Whether the last speaker has exited.
   func runWithoutBackend(leaving speaker: DaemonSet?, isLast: Bool) async throws {
-    note(speaker)
+    recordNamespace(of: speaker)
     state.withLock { state in
       state.pending.formUnion(state.configured)
       state.configured = []
@@ -79,7 +79,7 @@ final class FRRConfigurationSweep: Sendable {
   }
 
   /// Records the namespace of the speakers' objects for frr-k8s.
-  private func note(_ speaker: DaemonSet?) {
+  private func recordNamespace(of speaker: DaemonSet?) {
     guard let speaker else { return }
     switch BGPBackend(speaker: speaker) {
     case .native, .frr, nil: return

@@ -1,3 +1,4 @@
+import ConfigurationWatch
 import ControllerRuntime
 import ErrorText
 import KubernetesAPI
@@ -9,7 +10,8 @@ import Synchronization
 import Timekeeping
 
 /// Reconciles the cluster with the MetalLB resource, and reports progress in the resource's status.
-final class InstallationReconciler: Sendable {
+final class InstallationReconciler: SingletonReconciler {
+  let trigger: Trigger
   private let metalLBs: MetalLBObjects
   private let settings: OperatorSettings
   private let installer: WorkloadInstaller
@@ -21,49 +23,103 @@ final class InstallationReconciler: Sendable {
   private let webhookServer: WebhookServerSettings
   /// `nil` on Kubernetes.
   private let networkOperator: NetworkOperatorHandover?
-  private let speakerReports: SpeakerReports
+  private let addressPools: AddressPoolReconciler
   private let reporter: MetalLBReporter
   private let takeover: TakeoverCheck
   private let stalePods: StalePodRestarter
+  private let metrics: OperatorMetrics
   private let time: TimeSource
   private let deadline: Mutex<ProgressDeadline>
   /// The error of the last attempt to write the ConfigMap `config`.
   private let configFailure = Mutex<String?>(nil)
 
   init(
-    metalLBs: MetalLBObjects, settings: OperatorSettings, installer: WorkloadInstaller,
-    imagePull: ImagePull, speakers: RunningSpeakers, pods: PodDiagnosis,
-    sweep: FRRConfigurationSweep,
-    frrK8sDefinitions: FRRK8sDefinitions,
-    webhookServer: WebhookServerSettings, networkOperator: NetworkOperatorHandover?,
-    speakerReports: SpeakerReports, reporter: MetalLBReporter, takeover: TakeoverCheck,
-    stalePods: StalePodRestarter, deadline: ProgressDeadline, time: TimeSource
+    _ facts: ClusterFacts, options: OperatorOptions, metalLBs: MetalLBObjects,
+    objects: OwnedObjects, openShift: OpenShiftSettings?, addressPools: AddressPoolReconciler,
+    reporter: MetalLBReporter, client: APIClient, metrics: OperatorMetrics, manager: Manager
   ) {
+    let (environment, namespace) = (options.environment, metalLBs.namespace)
+    let (time, logger) = (manager.time, manager.logger)
     self.metalLBs = metalLBs
-    self.settings = settings
-    self.installer = installer
-    self.imagePull = imagePull
-    self.speakers = speakers
-    self.pods = pods
-    self.sweep = sweep
-    self.frrK8sDefinitions = frrK8sDefinitions
-    self.webhookServer = webhookServer
-    self.networkOperator = networkOperator
-    self.speakerReports = speakerReports
+    self.addressPools = addressPools
     self.reporter = reporter
-    self.takeover = takeover
-    self.stalePods = stalePods
-    self.deadline = Mutex(deadline)
+    self.metrics = metrics
     self.time = time
+    trigger = manager.makeTrigger(maximumDelay: Operator.maximumRetryDelay)
+    settings = OperatorSettings(environment, openShift: openShift)
+    installer = WorkloadInstaller(
+      settings: settings, facts: facts, objects: objects,
+      predecessor: PredecessorObjects(client: client, platform: facts.platform, logger: logger),
+      priorities: reporter.priorities,
+      clusterOwner: ClusterOwner(facts.clusterOwner, client: client, environment: environment),
+      l2Advertisements: addressPools.currentObjects.l2Advertisements)
+    imagePull = ImagePull(
+      settings: settings, objects: objects, client: client, time: time,
+      onTimeout: { message in
+        guard let metalLB = metalLBs.current else { return }
+        reporter.recorder.record(
+          .warning, reason: EventReason.imagePullTimedOut.rawValue, message, on: metalLB)
+      })
+    speakers = RunningSpeakers(objects: objects, client: client, namespace: namespace)
+    pods = PodDiagnosis(
+      objects: objects, client: client, namespace: namespace,
+      interval: options.podDiagnosisInterval, time: time)
+    sweep = FRRConfigurationSweep(
+      client: client, namespace: namespace, external: environment.externalFRRK8sNamespace,
+      isEarly: environment.images.areUpstreams, logger: logger)
+    frrK8sDefinitions = FRRK8sDefinitions(client: client, logger: logger)
+    webhookServer = WebhookServerSettings(
+      settings: settings, owner: facts.deployment, objects: objects, client: client,
+      restarts: options.restartsWebhookServers, logger: logger)
+    networkOperator = openShift.map {
+      NetworkOperatorHandover(openShift: $0, client: client, logger: logger)
+    }
+    takeover = TakeoverCheck(
+      settings: settings, platform: facts.platform, objects: objects, client: client, logger: logger
+    )
+    stalePods = StalePodRestarter(
+      settings: settings, objects: objects, client: client, time: time, logger: logger)
+    deadline = Mutex(ProgressDeadline(limit: options.progressDeadline))
   }
 
-  /// Records another reconciler's failure to write the ConfigMap.
-  /// - Returns: Whether the failure changed, in which case the status must be updated.
-  func note(configFailure failure: String?) -> Bool {
-    configFailure.withLock { current in
-      defer { current = failure }
-      return current != failure
-    }
+  /// The informers of the installation and of the cluster settings that affect it.
+  var informers: [any AnyInformer] {
+    [reporter.speakerReports.states, stalePods.accounts] + installer.objects.informers
+      + openShiftInformers
+  }
+
+  private var openShiftInformers: [Informer<LiveObject>] {
+    networkOperator?.openShift.informers ?? []
+  }
+
+  var watches: [Watch<Void>] {
+    let configMap = ObjectKey.configuration(in: metalLBs.namespace)
+    let watches: [Watch<Void>] = [
+      .changes(of: metalLBs.informer) { $0.key == self.metalLBs.singleton },
+      installer.objects.watch { [trigger] key, repairDelay in
+        if key != configMap {
+          trigger.schedule(after: repairDelay ?? .zero)
+        } else if repairDelay != nil {
+          // `AddressPoolReconciler` repairs the ConfigMap, but this reconciler reports the conflict.
+          trigger.schedule()
+        }
+      },
+      .changes(of: stalePods.accounts) { $0.old?.metadata.uid != $0.new?.metadata.uid },
+      // Network policies let the controller reach the endpoints that move floating IPs.
+      .changes(of: installer.l2Advertisements) { $0.isGenerationChange },
+      addressPools.failures.watch.compactMap { failure in
+        self.configFailure.withLock { exchange(&$0, with: failure) } == failure ? nil : ()
+      },
+      reporter.speakerReports.watch,
+      reporter.scanner.watch,
+    ]
+    return watches + openShiftInformers.map { .changes(of: $0) }
+  }
+
+  func waitUntilReady() {
+    metrics.recordLeadership()
+    // A missing MetalLB resource causes no event.
+    trigger.schedule()
   }
 
   func reconcile() async throws -> ReconcileResult {
@@ -86,7 +142,7 @@ final class InstallationReconciler: Sendable {
       return .done
     }
     do {
-      try await webhookServer.bringInLine()
+      try await webhookServer.apply()
       let running = try await speakers.daemonSet()
       let backend = BGPBackend.effective(for: metalLB, environment: environment, speaker: running)
       if let blocked = try await takeover.prepare(metalLB, backend) {
@@ -105,7 +161,7 @@ final class InstallationReconciler: Sendable {
       try await frrK8sDefinitions.install(for: backend)
       try await sweep.run(
         leaving: running, for: backend,
-        telling: environment.frrK8sNamespace(of: spec, backend: backend))
+        targetNamespace: environment.frrK8sNamespace(of: spec, backend: backend))
       let pull = restart.holdsSpeakers ? .finished : try await imagePull.progress(over: running)
       let unknownKinds = try await installer.install(
         metalLB, backend, over: running, isAwaitingImage: pull != .finished,
@@ -116,7 +172,7 @@ final class InstallationReconciler: Sendable {
         ?? (readiness == .withoutNodes ? .withoutNodes(spec) : nil)
       let problem =
         try await problem(with: backend, unknownKinds: unknownKinds, pull)
-        ?? installer.obstacleToNodeFailure(metalLB, backend).map {
+        ?? installer.nodeFailureProblem(metalLB, backend).map {
           .init(reason: .nodeFailureUnavailable, message: $0)
         }
       if readiness.isSettled { try await sweep.finish(for: backend) }
@@ -141,13 +197,13 @@ final class InstallationReconciler: Sendable {
   /// Removes the installation when there is no MetalLB resource.
   private func removeAll() async throws -> ReconcileResult {
     let speaker = try await speakers.daemonSet()
-    try await webhookServer.bringInLine()
+    try await webhookServer.apply()
     try await installer.removeAll()
     try await frrK8sDefinitions.install(for: nil)
     // The speakers of another MetalLB installation may own objects with the same names in the same frr-k8s.
     let isOurs = speaker?.metadata.ownerReferences.contains { $0.kind == "MetalLB" } ?? true
-    guard isOurs, reporter.survey.facts.otherMetalLB == nil else { return .done }
-    let isLast = try await speakers.haveEnded()
+    guard isOurs, reporter.scanner.facts.otherMetalLB == nil else { return .done }
+    let isLast = try await speakers.haveExited()
     try await sweep.runWithoutBackend(leaving: speaker, isLast: isLast)
     return isLast ? .done : .requeue(after: .seconds(5))
   }
@@ -201,7 +257,7 @@ final class InstallationReconciler: Sendable {
     if case .failed(let reason) = pull { return .init(reason: .imageUnavailable, message: reason) }
     let environment = settings.environment
     if backend == .frrK8sExternal, environment.usesFRRK8sOfNetworkOperator,
-      let problem = try await networkOperator?.ask(
+      let problem = try await networkOperator?.requestFRRK8s(
         minimum: environment.minimumNetworkOperatorVersion)
     {
       return problem
@@ -219,7 +275,7 @@ final class InstallationReconciler: Sendable {
           operator
           """)
     }
-    return backend == .native ? nil : speakerReports.refusalByFRR
+    return backend == .native ? nil : reporter.speakerReports.refusalByFRR
   }
 
   /// Reports the error in the status, on a best-effort basis. The caller still retries and logs the error if this

@@ -27,7 +27,7 @@ struct MetalLBObjects: Sendable {
   }
 
   /// Why the operator cannot work at the moment.
-  var obstacle: String? {
+  var failure: String? {
     guard let error = informer.unavailable else { return nil }
     return error.isNotFound
       ? "the MetalLB CRD is not installed; apply the CRDs from the installation manifest"

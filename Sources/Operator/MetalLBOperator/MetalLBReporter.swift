@@ -7,7 +7,7 @@ import MetalLBAPI
 struct MetalLBReporter: Sendable {
   let status: StatusWriter
   let recorder: EventRecorder
-  let survey: PlatformSurvey
+  let scanner: PlatformScanner
   let priorities: PriorityClasses
   let speakerReports: SpeakerReports
   let logger: Logger
@@ -21,7 +21,7 @@ struct MetalLBReporter: Sendable {
     let conditions = MetalLBConditions(
       workloads: workloads, problem: problem,
       platform: PlatformVerdict(
-        survey.facts, loadBalancerClass: metalLB.spec?.loadBalancerClass,
+        scanner.facts, loadBalancerClass: metalLB.spec?.loadBalancerClass,
         refusals: priorities.refusals,
         extensions: metalLB.spec?.extensions, hostRulesObstacles: speakerReports.hostRulesObstacles,
         contestedServices: speakerReports.contestedServices))
@@ -32,16 +32,16 @@ struct MetalLBReporter: Sendable {
       conditions.conditions(generation: metalLB.metadata.generation, previous: $0, now: $1)
     }
     guard let change else { return false }
-    if let degraded = change.news(of: "Degraded"), degraded.status == "True" {
+    if let degraded = change.transition(of: "Degraded"), degraded.status == "True" {
       recorder.record(.warning, reason: degraded.reason, degraded.message, on: metalLB)
     }
-    if let platform = change.news(of: "PlatformSupported"),
+    if let platform = change.transition(of: "PlatformSupported"),
       platform.status != "True"
         || [.priorityClassRefused, .hostRulesOff].contains(MetalLBReason(rawValue: platform.reason))
     {
       recorder.record(.warning, reason: platform.reason, platform.message, on: metalLB)
     }
-    if let available = change.news(of: "Available"), available.status == "True" {
+    if let available = change.transition(of: "Available"), available.status == "True" {
       recorder.record(
         .normal, reason: EventReason.available.rawValue, "the controller and speakers are running",
         on: metalLB)

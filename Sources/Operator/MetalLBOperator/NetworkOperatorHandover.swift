@@ -10,7 +10,7 @@ struct NetworkOperatorHandover: Sendable {
   let logger: Logger
 
   /// - Returns: The reason to keep waiting, or nil if frr-k8s has been requested.
-  func ask(minimum: SemanticVersion?) async throws -> MetalLBConditions.Problem? {
+  func requestFRRK8s(minimum: SemanticVersion?) async throws -> MetalLBConditions.Problem? {
     switch openShift.capability(minimum: minimum) {
     case .tooOld(let text), .unknown(let text):
       return .init(reason: .waitingForNetworkOperator, message: text)
@@ -24,8 +24,8 @@ struct NetworkOperatorHandover: Sendable {
           cannot enable frr-k8s in the Cluster Network Operator: Network \
           \(NetworkOperator.networkName) (operator.openshift.io) was not found
           """)
-    case .asked: return nil
-    case .unasked(let patch):
+    case .requested: return nil
+    case .notRequested(let patch):
       _ = try await client.patch(
         NetworkOperator.networkResource, NetworkOperator.networkName, .merge(patch),
         options: WriteOptions(fieldManager: FieldManager.objects))

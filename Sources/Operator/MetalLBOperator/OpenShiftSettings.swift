@@ -44,12 +44,12 @@ struct OpenShiftSettings: Sendable {
   enum NetworkState: Sendable, Hashable {
     case missing
     /// The request was not made yet. The value is the merge patch for it.
-    case unasked(JSONValue)
-    case asked
+    case notRequested(JSONValue)
+    case requested
   }
 
   var network: NetworkState {
     guard let network = networks.store.values.first else { return .missing }
-    return NetworkOperator.request(network.value).map { .unasked($0) } ?? .asked
+    return NetworkOperator.request(network.value).map { .notRequested($0) } ?? .requested
   }
 }

@@ -13,9 +13,9 @@ package import Timekeeping
 /// The operator: installs MetalLB according to the MetalLB object, and maintains it.
 ///
 /// ```
-/// MetalLB ───────────┐                                    ┌─▶ apply changes, prune leftovers
-/// AddressPool ───────┼─▶ keys in a queue ─▶ reconcilers ──┼─▶ conditions, events
-/// its objects ───────┘   (one worker)                     └─▶ ConfigMap `config`
+/// MetalLB, owned objects ─▶ InstallationReconciler ───▶ workloads, conditions, events
+/// AddressPools ───────────▶ AddressPoolReconciler ────▶ ConfigMap `config`, conditions, events
+/// other MetalLB objects ──▶ IgnoredMetalLBReconciler ─▶ conditions, events
 /// ```
 ///
 /// Reconciliation is level-based: an event only triggers a reconcile, which reads the current state from the informers,
@@ -26,18 +26,21 @@ package import Timekeeping
 /// The health and metrics endpoints and the webhooks are not part of this type. The process adds them, and they get
 /// their TLS settings from ``tls``.
 package final class Operator: ServiceLifecycle.Service {
-  private let client: APIClient
-  private let options: OperatorOptions
-  private let time: TimeSource
-  private let logger: Logger
-  private let metrics: OperatorMetrics
+  /// The upper limit of the backoff after a failed reconcile.
+  static let maximumRetryDelay = Duration.seconds(60)
+
+  let client: APIClient
+  let options: OperatorOptions
+  let time: TimeSource
+  let logger: Logger
+  let metrics: OperatorMetrics
   /// Returns why the operator is not ready.
-  private let obstacle = Mutex<@Sendable () -> String?>({ "waiting for cluster discovery" })
+  let readinessCheck = Mutex<@Sendable () -> String?>({ "waiting for cluster discovery" })
   /// The TLS settings for this process's servers: the initial value, followed by every change. Supports only one
   /// consumer.
   package let tls: AsyncStream<OperatorEnvironment.TLSOptions>
-  private let tellTLS: AsyncStream<OperatorEnvironment.TLSOptions>.Continuation
-  private let toldTLS = Mutex<OperatorEnvironment.TLSOptions?>(nil)
+  private let tlsContinuation: AsyncStream<OperatorEnvironment.TLSOptions>.Continuation
+  private let lastTLS = Mutex<OperatorEnvironment.TLSOptions?>(nil)
 
   package init(
     client: APIClient, options: OperatorOptions,
@@ -45,7 +48,7 @@ package final class Operator: ServiceLifecycle.Service {
     logger: Logger
   ) {
     metrics = OperatorMetrics(factory: factory)
-    (tls, tellTLS) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
+    (tls, tlsContinuation) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
     self.client = client
     self.options = options
     self.time = time
@@ -53,7 +56,7 @@ package final class Operator: ServiceLifecycle.Service {
   }
 
   /// Why the operator would be unable to work as the leader, or `nil` if it is ready.
-  package var failure: String? { obstacle.withLock { $0 }() }
+  package var failure: String? { readinessCheck.withLock { $0 }() }
 
   /// Runs until graceful shutdown or cancellation.
   /// - Throws: `LeaderElectionError.forbidden` if RBAC does not permit the use of Leases.
@@ -65,39 +68,19 @@ package final class Operator: ServiceLifecycle.Service {
         "platform": "\(facts.platform.rawValue)",
         "version": "\(facts.version.map(\.description) ?? "unknown")",
       ])
-    note(tls: facts.tls)
-    while true {
-      do {
-        return try await stand(facts)
-      } catch LeaderElectionError.lost(let lease) {
-        logger.warning(
-          "lost leadership; rejoining leader election", metadata: ["lease": "\(lease)"])
-      }
+    publish(tls: facts.tls)
+    try await Manager.runRejoiningElection {
+      makeManager(facts, elector: options.isLeaderElected ? makeElector(facts) : nil)
     }
   }
 
-  /// Watches, waits for the lease and reconciles, until graceful shutdown. Throws `LeaderElectionError`.
-  private func stand(_ facts: ClusterFacts) async throws {
-    let elector = options.isLeaderElected ? makeElector(facts) : nil
-    var writer = client
-    if let elector { writer = client.guardingWrites { try elector.checkDeadline() } }
-    let parts = OperatorParts(
-      facts, options: options, client: writer, time: time, logger: logger)
-    parts.openShift?.onTLSChange { [weak self] in self?.note(tls: $0) }
-    obstacle.withLock { $0 = { parts.obstacle ?? "waiting for informer caches to sync" } }
-    let services: [any ServiceLifecycle.Service] =
-      parts.services + (elector.map { [$0] } ?? []) + [makeController(parts, elector)]
-    try await ServiceGroup(parts: services, logger: logger).run()
-  }
-
+  /// Sends the TLS settings to ``tls`` if they changed.
+  ///
   /// - Parameter tls: The cluster's settings, which override those from the environment.
-  private func note(tls: OperatorEnvironment.TLSOptions?) {
+  func publish(tls: OperatorEnvironment.TLSOptions?) {
     let current = (tls ?? options.environment.tls).forServers
-    let isNews = toldTLS.withLock { told in
-      defer { told = current }
-      return told != current
-    }
-    if isNews { tellTLS.yield(current) }
+    guard lastTLS.withLock({ exchange(&$0, with: current) }) != current else { return }
+    tlsContinuation.yield(current)
   }
 
   /// Reads the cluster's properties, retrying until the API server is available. Returns `nil` if the operator is
@@ -137,29 +120,5 @@ package final class Operator: ServiceLifecycle.Service {
         namespace: options.environment.namespace, name: OperatorOptions.leaseName),
       identity: options.identity, timing: options.leaseTiming, time: time, logger: logger,
       owner: { facts.deployment })
-  }
-
-  private func makeController(
-    _ parts: OperatorParts, _ elector: LeaderElector?
-  ) -> Controller<OperatorKey> {
-    Controller(
-      name: "operator", queue: parts.queue, logger: logger,
-      ready: {
-        try await parts.waitForSync()
-        self.obstacle.withLock { $0 = { parts.obstacle } }
-        try await elector?.waitForLeadership()
-        self.metrics.leads()
-        parts.enqueueAll()
-      },
-      reconcile: { key in
-        do {
-          let result = try await parts.reconcile(key)
-          self.metrics.reconciled(key, succeeded: true)
-          return result
-        } catch {
-          self.metrics.reconciled(key, succeeded: false)
-          throw error
-        }
-      })
   }
 }

@@ -13,24 +13,13 @@ struct OperatorMetrics: Sendable {
   }
 
   /// Records that this process has become the leader.
-  func leads() { isLeader.record(1) }
+  func recordLeadership() { isLeader.record(1) }
 
-  /// - Parameter succeeded: whether the reconcile succeeded.
-  func reconciled(_ key: OperatorKey, succeeded: Bool) {
-    let dimensions = [("what", key.metricLabel), ("result", succeeded ? "success" : "error")]
+  /// Counts a reconcile by its reconciler's name and its result.
+  func recordReconcile(of name: String, succeeded: Bool) {
+    let dimensions = [("what", name), ("result", succeeded ? "success" : "error")]
     Counter(
       label: "metallb_operator_reconciles_total", dimensions: dimensions, factory: factory
     ).increment()
-  }
-}
-
-extension OperatorKey {
-  /// The value of the metric label, from a fixed set.
-  fileprivate var metricLabel: String {
-    switch self {
-    case .installation: "installation"
-    case .addressPools: "addresspools"
-    case .refusal: "refusal"
-    }
   }
 }

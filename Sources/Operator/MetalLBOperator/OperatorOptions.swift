@@ -10,7 +10,7 @@ package struct OperatorOptions: Sendable {
   /// Whether to restart webhook servers that have outdated TLS settings.
   package var restartsWebhookServers = false
   /// The interval of the platform check.
-  package var platformSurveyInterval = Duration.seconds(600)
+  package var platformScanInterval = Duration.seconds(600)
   /// How long Pods must be missing before the operator reports why, and how often it checks again.
   package var podDiagnosisInterval = Duration.seconds(10)
   /// How long a rollout may make no progress before the operator reports it. Deployments have the same default.

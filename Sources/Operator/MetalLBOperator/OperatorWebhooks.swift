@@ -25,11 +25,11 @@ package struct OperatorWebhooks: Sendable {
   package var handlers: [String: WebhookHandler] {
     [
       ValidatingWebhookName.metalLB.path: .admission { request in
-        await request.judged(MetalLB.self, labelsCount: false) { judge($0) }
+        await request.validated(MetalLB.self, comparesLabels: false) { validate($0) }
       },
       ValidatingWebhookName.addressPool.path: .admission { request in
-        await request.judged(AddressPool.self, labelsCount: false) { pool in
-          await judge(pool, request)
+        await request.validated(AddressPool.self, comparesLabels: false) { pool in
+          await validate(pool, request)
         }
       },
     ]
@@ -37,7 +37,7 @@ package struct OperatorWebhooks: Sendable {
 
   // MARK: MetalLB
 
-  private func judge(_ metalLB: MetalLB) -> AdmissionResponse {
+  private func validate(_ metalLB: MetalLB) -> AdmissionResponse {
     let problems = MetalLBValidation.problems(
       in: metalLB.spec ?? MetalLB.Spec(), environment: environment)
     guard problems.isEmpty else {
@@ -61,15 +61,17 @@ package struct OperatorWebhooks: Sendable {
 
   // MARK: AddressPool
 
-  private func judge(_ pool: AddressPool, _ request: AdmissionRequest) async -> AdmissionResponse {
+  private func validate(_ pool: AddressPool, _ request: AdmissionRequest) async -> AdmissionResponse
+  {
     let name = pool.namespacedName
-    let counts = name.namespace == environment.namespace
+    let isInOwnNamespace = name.namespace == environment.namespace
     let (pools, ipAddressPools): ([AddressPool], [IPAddressPool])
     do {
       async let allPools = client.list(AddressPool.self).items
       // Pools of other namespaces have no effect, and the account may not read them.
       async let otherPools =
-        counts ? client.list(IPAddressPool.self, namespace: environment.namespace).items : []
+        isInOwnNamespace
+        ? client.list(IPAddressPool.self, namespace: environment.namespace).items : []
       (pools, ipAddressPools) = try await (allPools, otherPools)
     } catch {
       return .failed("failed to list existing pools: \(error.plainText)")
@@ -95,7 +97,7 @@ package struct OperatorWebhooks: Sendable {
     let verdict = admission.verdicts.first { $0.pool.namespacedName == name }
     if let fault = verdict?.fault { return .denied("\(fault)") }
     var warnings = AddressPoolAdmission.doubts(about: pool)
-    if !counts {
+    if !isInOwnNamespace {
       warnings.append(
         """
         this AddressPool will be ignored: metadata.namespace must be \(environment.namespace)

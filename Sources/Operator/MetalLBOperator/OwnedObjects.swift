@@ -19,7 +19,7 @@ final class OwnedObjects: Sendable {
   private let logger: Logger
   private let pending = Mutex(PendingWrites<ObjectKey, LiveObject>())
   private let time: TimeSource
-  private let retry: @Sendable (ObjectKey, Duration) -> Void
+  private let events = EventSource<(key: ObjectKey, repairDelay: Duration?)>()
   private let history = Mutex<[ObjectKey: History]>([:])
 
   /// The content that this process last applied to an object, and how often it had to apply that content again.
@@ -34,13 +34,10 @@ final class OwnedObjects: Sendable {
   /// How long a conflict is still reported after the last postponed repair.
   private static let conflictRetention = Duration.seconds(60)
 
-  /// - Parameter retry: Called with an object whose repair was postponed, and with the delay after which to apply it.
   init(
-    client: APIClient, kinds: [ResourceKind], namespace: String, time: TimeSource,
-    logger: Logger, retry: @escaping @Sendable (ObjectKey, Duration) -> Void
+    client: APIClient, kinds: [ResourceKind], namespace: String, time: TimeSource, logger: Logger
   ) {
     self.time = time
-    self.retry = retry
     self.client = client
     self.logger = logger
     informers = kinds.map { kind in
@@ -51,9 +48,21 @@ final class OwnedObjects: Sendable {
     }
     for informer in informers {
       informer.onChange { [weak self, kind = informer.kind] change in
-        self?.pending.withLock { _ = $0.observe(ObjectKey(kind, change.key), change.new) }
+        let key = ObjectKey(kind, change.key)
+        self?.pending.withLock { _ = $0.observe(key, change.new) }
+        self?.events.send((key, nil))
       }
     }
+  }
+
+  /// Watches all owned objects.
+  ///
+  /// - Parameter handler: Called once ``object(_:)`` reflects a change. It is also called when the repair of an object is
+  ///   postponed, with the delay after which to apply the object again.
+  func watch(
+    _ handler: @escaping @Sendable (ObjectKey, _ repairDelay: Duration?) -> Void
+  ) -> Watch<Void> {
+    Watch(waitingFor: informers) { _ in self.events.subscribe { handler($0.key, $0.repairDelay) } }
   }
 
   /// The last known state of an object; `nil` also for objects without the inventory label.
@@ -155,7 +164,7 @@ final class OwnedObjects: Sendable {
       }
       return delay
     }
-    if delay > .zero { retry(key, delay) }
+    if delay > .zero { events.send((key, delay)) }
     return delay > .zero
   }
 

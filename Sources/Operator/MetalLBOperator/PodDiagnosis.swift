@@ -78,7 +78,7 @@ final class PodDiagnosis: Sendable {
         fieldSelector: "status.phase=Pending")
       do {
         let pods = try await client.list(Pod.self, namespace: namespace, options: options).items
-        messages += pods.compactMap(Self.obstacle).prefix(1)
+        messages += pods.compactMap(Self.pendingReason).prefix(1)
       } catch let error as KubernetesError where !error.concernsAllRequests {
         // The details are optional. The status still shows that the workload is not ready.
       }
@@ -153,7 +153,7 @@ final class PodDiagnosis: Sendable {
   }
 
   /// Returns the scheduler's or the kubelet's explanation for a pending Pod, or `nil` if the Pod is starting normally.
-  private static func obstacle(_ pod: Pod) -> String? {
+  private static func pendingReason(_ pod: Pod) -> String? {
     let status = pod.status
     let scheduling = status?.conditions?.first { $0.type == "PodScheduled" && $0.status == "False" }
     if let message = scheduling?.message {

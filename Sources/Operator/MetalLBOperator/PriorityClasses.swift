@@ -14,7 +14,7 @@ struct PriorityClasses: Sendable {
   /// Fills in the verdicts for the workloads.
   ///
   /// - Parameter running: The DaemonSet of the running speakers, which may belong to a previous installation.
-  func settle(_ input: inout RenderingInput, over running: DaemonSet?) async throws {
+  func resolve(_ input: inout RenderingInput, over running: DaemonSet?) async throws {
     for component in LiveWorkload.components(of: input.backend) {
       let live =
         try component == ComponentName.speaker

@@ -16,7 +16,7 @@ struct RunningSpeakers: Sendable {
   }
 
   /// Returns whether all speaker Pods are gone.
-  func haveEnded() async throws -> Bool {
+  func haveExited() async throws -> Bool {
     try await client.list(
       Pod.self, namespace: namespace,
       options: ListOptions(labelSelector: "app=metallb,component=speaker")

@@ -13,12 +13,12 @@ struct SpeakerReports: Sendable {
       client: client, namespace: namespace, isOptional: true, time: time, logger: logger)
   }
 
-  /// Enqueues the key whenever a node's report changes.
-  func enqueue(into queue: WorkQueue<OperatorKey>, _ key: OperatorKey) {
-    states.enqueue(into: queue) { change in
-      change.old?.refusalByFRR == change.new?.refusalByFRR
-        && change.old?.contestedServices ?? [] == change.new?.contestedServices ?? []
-        && change.old?.hostRulesObstacle == change.new?.hostRulesObstacle ? nil : key
+  /// Watches the parts of the reports that appear in the status of the MetalLB resource.
+  var watch: Watch<Void> {
+    .changes(of: states) { change in
+      change.old?.refusalByFRR != change.new?.refusalByFRR
+        || change.old?.contestedServices ?? [] != change.new?.contestedServices ?? []
+        || change.old?.hostRulesObstacle != change.new?.hostRulesObstacle
     }
   }
 

@@ -48,14 +48,14 @@ final class StatusWriter: Sendable {
     ]
     pending.withLock { $0.begin(uid) }
     do {
-      let answer = try await apply(value, R.resource, observedGeneration: observedGeneration)
-      let written = try LiveObject(answer)
+      let response = try await apply(value, R.resource, observedGeneration: observedGeneration)
+      let written = try LiveObject(response)
       let result = try written.conditions
       lastWrites.withLock { $0[uid] = (conditions, result) }
       pending.withLock { _ = $0.finish(uid, written: written) }
     } catch {
       pending.withLock { _ = $0.fail(uid) }
-      if let refusal = error as? KubernetesError, refusal.isNotFound { return nil }
+      if let rejection = error as? KubernetesError, rejection.isNotFound { return nil }
       throw error
     }
     return StatusChange(previous: previous, conditions: conditions)
@@ -96,7 +96,7 @@ struct StatusChange: Sendable, Hashable {
   var conditions: [Condition]
 
   /// The condition of a type, if its status or reason changed.
-  func news(of type: String) -> Condition? {
+  func transition(of type: String) -> Condition? {
     guard let new = conditions.first(where: { $0.type == type }) else { return nil }
     let old = previous.first { $0.type == type }
     return old?.status == new.status && old?.reason == new.reason ? nil : new

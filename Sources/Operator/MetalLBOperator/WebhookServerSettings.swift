@@ -34,7 +34,8 @@ final class WebhookServerSettings: Sendable {
     self.logger = logger
   }
 
-  func bringInLine() async throws {
+  /// Applies the ConfigMap with the settings, and restarts the servers that predate its last change.
+  func apply() async throws {
     let rendered = try TLSSettings.configMap(
       settings.environment.tls, namespace: settings.namespace, owner: owner)
     try await objects.apply(rendered)

@@ -1,3 +1,4 @@
+import ControllerRuntime
 import KubernetesAPI
 import KubernetesClient
 import LegacyConfiguration
@@ -12,8 +13,8 @@ struct WorkloadInstaller: Sendable {
   let predecessor: PredecessorObjects
   let priorities: PriorityClasses
   let clusterOwner: ClusterOwner
-  /// Ports of the endpoints that move floating IPs.
-  let floatingIPPorts: @Sendable () -> [Int]
+  /// The advertisements whose floating IP hooks the network policies must allow.
+  let l2Advertisements: Informer<L2Advertisement>
 
   private var namespace: String { settings.namespace }
 
@@ -27,7 +28,7 @@ struct WorkloadInstaller: Sendable {
     holdsSpeakers: Bool
   ) async throws -> [String] {
     var input = input(metalLB, backend)
-    try await priorities.settle(&input, over: running)
+    try await priorities.resolve(&input, over: running)
     input.capabilitiesInUse = capabilitiesInUse(by: running)
     input.pullsSpeakerImage = isAwaitingImage
     var rendered = try Workloads.render(input)
@@ -93,13 +94,14 @@ struct WorkloadInstaller: Sendable {
       let pull = NamespacedName(namespace: namespace, name: ComponentName.speakerImage)
       kept.insert(ObjectKey(DaemonSet.resource, pull))
     }
-    if try speakersNeedFRRK8s(after: backend, areWaiting: speakersWait) {
+    if speakersNeedFRRK8s(after: backend, areSettled: !speakersWait && speakers?.isSettled == true)
+    {
       input.backend = .frrK8s
       kept.formUnion(try Workloads.render(input).map { ObjectKey($0) })
-      try await objects.prune { kept.contains($0) || $0.isInstallations }
+      try await objects.prune { kept.contains($0) || $0.belongsToOperator }
       return unknownKinds.sorted()
     }
-    try await objects.prune { kept.contains($0) || $0.isInstallations }
+    try await objects.prune { kept.contains($0) || $0.belongsToOperator }
     if !hasOldSpeakers {
       try await predecessor.removeLeftovers(namespace: namespace, keeping: kept)
     }
@@ -111,14 +113,14 @@ struct WorkloadInstaller: Sendable {
       metalLB: metalLB, environment: settings.environment, platform: facts.platform,
       backend: backend, apiServerPorts: facts.apiServerPorts,
       clusterOwner: clusterOwner.reference)
-    input.floatingIPPorts = floatingIPPorts()
+    input.floatingIPPorts = l2Advertisements.store.values.floatingIPPorts
     input.hasAdmissionPolicies =
       objects.isServed(NodeFailure.policy) && objects.isServed(NodeFailure.policyBinding)
     return input
   }
 
   /// Returns why the `nodeFailure` option cannot be enabled even though the resource sets it.
-  func obstacleToNodeFailure(_ metalLB: MetalLB, _ backend: BGPBackend) -> String? {
+  func nodeFailureProblem(_ metalLB: MetalLB, _ backend: BGPBackend) -> String? {
     NodeFailure.obstacle(input(metalLB, backend))
   }
 
@@ -146,18 +148,18 @@ struct WorkloadInstaller: Sendable {
   /// Returns whether frr-k8s must keep announcing for nodes whose speaker does not use the new backend yet. Upstream
   /// speakers do not stop frr-k8s from announcing, so with them frr-k8s must be removed first.
   ///
-  /// - Parameter areWaiting: Whether the update of the speakers has not started yet.
-  private func speakersNeedFRRK8s(after backend: BGPBackend, areWaiting: Bool) throws -> Bool {
-    guard backend != .frrK8s, !settings.environment.images.areUpstreams else { return false }
-    let frrK8s: DaemonSet? = try objects.object(ComponentName.frrK8s, namespace: namespace)
-    let speaker: DaemonSet? = try objects.object(ComponentName.speaker, namespace: namespace)
-    return frrK8s != nil
-      && (areWaiting || !Readiness([.daemonSet(ComponentName.speaker, speaker)]).isSettled)
+  /// - Parameter areSettled: Whether the update of the speakers has completed.
+  private func speakersNeedFRRK8s(after backend: BGPBackend, areSettled: Bool) -> Bool {
+    guard backend != .frrK8s, !settings.environment.images.areUpstreams, !areSettled else {
+      return false
+    }
+    let frrK8s = NamespacedName(namespace: namespace, name: ComponentName.frrK8s)
+    return objects.object(ObjectKey(DaemonSet.resource, frrK8s)) != nil
   }
 
   /// Removes everything, as there is no MetalLB object.
   func removeAll() async throws {
-    try await objects.prune { $0.isInstallations }
+    try await objects.prune { $0.belongsToOperator }
     try await predecessor.removeLeftovers(namespace: namespace, keeping: [])
   }
 
@@ -192,7 +194,7 @@ extension ObjectKey {
   }
 
   /// Whether an object belongs to the operator, not to a MetalLB object.
-  var isInstallations: Bool {
+  var belongsToOperator: Bool {
     resource == ConfigMap.resource && name.name == ObjectName.tlsSettings
   }
 }

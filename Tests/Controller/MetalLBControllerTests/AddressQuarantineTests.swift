@@ -158,8 +158,8 @@ struct AddressQuarantineTests {
       try await harness.createPool("gold", ["203.0.113.1"])
       try await harness.createPool("silver", ["203.0.113.9"])
       try await harness.running {
-        let wish = ["metallb.io/address-pool": "gold"]
-        try await harness.createService("first") { $0.metadata.annotations = wish }
+        let poolRequest = ["metallb.io/address-pool": "gold"]
+        try await harness.createService("first") { $0.metadata.annotations = poolRequest }
         try await harness.service("first", has: ["203.0.113.1"])
         try await report("203.0.113.1", of: "first", announced: false, harness)
         try await harness.createService("second")

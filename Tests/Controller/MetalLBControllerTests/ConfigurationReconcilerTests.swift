@@ -51,12 +51,15 @@ import Timekeeping
     let client = APIClient(configuration: ClientConfiguration(server: "http://127.0.0.1:1"))
     let logger = Logger(label: "test") { [errors] _ in CountingHandler(errors: errors) }
     return ConfigurationReconciler(
+      Informers(
+        client: client, options: ControllerOptions(namespace: "metallb-system"), time: time,
+        logger: logger),
       follower: ConfigurationFollower(time: time) { [legacy] in
         ConfigurationSources(legacy: legacy.value)
       },
       recorder: EventRecorder(client: client, component: "test", time: time, logger: logger),
-      metrics: ControllerMetrics(factory: PrometheusRegistry()), time: time, logger: logger,
-      apply: { _ in }, report: { _ in })
+      metrics: ControllerMetrics(factory: PrometheusRegistry()),
+      manager: Manager(time: time, logger: logger))
   }
 
   private static let rendered = ConfigMap(

@@ -47,7 +47,7 @@ import WebhookTesting
       object(kind, name, namespace ?? harness.cluster.namespace, spec), kind.resource)
   }
 
-  static func refusal(
+  static func rejection(
     _ kind: ValidatingWebhookName, _ name: String, _ spec: JSONValue, in harness: ControllerHarness,
     namespace: String? = nil
   ) async throws -> KubernetesError? {
@@ -140,7 +140,7 @@ import WebhookTesting
         .bgpPeer, "first", ["myASN": 64512, "peerASN": 64513, "peerAddress": "10.0.0.2"],
         in: harness)
       for bad in Self.bad {
-        let error = try await Self.refusal(bad.kind, "bad", bad.spec, in: harness)
+        let error = try await Self.rejection(bad.kind, "bad", bad.spec, in: harness)
         #expect(error?.code == 403, "\(bad.testDescription): \(error?.message ?? "taken")")
         #expect(
           error?.message.hasPrefix("admission webhook \"\(bad.kind.name)\" denied the request: ")
@@ -188,7 +188,7 @@ import WebhookTesting
         .controller, webhooks.handlers, in: harness.cluster, namespaces: [elsewhere]
       ) {
         for (kind, spec) in Self.good {
-          let error = try await Self.refusal(kind, "x", spec, in: harness, namespace: elsewhere)
+          let error = try await Self.rejection(kind, "x", spec, in: harness, namespace: elsewhere)
           #expect(
             error?.message.contains(
               "resource must be created in \(harness.cluster.namespace) namespace") == true,
@@ -231,7 +231,7 @@ import WebhookTesting
         AddressPool(
           metadata: ObjectMeta(name: "classic", namespace: harness.cluster.namespace),
           spec: .init(protocol: "layer2", addresses: ["192.0.2.0/24"])))
-      let classic = try await Self.refusal(
+      let classic = try await Self.rejection(
         .ipAddressPool, "a", ["addresses": ["192.0.2.9/32"]], in: harness)
       #expect(classic?.message.contains("overlaps with already defined CIDR") == true)
       let text = """
@@ -249,7 +249,7 @@ import WebhookTesting
       _ = try await harness.client.patch(
         ConfigMap.self, "config", namespace: harness.cluster.namespace,
         .merge(["metadata": ["labels": .null]]))
-      let users = try await Self.refusal(
+      let users = try await Self.rejection(
         .ipAddressPool, "c", ["addresses": ["198.51.100.10/32"]], in: harness)
       #expect(users?.message.contains("overlaps with already defined CIDR") == true)
     }
@@ -263,11 +263,11 @@ import WebhookTesting
         .bgpPeer, "tor",
         ["myASN": 64512, "peerASN": 64513, "peerAddress": "10.0.0.1", "bfdProfile": "fast"],
         in: harness)
-      let refusal = await #expect(throws: KubernetesError.self) {
+      let rejection = await #expect(throws: KubernetesError.self) {
         try await harness.client.delete(BFDProfile.self, "fast", namespace: namespace)
       }
-      #expect(refusal?.message.contains("failed to delete BFDProfile") == true)
-      #expect(refusal?.message.contains("tor") == true)
+      #expect(rejection?.message.contains("failed to delete BFDProfile") == true)
+      #expect(rejection?.message.contains("tor") == true)
       try await harness.client.delete(BGPPeer.self, "tor", namespace: namespace)
       try await harness.client.delete(BFDProfile.self, "fast", namespace: namespace)
     }
@@ -473,14 +473,14 @@ import WebhookTesting
         ["myASN": .integer(asn), "peerASN": 64513, "peerAddress": "10.0.0.\(asn % 250)".json]
       }
       try await Self.create(.bgpPeer, "one", peer(64512), in: harness)
-      #expect(try await Self.refusal(.bgpPeer, "two", peer(64520), in: harness) == nil)
+      #expect(try await Self.rejection(.bgpPeer, "two", peer(64520), in: harness) == nil)
       try await harness.client.delete(BGPPeer.self, "two", namespace: namespace)
       var spec = MetalLB.Spec()
       spec.bgpBackend = "frr"
       _ = try await harness.client.create(
         MetalLB(metadata: ObjectMeta(name: "metallb", namespace: namespace), spec: spec))
-      let refusal = try await Self.refusal(.bgpPeer, "two", peer(64520), in: harness)
-      #expect(refusal?.code == 403)
+      let rejection = try await Self.rejection(.bgpPeer, "two", peer(64520), in: harness)
+      #expect(rejection?.code == 403)
     }
     #expect(ConfigurationSources.Backend(nil, bgpType: "") == .native)
     #expect(ConfigurationSources.Backend(nil, bgpType: "native") == .native)
@@ -516,7 +516,7 @@ import WebhookTesting
       #expect(after[path: ["spec", "connectTime"]] == "5s")
       #expect(after[path: ["spec", "myASN"]] == 64999)
       // The old API version is validated by the same rules as the new one.
-      let refusal = await #expect(throws: KubernetesError.self) {
+      let rejection = await #expect(throws: KubernetesError.self) {
         try await harness.client.create(
           [
             "apiVersion": "metallb.io/v1beta1", "kind": "BGPPeer",
@@ -524,7 +524,7 @@ import WebhookTesting
             "spec": ["myASN": 64512, "peerASN": 64513, "peerAddress": "router"],
           ], old)
       }
-      #expect(refusal?.message.contains("invalid BGPPeer address") == true)
+      #expect(rejection?.message.contains("invalid BGPPeer address") == true)
     }
   }
 

@@ -30,7 +30,7 @@ struct ControllerHarness: Sendable {
   /// Runs a controller while `body` runs, then shuts it down gracefully.
   func running<Result: Sendable>(
     _ options: ControllerOptions? = nil, as user: APIClient? = nil,
-    timing: LeaseTiming = LeaseTiming(), endpoint: (any FloatingIPCalling)? = nil,
+    timing: LeaseTiming = LeaseTiming(), endpoint: (any FloatingIPClient)? = nil,
     readiness: @escaping @Sendable (String?) -> Void = { _ in },
     _ body: @Sendable @escaping () async throws -> Result
   ) async throws -> Result {

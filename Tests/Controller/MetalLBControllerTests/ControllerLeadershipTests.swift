@@ -13,7 +13,7 @@ import Timekeeping
 /// Tests leader election and recovery from writes by two leaders.
 @Suite(.timeLimit(.minutes(3))) struct ControllerLeadershipTests {
   /// Writes an address to a Service's status, as a leader on the other side of a partition might.
-  func give(
+  func assign(
     _ name: String, _ address: String, in harness: ControllerHarness
   ) async throws {
     _ = try await harness.client.patch(
@@ -35,7 +35,7 @@ import Timekeeping
         try await harness.service("a-older", has: ["203.0.113.1"])
         try await harness.service("b-younger", has: ["203.0.113.2"])
         // The younger Service is given the older one's address, so it is reassigned.
-        try await give("b-younger", "203.0.113.1", in: harness)
+        try await assign("b-younger", "203.0.113.1", in: harness)
         let moved = try await harness.cluster.eventually(
           KubernetesAPI.Service.self, "b-younger", "the younger has an address of its own"
         ) { service in
@@ -45,7 +45,7 @@ import Timekeeping
         try await harness.service("a-older", has: ["203.0.113.1"])
         // An existing claim also wins over age: the Service that changes while the leader is running is reassigned.
         let held = try #require(moved?.ingressIPs.first)
-        try await give("a-older", held, in: harness)
+        try await assign("a-older", held, in: harness)
         try await harness.cluster.eventually(
           KubernetesAPI.Service.self, "a-older", "the older has an address of its own"
         ) { service in
@@ -62,7 +62,7 @@ import Timekeeping
       try await harness.createPool("gold", ["203.0.113.1-203.0.113.2"])
       for name in ["a-older", "b-younger"] {
         try await harness.createService(name)
-        try await give(name, "203.0.113.1", in: harness)
+        try await assign(name, "203.0.113.1", in: harness)
       }
       try await harness.running {
         try await harness.service("b-younger", has: ["203.0.113.2"])

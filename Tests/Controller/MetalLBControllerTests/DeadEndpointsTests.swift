@@ -29,9 +29,9 @@ import Testing
 
   struct Row: CustomTestStringConvertible {
     var slices: [EndpointSlice]
-    var missed: Set<String> = ["w1"]
+    var suspected: Set<String> = ["w1"]
     var leaving: [String]
-    var indispensable = 0
+    var keptCount = 0
     var testDescription: String
   }
 
@@ -41,21 +41,21 @@ import Testing
       slices: [slice("web", "a@w1", "b@w2", "c@w1")], leaving: ["a", "c"],
       testDescription: "Pods of the dead node leave, the others stay"),
     .init(
-      slices: [slice("web", "a@w1")], leaving: [], indispensable: 1,
+      slices: [slice("web", "a@w1")], leaving: [], keptCount: 1,
       testDescription: "the last ready Pod stays"),
     .init(
-      slices: [slice("web", "a@w1", "b@w1", "!c@w2")], leaving: [], indispensable: 2,
+      slices: [slice("web", "a@w1", "b@w1", "!c@w2")], leaving: [], keptCount: 2,
       testDescription: "a Pod that is not ready is no replacement"),
     .init(
-      slices: [slice("web", "a@w1", "b@w3")], missed: ["w1", "w3"], leaving: [], indispensable: 1,
+      slices: [slice("web", "a@w1", "b@w3")], suspected: ["w1", "w3"], leaving: [], keptCount: 1,
       testDescription: "a Pod on a node that somebody misses is no replacement"),
     .init(
       slices: [slice("web", "a@w1", "b@w2"), slice("web-primary", "a@w1")], leaving: [],
-      indispensable: 1, testDescription: "a Pod stays that one of its Services needs"),
+      keptCount: 1, testDescription: "a Pod stays that one of its Services needs"),
     .init(
       slices: [
         slice("web", "a@w1", "b@w2"), slice("web", "a@w1", family: "IPv6"),
-      ], leaving: [], indispensable: 1,
+      ], leaving: [], keptCount: 1,
       testDescription: "a Service needs an endpoint of each address family"),
     .init(
       slices: [slice("web", "!a@w1", "b@w2")], leaving: [],
@@ -72,32 +72,32 @@ import Testing
   ]
 
   @Test(arguments: rows) func `Only Pods that no Service depends on are removed`(row: Row) {
-    let endpoints = DeadEndpoints(row.slices, dead: ["w1"], missed: row.missed)
+    let endpoints = DeadEndpoints(row.slices, dead: ["w1"], suspected: row.suspected)
     #expect(endpoints.leaving.map(\.pod.name) == row.leaving)
-    #expect(endpoints.indispensable == row.indispensable)
+    #expect(endpoints.keptCount == row.keptCount)
   }
 
   @Test func `A removed Pod lists all its Services`() {
     let endpoints = DeadEndpoints(
       [Self.slice("web", "a@w1", "b@w2"), Self.slice("all", "a@w1", "b@w2")], dead: ["w1"],
-      missed: ["w1"])
+      suspected: ["w1"])
     #expect(endpoints.leaving.map { Set($0.services.compactMap(\.name)) } == [["web", "all"]])
   }
 
   @Test func `A Pod that becomes ready again shows that its kubelet is alive`() {
-    var signs = KubeletSigns()
+    var liveness = KubeletLivenessTracker()
     let (before, marked) = ([Self.slice("web", "a@w1")], [Self.slice("web", "!a@w1")])
-    #expect(signs.note(before, dead: ["w1"]).isEmpty)
-    #expect(signs.note(marked, dead: ["w1"]).isEmpty)
+    #expect(liveness.update(before, dead: ["w1"]).isEmpty)
+    #expect(liveness.update(marked, dead: ["w1"]).isEmpty)
     // Another slice with the same Pod is updated a moment later.
-    #expect(signs.note(marked + [Self.slice("all", "a@w1")], dead: ["w1"]).isEmpty)
-    #expect(signs.note(before, dead: ["w1"]) == ["w1"])
-    #expect(signs.note(before, dead: ["w1"]).isEmpty)
+    #expect(liveness.update(marked + [Self.slice("all", "a@w1")], dead: ["w1"]).isEmpty)
+    #expect(liveness.update(before, dead: ["w1"]) == ["w1"])
+    #expect(liveness.update(before, dead: ["w1"]).isEmpty)
   }
 
   @Test func `A Pod that was not ready before its node failed is not evidence of a live kubelet`() {
-    var signs = KubeletSigns()
-    #expect(signs.note([Self.slice("web", "!a@w1")], dead: []).isEmpty)
-    #expect(signs.note([Self.slice("web", "a@w1")], dead: ["w1"]).isEmpty)
+    var liveness = KubeletLivenessTracker()
+    #expect(liveness.update([Self.slice("web", "!a@w1")], dead: []).isEmpty)
+    #expect(liveness.update([Self.slice("web", "a@w1")], dead: ["w1"]).isEmpty)
   }
 }

@@ -33,8 +33,8 @@ import Testing
 
     mutating func dead(_ seconds: Double) -> Set<String> { decide(seconds).dead }
 
-    mutating func noteLife(of node: String, _ seconds: Double) {
-      verdict.noteLife(of: node, now: at(seconds))
+    mutating func recordAlive(of node: String, _ seconds: Double) {
+      verdict.recordAlive(of: node, now: at(seconds))
     }
 
     func due(_ decision: DeadNodeVote.Decision) -> Duration? { decision.next.map { $0 - start } }
@@ -43,19 +43,19 @@ import Testing
   @Test func `A node is dead once a majority of speakers has reported it for the agreement time`() {
     var cluster = Cluster("abc")
     cluster.report(1, ["a": ["c"]])
-    #expect(cluster.decide(1) == .init(missed: ["c"]))
+    #expect(cluster.decide(1) == .init(suspected: ["c"]))
     cluster.report(1.1, ["b": ["c"]])
     let decision = cluster.decide(1.2)
     #expect(decision.dead.isEmpty)
     #expect(cluster.due(decision) == .milliseconds(1900))
-    #expect(cluster.decide(1.9) == .init(dead: ["c"], missed: ["c"]))
+    #expect(cluster.decide(1.9) == .init(dead: ["c"], suspected: ["c"]))
   }
 
   struct Vote: CustomTestStringConvertible {
     var nodes: String
     var reports: [String: Set<String>]
     var dead: Set<String>
-    var isWide = false
+    var isWidespread = false
     var testDescription: String
   }
 
@@ -67,8 +67,8 @@ import Testing
       nodes: "abcd", reports: ["a": ["d"], "b": ["d"], "c": ["d"]], dead: ["d"],
       testDescription: "three of four are"),
     .init(
-      nodes: "ab", reports: ["a": ["b"]], dead: [], isWide: true,
-      testDescription: "of two nodes nobody can tell which one is cut off"),
+      nodes: "ab", reports: ["a": ["b"]], dead: [], isWidespread: true,
+      testDescription: "with two nodes, the isolated node cannot be identified"),
     .init(
       nodes: "a", reports: ["a": ["a"]], dead: [],
       testDescription: "a speaker does not know that its own node is dead"),
@@ -81,11 +81,11 @@ import Testing
       dead: ["e", "f"], testDescription: "two of six may die at once"),
     .init(
       nodes: "abcde", reports: ["a": ["d", "e"], "b": ["d", "e"], "c": ["d", "e"]], dead: [],
-      isWide: true, testDescription: "two of five are probably cut off"),
+      isWidespread: true, testDescription: "two of five are probably cut off"),
     .init(
       nodes: "abcd",
       reports: ["a": ["c", "d"], "b": ["c", "d"], "c": ["a", "b"], "d": ["a", "b"]], dead: [],
-      isWide: true, testDescription: "of two halves none is dead"),
+      isWidespread: true, testDescription: "of two halves none is dead"),
     .init(
       nodes: "abc", reports: ["a": ["x"], "b": ["x"], "c": ["x"]], dead: [],
       testDescription: "a node without a speaker has left the cluster"),
@@ -99,15 +99,15 @@ import Testing
     cluster.report(1, vote.reports)
     let decision = cluster.decide(2)
     #expect(decision.dead == vote.dead)
-    #expect(decision.isWide == vote.isWide)
+    #expect(decision.isWidespread == vote.isWidespread)
   }
 
-  @Test func `Nodes that are partitioned together are spared, including the last one to recover`() {
+  @Test func `Nodes that are partitioned together are exempt, including the last one to recover`() {
     var cluster = Cluster("abcde")
     cluster.report(1, ["a": ["d"], "b": ["d"], "c": ["d"]])
     // The second node's failure is detected slightly later.
     cluster.report(1.6, ["a": ["d", "e"]])
-    #expect(cluster.decide(2.5).isWide)
+    #expect(cluster.decide(2.5).isWidespread)
     cluster.report(9, ["a": ["e"], "b": ["e"], "c": ["e"]])
     for seconds in [9, 11, 20, 38] { #expect(cluster.dead(Double(seconds)).isEmpty) }
     // A new failure counts again once a minute has passed since the previous one.
@@ -121,7 +121,7 @@ import Testing
     cluster.report(1, ["a": ["e"], "b": ["e"], "c": ["e"], "d": ["e"]])
     #expect(cluster.dead(2) == ["e"])
     cluster.report(3, ["a": ["d", "e"]])
-    #expect(cluster.decide(4) == .init(missed: ["d", "e"], isWide: true))
+    #expect(cluster.decide(4) == .init(suspected: ["d", "e"], isWidespread: true))
   }
 
   @Test func `A flapping node is declared dead at most once a minute`() {
@@ -185,11 +185,11 @@ import Testing
     #expect(cluster.dead(301) == ["c"])
   }
 
-  @Test func `A node whose kubelet reverts a mark is spared while speakers keep reporting it`() {
+  @Test func `A node whose kubelet reverts a mark is exempt while speakers keep reporting it`() {
     var cluster = Cluster("abc")
     cluster.report(1, ["a": ["c"], "b": ["c"]])
     #expect(cluster.dead(2) == ["c"])
-    cluster.noteLife(of: "c", 8)
+    cluster.recordAlive(of: "c", 8)
     for seconds in [8, 9, 20] { #expect(cluster.dead(Double(seconds)).isEmpty) }
     cluster.report(200, ["a": ["c"], "b": ["c"]])
     #expect(cluster.dead(201).isEmpty)

@@ -9,19 +9,19 @@ import Testing
 @testable import MetalLBController
 
 /// A fake endpoint that records calls and returns the scripted responses in order, then accepts all further calls.
-private final class RecordedEndpoint: FloatingIPCalling {
-  private let state: Mutex<(answers: [FloatingIPAnswer], calls: [FloatingIPCall])>
+private final class RecordedEndpoint: FloatingIPClient {
+  private let state: Mutex<(responses: [FloatingIPResponse], calls: [FloatingIPCall])>
   private let stream = AsyncStream<FloatingIPCall>.makeStream()
 
-  init(_ answers: [FloatingIPAnswer] = []) { state = Mutex((answers, [])) }
+  init(_ responses: [FloatingIPResponse] = []) { state = Mutex((responses, [])) }
 
   var calls: [FloatingIPCall] { state.withLock { $0.calls } }
 
-  func call(_ call: FloatingIPCall, _ target: FloatingIPTarget) async -> FloatingIPAnswer {
+  func call(_ call: FloatingIPCall, _ target: FloatingIPTarget) async -> FloatingIPResponse {
     defer { stream.continuation.yield(call) }
     return state.withLock { state in
       state.calls.append(call)
-      return state.answers.isEmpty ? .accepted : state.answers.removeFirst()
+      return state.responses.isEmpty ? .accepted : state.responses.removeFirst()
     }
   }
 
@@ -36,7 +36,8 @@ private final class RecordedEndpoint: FloatingIPCalling {
   private static let address = "203.0.113.7"
 
   private static func entry(
-    _ node: String, _ number: Int64, _ state: String, after previous: String? = nil
+    _ node: String, _ number: Int64, _ state: L2Advertisement.FloatingIPState,
+    after previous: String? = nil
   ) -> L2Advertisement.FloatingIP {
     .init(address: address, node: node, previousNode: previous, number: number, state: state)
   }
@@ -79,8 +80,8 @@ private final class RecordedEndpoint: FloatingIPCalling {
     let entry = Self.entry("a", 5, "Calling")
     #expect(entry.after(.outdated(last: 9)).number == 10)
     #expect(entry.after(.outdated(last: nil)).number == 6)
-    #expect(FloatingIPEndpoint.answer(409, Array(#"{"number": 9}"#.utf8)) == .outdated(last: 9))
-    #expect(FloatingIPEndpoint.answer(302, []) == .failed(status: 302))
+    #expect(FloatingIPEndpoint.response(409, Array(#"{"number": 9}"#.utf8)) == .outdated(last: 9))
+    #expect(FloatingIPEndpoint.response(302, []) == .failed(status: 302))
   }
 
   // MARK: The controller
@@ -211,7 +212,7 @@ private final class RecordedEndpoint: FloatingIPCalling {
   }
 }
 
-extension FloatingIPAnswer {
+extension FloatingIPResponse {
   /// The result of a call that the endpoint rejects with an HTTP status.
   fileprivate static func failed(status: Int) -> Self {
     .failed("the hook endpoint returned HTTP status \(status)")

@@ -41,8 +41,10 @@ import WebhookTesting
     }
   }
 
-  private func eventually(_ result: String, _ harness: ControllerHarness) async throws {
-    try await harness.cluster.eventually(ConfigurationState.self, "controller", result) {
+  private func eventually(
+    _ result: ConfigurationState.ValidationResult, _ harness: ControllerHarness
+  ) async throws {
+    try await harness.cluster.eventually(ConfigurationState.self, "controller", "\(result)") {
       $0?.status?.result == result
     }
   }
@@ -188,25 +190,25 @@ import WebhookTesting
   {
     try await withWebhooks { harness in
       try await createConfigMap(harness)
-      func refusal(_ kind: ValidatingWebhookName, _ name: String, _ spec: JSONValue) async throws
+      func rejection(_ kind: ValidatingWebhookName, _ name: String, _ spec: JSONValue) async throws
         -> String
       {
-        let error = try await ConfigurationWebhooksTests.refusal(kind, name, spec, in: harness)
+        let error = try await ConfigurationWebhooksTests.rejection(kind, name, spec, in: harness)
         return error?.message ?? "admitted"
       }
-      let pool = try await refusal(
+      let pool = try await rejection(
         .ipAddressPool, "silver", ["addresses": ["198.51.100.0/30"], "autoAssign": false])
       #expect(
         pool.contains(
           "spec.addresses: ConfigMap \(harness.cluster.namespace)/config, pool \"silver\" already exists"
         ), "\(pool)")
       #expect(pool.contains("198.51.100.1-198.51.100.6"), "\(pool)")
-      let profile = try await refusal(.bfdProfile, "fast", ["receiveInterval": 60])
+      let profile = try await rejection(.bfdProfile, "fast", ["receiveInterval": 60])
       #expect(profile.contains("spec.receiveInterval"), "\(profile)")
-      let community = try await refusal(
+      let community = try await rejection(
         .community, "c", ["communities": [["name": "vpn", "value": "1:2"]]])
       #expect(community.contains("1:1"), "\(community)")
-      let peer = try await refusal(
+      let peer = try await rejection(
         .bgpPeer, "peer1", ["myASN": 64512, "peerASN": 64514, "peerAddress": "192.0.2.1"])
       #expect(peer.contains("spec.peerASN"), "\(peer)")
     }

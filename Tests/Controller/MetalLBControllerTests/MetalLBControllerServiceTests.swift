@@ -34,17 +34,17 @@ struct MetalLBControllerServiceTests {
     async throws
   {
     let foreign = ["example.com/long": String(repeating: "x", count: 10_000), "short": "y"]
-    let wish = foreign.merging(["metallb.io/address-pool": "gold"]) { $1 }
+    let poolRequest = foreign.merging(["metallb.io/address-pool": "gold"]) { $1 }
     try await withHarness { harness in
       let pool = try await harness.createPool("gold", ["203.0.113.1"])
-      var kept = try await harness.createService("web") { $0.metadata.annotations = wish }
+      var kept = try await harness.createService("web") { $0.metadata.annotations = poolRequest }
       kept.dropUnread()
       #expect(Set(kept.metadata.annotations.keys).isDisjoint(with: foreign.keys))
       await #expect(throws: KubernetesError.self) { try await harness.client.updateStatus(kept) }
 
       try await harness.running {
         let served = try await harness.service("web", has: ["203.0.113.1"])
-        let remembered = wish.merging(
+        let remembered = poolRequest.merging(
           ["metallb.io/last-addresses": "\(served.namespacedName)=203.0.113.1"]) { $1 }
         #expect(
           served.metadata.annotations
@@ -179,14 +179,14 @@ struct MetalLBControllerServiceTests {
 
         try await harness.client.delete(
           IPAddressPool.self, "bad", namespace: harness.cluster.namespace)
-        let mended = try await harness.cluster.eventually(ConfigurationState.self, "controller") {
+        let repaired = try await harness.cluster.eventually(ConfigurationState.self, "controller") {
           $0?.status?.result == "Valid"
         }
-        #expect(mended?.status?.errorSummary == nil)
+        #expect(repaired?.status?.errorSummary == nil)
         try await harness.client.delete(
           ConfigurationState.self, "controller", namespace: harness.cluster.namespace)
         try await harness.cluster.eventually(ConfigurationState.self, "controller") {
-          $0?.status?.result == "Valid" && $0?.metadata.uid != mended?.metadata.uid
+          $0?.status?.result == "Valid" && $0?.metadata.uid != repaired?.metadata.uid
         }
         #expect(harness.metrics.render().contains("metallb_k8s_client_config_stale_bool 0"))
       }
@@ -299,8 +299,8 @@ struct MetalLBControllerServiceTests {
           ConfigurationState.self, namespace: harness.cluster.namespace)
       }
     }
-    #expect(MemberlistSecret.newKey().count == 22)
-    #expect(MemberlistSecret.newKey() != MemberlistSecret.newKey())
+    #expect(MemberlistSecretReconciler.newKey().count == 22)
+    #expect(MemberlistSecretReconciler.newKey() != MemberlistSecretReconciler.newKey())
   }
 
   private static let secretName = "metallb-memberlist"

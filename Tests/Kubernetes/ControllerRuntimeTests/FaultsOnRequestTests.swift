@@ -30,10 +30,10 @@ struct FaultsOnRequestTests {
       let informer = Informer<ConfigMap>(
         client: client, namespace: namespace, labelSelector: "app=x", logger: silent)
       // The changes delivered to handlers must add up to the contents of the store.
-      let told = Mutex<[String: String]>([:])
+      let delivered = Mutex<[String: String]>([:])
       let (changes, signal) = AsyncStream.makeStream(of: Void.self)
       informer.onChange { change in
-        told.withLock { $0[change.key.name] = change.new.map { $0.data?["n"] ?? "" } }
+        delivered.withLock { $0[change.key.name] = change.new.map { $0.data?["n"] ?? "" } }
         signal.yield()
       }
       try await withThrowingTaskGroup(of: Void.self) { group in
@@ -57,7 +57,7 @@ struct FaultsOnRequestTests {
           for item in list?.items ?? [] { wanted[item.metadata.name] = item.data?["n"] }
         }
         #expect(wanted.count == 19)
-        for await _ in changes where told.withLock({ $0 == wanted }) { break }
+        for await _ in changes where delivered.withLock({ $0 == wanted }) { break }
         #expect(
           Dictionary(
             uniqueKeysWithValues: informer.store.values.map {

@@ -42,7 +42,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     try await withTestCluster { cluster in
       let client = cluster.client
       // Let the informer list, but block its watch until both writes have completed.
-      let refusal = try cluster.inject(.status(500), ["configmaps"], verbs: ["watch"])
+      let rejection = try cluster.inject(.status(500), ["configmaps"], verbs: ["watch"])
       let informer = Informer<ConfigMap>(
         client: client, namespace: cluster.namespace, labelSelector: "app=x", logger: silent)
       let written = Mutex<ConfigMap?>(nil)
@@ -54,7 +54,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         object = try await client.update(object)
         object.data = ["k": "as the writer has it"]
         written.withLock { [object] in $0 = object }
-        _ = refusal.end()
+        _ = rejection.end()
         var changes = changes.makeAsyncIterator()
         #expect(await changes.next()?.new == object)
         // A later version is decoded normally.

@@ -75,8 +75,8 @@ import Testing
   @Test func `Versions that arrive during a write count as changes, except the write itself`() {
     var writes = Writes()
     writes.begin(key)
-    let isTold = writes.observe(key, object("3"))
-    #expect(!isTold)
+    let needsHandling = writes.observe(key, object("3"))
+    #expect(!needsHandling)
     let own = writes.finish(key, written: object("3"))
     #expect(!own)
     writes.begin(key)

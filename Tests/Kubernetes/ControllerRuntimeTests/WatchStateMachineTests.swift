@@ -229,8 +229,8 @@ private struct Script {
     let busy = error(code, retryAfter: .seconds(7))
     #expect(script.step(.failed(busy)) == [.report(busy, retry: .seconds(7)), .wait(.seconds(7))])
     #expect(watched(script.step(.waited)) == "10")
-    let mad = error(code, retryAfter: .seconds(86_400))
-    #expect(script.step(.failed(mad)).last == .wait(.seconds(300)))
+    let excessive = error(code, retryAfter: .seconds(86_400))
+    #expect(script.step(.failed(excessive)).last == .wait(.seconds(300)))
   }
 
   @Test(arguments: [

@@ -20,7 +20,7 @@ struct CertificatePlannerTests {
     guard case .write(let certificates, _) = try planner.plan(for: data, served: served, now: now)
     else {
       Issue.record("nothing was written", sourceLocation: sourceLocation)
-      throw CertificateFault("nothing written")
+      throw UnusableCertificateError("nothing written")
     }
     return certificates
   }
@@ -29,8 +29,8 @@ struct CertificatePlannerTests {
     _ certificates: WebhookCertificates, until next: Timestamp? = nil, at now: Timestamp
   ) throws -> Bool {
     let plan = try planner.plan(for: certificates.secretData, served: nil, now: now)
-    guard case .keep(let kept, let nextLook) = plan else { return false }
-    return kept == certificates && (next == nil || nextLook == next)
+    guard case .keep(let kept, let nextCheck) = plan else { return false }
+    return kept == certificates && (next == nil || nextCheck == next)
   }
 
   @Test func `Without a Secret, a CA and a certificate are generated and then kept`() throws {
@@ -127,12 +127,12 @@ struct CertificatePlannerTests {
       #expect(renewed.authorities.first != first.authorities.first)
       return
     }
-    let mended = try written(data, served: first, at: start)
-    #expect(try isKept(mended, at: start))
+    let repaired = try written(data, served: first, at: start)
+    #expect(try isKept(repaired, at: start))
     let keepsAuthority = key.hasPrefix("tls")
-    #expect((mended.authorities.first == first.authorities.first) == keepsAuthority)
+    #expect((repaired.authorities.first == first.authorities.first) == keepsAuthority)
     // The served certificate stays trusted until it is replaced.
-    #expect(mended.authorities.contains(try #require(first.authorities.first)))
+    #expect(repaired.authorities.contains(try #require(first.authorities.first)))
   }
 
   @Test func `A key that belongs to another certificate is not served`() throws {
@@ -147,18 +147,18 @@ struct CertificatePlannerTests {
     var data = first.secretData
     data["tls.crt"] = second.secretData["tls.crt"]
     data["tls.key"] = second.secretData["tls.key"]
-    let mended = try written(data, at: start)
-    #expect(mended.authorities.first == first.authorities.first)
-    #expect(mended.chain != second.chain)
+    let repaired = try written(data, at: start)
+    #expect(repaired.authorities.first == first.authorities.first)
+    #expect(repaired.chain != second.chain)
   }
 
   @Test func `A certificate for another name is replaced`() throws {
     let other = CertificatePlanner(names: ["other.default.svc"])
     guard case .write(let certificates, _) = try other.plan(for: nil, served: nil, now: start)
-    else { throw CertificateFault("nothing written") }
-    let mended = try written(certificates.secretData, at: start)
-    #expect(mended.authorities == certificates.authorities)
-    #expect(mended.chain.first?.dnsNames == [Self.name])
+    else { throw UnusableCertificateError("nothing written") }
+    let repaired = try written(certificates.secretData, at: start)
+    #expect(repaired.authorities == certificates.authorities)
+    #expect(repaired.chain.first?.dnsNames == [Self.name])
   }
 
   /// One P-256 CA and one Ed25519 CA, both without a subjectKeyIdentifier and valid for ten years from 2026-12-24.

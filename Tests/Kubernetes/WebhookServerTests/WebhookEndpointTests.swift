@@ -20,12 +20,12 @@ import Timekeeping
   }
 
   static let handlers: [String: WebhookHandler] = [
-    "/judge": .admission { request in
+    "/validate": .admission { request in
       request.name == "bad"
         ? .denied("\(request.name) is bad") : .allowed(warnings: ["\(request.name) is fine"])
     },
     "/convert": .conversion { object, version throws in
-      guard object["kind"] == "Thing" else { throw CertificateFault("is no Thing") }
+      guard object["kind"] == "Thing" else { throw UnusableCertificateError("is no Thing") }
       var object = object
       object["apiVersion"] = .string(version)
       return object
@@ -55,7 +55,7 @@ import Timekeeping
       #expect(good.json?[path: ["response", "uid"]] == "u-1")
       #expect(good.json?[path: ["response", "allowed"]] == true)
       #expect(good.json?[path: ["response", "warnings"]] == ["good is fine"])
-      let bad = try await server.post("/judge", json: Self.review("bad"))
+      let bad = try await server.post("/validate", json: Self.review("bad"))
       #expect(bad.json?[path: ["response", "allowed"]] == false)
       #expect(bad.json?[path: ["response", "status", "message"]] == "bad is bad")
     }
@@ -66,9 +66,10 @@ import Timekeeping
       try await withWebhooks(
         Self.handlers, served: served, trusting: certificates.trustBundle, usesHTTP2: usesHTTP2
       ) { server in
-        let answer = try await server.post("/judge", json: Self.review("good", padding: 100_000))
-        #expect(answer.json?[path: ["response", "allowed"]] == true)
-        #expect(answer.version == (usesHTTP2 ? .http2 : .http1_1))
+        let response = try await server.post(
+          "/validate", json: Self.review("good", padding: 100_000))
+        #expect(response.json?[path: ["response", "allowed"]] == true)
+        #expect(response.version == (usesHTTP2 ? .http2 : .http1_1))
       }
     }
   }
@@ -102,40 +103,40 @@ import Timekeeping
   @Test func `A request that is not a review gets an HTTP error`() async throws {
     try await withServer { server in
       let garbage = Array("\u{0}\u{1} no".utf8)
-      let answers = [
-        (400, try await server.post("/judge", .bytes(garbage))),
-        (400, try await server.post("/judge", .bytes([]))),
-        (400, try await server.post("/judge", .bytes(Array("null".utf8)))),
-        (400, try await server.post("/judge", .bytes(Array(repeating: 0x5B, count: 1 << 20)))),
+      let responses = [
+        (400, try await server.post("/validate", .bytes(garbage))),
+        (400, try await server.post("/validate", .bytes([]))),
+        (400, try await server.post("/validate", .bytes(Array("null".utf8)))),
+        (400, try await server.post("/validate", .bytes(Array(repeating: 0x5B, count: 1 << 20)))),
         (400, try await server.post("/convert", json: Self.review("good"))),
         (404, try await server.post("/other", json: Self.review("good"))),
-        (405, try await server.post("/judge", nil, method: .GET)),
+        (405, try await server.post("/validate", nil, method: .GET)),
         (
           415,
           try await server.post(
-            "/judge", .bytes(Self.review("good").jsonBytes), type: "application/yaml")
+            "/validate", .bytes(Self.review("good").jsonBytes), type: "application/yaml")
         ),
       ]
-      for (status, answer) in answers { #expect(answer.status == status, "\(answer)") }
-      let alive = try await server.post("/judge", json: Self.review("good"))
+      for (status, response) in responses { #expect(response.status == status, "\(response)") }
+      let alive = try await server.post("/validate", json: Self.review("good"))
       #expect(alive.status == 200)
     }
   }
 
   @Test func `Body size is limited with or without Content-Length`() async throws {
     try await withServer { server in
-      let large = try await server.post("/judge", json: Self.review("good", padding: 7 << 20))
+      let large = try await server.post("/validate", json: Self.review("good", padding: 7 << 20))
       #expect(large.status == 200)
       let huge = Self.review("good", padding: 9 << 20).jsonBytes
-      let announced = try? await server.post("/judge", .bytes(huge))
+      let announced = try? await server.post("/validate", .bytes(huge))
       #expect(announced?.status ?? 413 == 413)
       let chunks = AsyncStream { continuation in
         for _ in 0..<20 { continuation.yield(ByteBuffer(repeating: 0x20, count: 1 << 20)) }
         continuation.finish()
       }
-      let streamed = try? await server.post("/judge", .stream(chunks, length: .unknown))
+      let streamed = try? await server.post("/validate", .stream(chunks, length: .unknown))
       #expect(streamed?.status ?? 413 == 413)
-      let alive = try await server.post("/judge", json: Self.review("good"))
+      let alive = try await server.post("/validate", json: Self.review("good"))
       #expect(alive.status == 200)
     }
   }
@@ -157,25 +158,25 @@ import Timekeeping
     try await withWebhooks(
       Self.handlers, served: served, trusting: bundle
     ) { server in
-      #expect(try await server.post("/judge", json: Self.review("good")).status == 200)
+      #expect(try await server.post("/validate", json: Self.review("good")).status == 200)
       try served.replace(second)
       // This reuses the existing connection, which was established with the first certificate.
-      #expect(try await server.post("/judge", json: Self.review("good")).status == 200)
+      #expect(try await server.post("/validate", json: Self.review("good")).status == 200)
       var configuration = HTTPClient.Configuration(
         tlsConfiguration: try .trusting(second.trustBundle))
       configuration.dnsOverride = ["localhost": "127.0.0.1"]
       let other = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
       let newcomer = ServedWebhooks(client: other, port: server.port, group: server.group)
-      let answer = try? await newcomer.post("/judge", json: Self.review("good"))
+      let response = try? await newcomer.post("/validate", json: Self.review("good"))
       try await other.shutdown()
-      #expect(answer?.status == 200)
+      #expect(response?.status == 200)
     }
   }
 
   @Test func `Shutdown completes in-flight requests`() async throws {
     let (begun, release) = (Gate(), Gate())
     let handlers: [String: WebhookHandler] = [
-      "/judge": .admission { _ in
+      "/validate": .admission { _ in
         begun.open()
         try? await release.wait()
         return .allowed()
@@ -184,11 +185,11 @@ import Timekeeping
     try await withWebhooks(
       handlers, served: served, trusting: certificates.trustBundle
     ) { server in
-      async let answer = server.post("/judge", json: Self.review("good"))
+      async let response = server.post("/validate", json: Self.review("good"))
       try await begun.wait()
       await server.group.triggerGracefulShutdown()
       release.open()
-      #expect(try await answer.status == 200)
+      #expect(try await response.status == 200)
     }
   }
 
@@ -200,8 +201,8 @@ import Timekeeping
         Self.handlers, served: served, trusting: bundle, linger: .seconds(3600)
       ) { server in
         await server.group.triggerGracefulShutdown()
-        let answer = try await server.post("/judge", json: Self.review("good"))
-        #expect(answer.status == 200)
+        let response = try await server.post("/validate", json: Self.review("good"))
+        #expect(response.status == 200)
         // Throw to cancel the server, which would otherwise linger for an hour.
         throw Stop()
       }

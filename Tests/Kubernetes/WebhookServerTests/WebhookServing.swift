@@ -47,7 +47,7 @@ struct ServedWebhooks: Sendable {
 
 func newCertificates(_ now: Timestamp = .now) throws -> WebhookCertificates {
   let plan = try CertificatePlanner(names: ["localhost"]).plan(for: nil, served: nil, now: now)
-  guard case .write(let certificates, _) = plan else { throw CertificateFault("none") }
+  guard case .write(let certificates, _) = plan else { throw UnusableCertificateError("none") }
   return certificates
 }
 

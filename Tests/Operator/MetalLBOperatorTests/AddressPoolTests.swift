@@ -50,7 +50,7 @@ import Testing
     }
   }
 
-  @Test func `Three and more pools go in any order`() async throws {
+  @Test func `Three or more pools can be created in any order`() async throws {
     try await withOperatorFixture { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB()
@@ -73,7 +73,7 @@ import Testing
     }
   }
 
-  @Test func `Both versions of the kind give the same`() async throws {
+  @Test func `Both API versions produce the same ConfigMap`() async throws {
     try await withOperatorFixture { fixture in
       let old = ResourceKind(
         group: "metallb.io", version: "v1alpha1", kind: "AddressPool", plural: "addresspools")
@@ -204,7 +204,7 @@ import Testing
     }
   }
 
-  @Test func `An overlap with an IPAddressPool is seen`() async throws {
+  @Test func `An overlap with an IPAddressPool is detected`() async throws {
     try await withOperatorFixture { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB()

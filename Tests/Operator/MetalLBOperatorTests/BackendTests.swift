@@ -15,7 +15,7 @@ import Testing
   ]
 
   @Test(.needsClusterOfItsOwn, arguments: BGPBackend.allCases)
-  func `An installation settles`(backend: BGPBackend) async throws {
+  func `An installation converges`(backend: BGPBackend) async throws {
     try await withOperatorFixture(isAlone: true) { fixture in
       try await fixture.createPool("gold", ["192.0.2.0/28"])
       try await fixture.createMetalLB { spec in
@@ -48,7 +48,7 @@ import Testing
     }
   }
 
-  @Test func `It is available once frr-k8s is`() async throws {
+  @Test func `MetalLB becomes available only after frr-k8s is ready`() async throws {
     try await withOperatorFixture { fixture in
       try await fixture.withOperator(Self.upstream) {
         try await fixture.createMetalLB { $0.bgpBackend = "frr-k8s" }
@@ -69,8 +69,8 @@ import Testing
   {
     try await withOperatorFixture { fixture in
       let (client, namespace) = (fixture.client, fixture.namespace)
-      func report(_ refusal: String?, of node: String) async throws {
-        let conditions = refusal.map {
+      func report(_ rejection: String?, of node: String) async throws {
+        let conditions = rejection.map {
           [
             Condition(
               type: ConfigurationState.refusedByFRR, status: "True", lastTransitionTime: .now,
@@ -215,7 +215,7 @@ import Testing
     }
   }
 
-  @Test(.needsClusterOfItsOwn) func `Removal leaves no webhook that refuses every change`()
+  @Test(.needsClusterOfItsOwn) func `Removal leaves no webhook that rejects every change`()
     async throws
   {
     try await withOperatorFixture(isAlone: true) { fixture in

@@ -168,7 +168,7 @@ import Testing
     }
   }
 
-  @Test func `Deleting the object removes everything, creating it again brings it back`()
+  @Test func `Deleting the object removes everything, and recreating it restores everything`()
     async throws
   {
     try await withOperatorFixture { fixture in

@@ -57,7 +57,7 @@ import Testing
         Degraded=True/MonitorsUnavailable
         """),
   ])
-  func `Says how it is`(row: Row) {
+  func `The conditions reflect the workloads and the problem`(row: Row) {
     let conditions = row.conditions.conditions(generation: 3, previous: [], now: Self.start)
     #expect(Self.summary(conditions) == row.summary)
     #expect(conditions.count == 7)
@@ -78,7 +78,7 @@ import Testing
     #expect(changed == ["Available", "Upgradeable", "Progressing", "Reconciling"])
   }
 
-  @Test func `The same state again is the same value`() {
+  @Test func `An unchanged state produces identical conditions`() {
     let state = MetalLBConditions(workloads: .running(.ready))
     let first = state.conditions(generation: 1, previous: [], now: Self.start)
     #expect(state.conditions(generation: 1, previous: first, now: Self.later) == first)

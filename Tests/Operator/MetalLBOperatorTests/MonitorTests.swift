@@ -7,7 +7,9 @@ import Testing
 
 /// The objects that the operator creates for the Prometheus Operator.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct MonitorTests {
-  @Test(.needsClusterOfItsOwn) func `Monitors come and go with their switches`() async throws {
+  @Test(.needsClusterOfItsOwn) func `Monitors are created and deleted according to their settings`()
+    async throws
+  {
     try await withOperatorFixture(isAlone: true) { fixture in
       for kind in Monitors.kinds {
         try await fixture.cluster.installCRDs(yaml: OperatorFixture.openKind(kind))

@@ -18,7 +18,7 @@ import Timekeeping
   }
 
   /// Patches a Pod's status. Returns the error if the patch is denied, or nil if it is allowed.
-  private func refusal(
+  private func rejection(
     _ pod: Pod, _ change: JSONValue, _ client: APIClient
   ) async throws -> KubernetesError? {
     do {
@@ -74,7 +74,7 @@ import Timekeeping
       try await fixture.withOperator(isElected: true, as: account) {
         try await fixture.createMetalLB()
         try await fixture.eventuallyExists(Deployment.self, "controller")
-        #expect(try await refusal(pod, mark, controller)?.isMissingRight == true)
+        #expect(try await rejection(pod, mark, controller)?.isMissingRight == true)
 
         _ = try await fixture.client.patch(
           MetalLB.self, "metallb", namespace: fixture.namespace,
@@ -89,7 +89,7 @@ import Timekeeping
         try await eventually {
           attempt += 1
           let forbidden: JSONValue = ["metadata": ["labels": ["attempt": "\(attempt)"]]]
-          return try await refusal(pod, forbidden, controller)?.message.contains("MetalLB may")
+          return try await rejection(pod, forbidden, controller)?.message.contains("MetalLB may")
             == true
         }
         for change: JSONValue in [
@@ -102,17 +102,17 @@ import Timekeeping
           ["status": ["conditions": [["type": "ContainersReady", "$patch": "delete"]]]],
           ["status": ["conditions": [["type": "Ready", "$patch": "delete"]]]],
         ] {
-          let refusal = try await refusal(pod, change, controller)
-          #expect(refusal?.message.contains("MetalLB may") == true, "\(change.jsonText)")
+          let rejection = try await rejection(pod, change, controller)
+          #expect(rejection?.message.contains("MetalLB may") == true, "\(change.jsonText)")
         }
-        #expect(try await refusal(pod, mark, controller) == nil)
+        #expect(try await rejection(pod, mark, controller) == nil)
         let marked = try await fixture.client.get(
           Pod.self, "web", namespace: fixture.namespace)
         #expect(!marked.isReady)
         let back: JSONValue = ["status": ["conditions": [["type": "Ready", "status": "True"]]]]
-        #expect(try await refusal(pod, back, controller) != nil)
+        #expect(try await rejection(pod, back, controller) != nil)
         // The policy does not restrict other users.
-        #expect(try await refusal(pod, back, fixture.client) == nil)
+        #expect(try await rejection(pod, back, fixture.client) == nil)
 
         // Like any other object, the policy is restored after a manual deletion.
         try await fixture.client.delete(NodeFailure.policy, Self.name)
@@ -126,7 +126,7 @@ import Timekeeping
           $0?.spec?.replicas == 1
         }
         try await eventually {
-          try await refusal(pod, mark, controller)?.isMissingRight == true
+          try await rejection(pod, mark, controller)?.isMissingRight == true
         }
       }
     }

@@ -41,9 +41,9 @@ import Testing
     try await withOperatorFixture(isAlone: true) { fixture in
       try await fixture.becomeOpenShift()
       try await create(TLSProfile.resource, "cluster", [:], fixture)
-      let (told, tell) = AsyncStream.makeStream(of: OperatorEnvironment.TLSOptions.self)
+      let (updates, continuation) = AsyncStream.makeStream(of: OperatorEnvironment.TLSOptions.self)
       try await fixture.withOperator(
-        ["TLS_MIN_VERSION": "VersionTLS13"], onTLS: { tell.yield($0) }
+        ["TLS_MIN_VERSION": "VersionTLS13"], onTLS: { continuation.yield($0) }
       ) {
         let changes: [(JSONValue, String)] = [
           (.null, "VersionTLS12"),
@@ -56,7 +56,7 @@ import Testing
         for (spec, version) in changes {
           _ = try await fixture.client.patch(
             TLSProfile.resource, "cluster", .merge(["spec": spec]))
-          for await options in told {
+          for await options in updates {
             #expect(options.minVersion == version)
             break
           }
@@ -65,7 +65,9 @@ import Testing
     }
   }
 
-  @Test func `The network operator is asked for frr-k8s once it can run it`() async throws {
+  @Test func `frr-k8s is enabled in the network operator once its version supports that`()
+    async throws
+  {
     try await withOperatorFixture(isAlone: true) { fixture in
       try await fixture.becomeOpenShift()
       let network = NetworkOperator.networkResource

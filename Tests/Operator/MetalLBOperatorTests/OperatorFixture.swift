@@ -51,7 +51,7 @@ struct OperatorFixture {
       leaseTiming: LeaseTiming(
         duration: .seconds(15), renewDeadline: .seconds(10), retryPeriod: .milliseconds(200)),
       identity: identity)
-    options.platformSurveyInterval = .milliseconds(200)
+    options.platformScanInterval = .milliseconds(200)
     options.restartsWebhookServers = true
     options.podDiagnosisInterval = podDiagnosisInterval
     options.progressDeadline = progressDeadline
@@ -254,7 +254,7 @@ struct OperatorFixture {
 
   /// Waits for an event about an object.
   func eventuallyEvent(_ reason: String, about name: String) async throws {
-    let isThere = try await TimeSource.system.limit(.seconds(30)) { [client, namespace] in
+    let exists = try await TimeSource.system.limit(.seconds(30)) { [client, namespace] in
       while true {
         let list = try await client.list(Event.self, namespace: namespace)
         if list.items.contains(where: { $0.reason == reason && $0.involvedObject.name == name }) {
@@ -266,7 +266,7 @@ struct OperatorFixture {
         for try await _ in changes { break }
       }
     }
-    #expect(isThere == true, "no event \(reason) about \(name)")
+    #expect(exists == true, "no event \(reason) about \(name)")
   }
 }
 

@@ -87,7 +87,7 @@ import WebhookTesting
       fragment: "spec.frrk8sConfig.alwaysBlock[1]"),
   ]
 
-  @Test func `Bad MetalLB objects are refused on creation and on update, with the field to mend`()
+  @Test func `Invalid MetalLB objects are rejected on creation and on update, naming the field`()
     async throws
   {
     try await withWebhooks { cluster in
@@ -99,23 +99,23 @@ import WebhookTesting
       }
       let client = cluster.client
       for bad in Self.badSpecs {
-        let refusal = await #expect(throws: KubernetesError.self) {
+        let rejection = await #expect(throws: KubernetesError.self) {
           try await client.create(object(bad.spec), MetalLB.resource)
         }
-        #expect(refusal?.code == 403)
+        #expect(rejection?.code == 403)
         #expect(
-          refusal?.message.contains(
+          rejection?.message.contains(
             "\"metallbvalidationwebhook.metallb.io\" denied the request: ") == true)
-        #expect(refusal?.message.contains(bad.fragment) == true, "\(refusal?.message ?? "")")
+        #expect(rejection?.message.contains(bad.fragment) == true, "\(rejection?.message ?? "")")
       }
       _ = try await client.create(object(Self.weight(10)), MetalLB.resource)
       for bad in Self.badSpecs {
-        let refusal = await #expect(throws: KubernetesError.self) {
+        let rejection = await #expect(throws: KubernetesError.self) {
           try await client.patch(
             MetalLB.resource, "metallb", namespace: cluster.namespace,
             .merge(["spec": bad.spec]))
         }
-        #expect(refusal?.message.contains(bad.fragment) == true)
+        #expect(rejection?.message.contains(bad.fragment) == true)
       }
       _ = try await client.patch(
         MetalLB.resource, "metallb", namespace: cluster.namespace,
@@ -126,7 +126,7 @@ import WebhookTesting
 
   private static let required = "requiredDuringSchedulingIgnoredDuringExecution"
 
-  static let misspelt: [(kind: String, affinity: JSONValue)] = [
+  static let misspelled: [(kind: String, affinity: JSONValue)] = [
     ("podAntiAfinity", [:]),
     (
       "nodeAffinity",
@@ -138,7 +138,7 @@ import WebhookTesting
     ("podAffinity", ["preferredDuringSchedulingIgnoredDuringExecution": [["weight": 1]]]),
   ]
 
-  @Test(arguments: misspelt)
+  @Test(arguments: misspelled)
   func `A misspelled affinity is rejected under the strict validation that kubectl requests`(
     kind: String, affinity: JSONValue
   ) async throws {
@@ -148,12 +148,12 @@ import WebhookTesting
         "metadata": ["name": "metallb", "namespace": .string(cluster.namespace)],
         "spec": ["speakerConfig": ["affinity": .object([kind: affinity])]],
       ]
-      let refusal = await #expect(throws: KubernetesError.self) {
+      let rejection = await #expect(throws: KubernetesError.self) {
         try await cluster.client.create(
           object, MetalLB.resource, options: WriteOptions(fieldValidation: "Strict"))
       }
-      #expect([400, 422].contains(refusal?.code), "\(refusal?.message ?? "")")
-      #expect(refusal?.message.contains("spec.speakerConfig.affinity.\(kind)") == true)
+      #expect([400, 422].contains(rejection?.code), "\(rejection?.message ?? "")")
+      #expect(rejection?.message.contains("spec.speakerConfig.affinity.\(kind)") == true)
     }
   }
 
@@ -244,7 +244,9 @@ import WebhookTesting
     BadPool(["protocol": "layer2", "addresses": ["198.51.100.1"]], "/modern"),
   ]
 
-  @Test func `Bad AddressPools are refused, beside the pools of both kinds`() async throws {
+  @Test func `Invalid AddressPools are rejected, including overlaps with pools of both kinds`()
+    async throws
+  {
     try await withWebhooks { cluster in
       let client = cluster.client
       func object(_ name: String, _ spec: JSONValue, version: String = "v1beta1") -> JSONValue {
@@ -264,12 +266,12 @@ import WebhookTesting
           metadata: ObjectMeta(name: "modern", namespace: cluster.namespace),
           spec: .init(addresses: ["198.51.100.0/24"])))
       for bad in Self.badPools {
-        let refusal = await #expect(throws: KubernetesError.self, "\(bad.spec.jsonText)") {
+        let rejection = await #expect(throws: KubernetesError.self, "\(bad.spec.jsonText)") {
           try await client.create(object(badName, bad.spec), AddressPool.resource)
         }
         #expect(
-          refusal?.message.contains(bad.fragment) == true,
-          "\(bad.spec.jsonText): \(refusal?.message ?? "")")
+          rejection?.message.contains(bad.fragment) == true,
+          "\(bad.spec.jsonText): \(rejection?.message ?? "")")
         let update = await #expect(throws: KubernetesError.self) {
           try await client.patch(
             AddressPool.resource, "first", namespace: cluster.namespace,
@@ -286,12 +288,12 @@ import WebhookTesting
       // The older API version is validated in the same way.
       var old = AddressPool.resource
       old.version = "v1alpha1"
-      let refusal = await #expect(throws: KubernetesError.self) {
+      let rejection = await #expect(throws: KubernetesError.self) {
         try await client.create(
           object("old", ["protocol": "layer2", "addresses": ["192.0.2.1"]], version: "v1alpha1"),
           old)
       }
-      #expect(refusal?.message.contains("overlaps") == true)
+      #expect(rejection?.message.contains("overlaps") == true)
     }
   }
 
@@ -339,10 +341,10 @@ import WebhookTesting
         .operator, Self.webhooks(cluster).handlers, in: cluster
       ) {
         try await patch(["metadata": ["labels": ["seen": "yes"]]])
-        let refusal = await #expect(throws: KubernetesError.self) {
+        let rejection = await #expect(throws: KubernetesError.self) {
           try await patch(["metadata": ["labels": .null], "spec": ["logLevel": "debug"]])
         }
-        #expect(refusal?.code == 403)
+        #expect(rejection?.code == 403)
       }
     }
   }
@@ -364,11 +366,11 @@ import WebhookTesting
       try await withRegisteredWebhooks(
         .operator, Self.webhooks(cluster).handlers, in: cluster
       ) {
-        let refusal = await #expect(throws: KubernetesError.self) {
+        let rejection = await #expect(throws: KubernetesError.self) {
           try await cluster.client.create(pool(cluster.namespace, "192.0.2.9"))
         }
         #expect(
-          refusal?.message.contains("namespace \(other)") == true
+          rejection?.message.contains("namespace \(other)") == true
         )
       }
       try await cluster.client.delete(Namespace.self, other)

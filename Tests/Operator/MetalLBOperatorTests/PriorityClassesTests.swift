@@ -9,7 +9,7 @@ import WebhookTesting
 
 /// The built-in priority classes, in namespaces that do and do not admit them.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct PriorityClassesTests {
-  private static let refusal = "insufficient quota to match these scopes"
+  private static let rejection = "insufficient quota to match these scopes"
 
   /// Rejects Pods with a priority class while `body` runs, as a quota might.
   private func withQuota<Result: Sendable>(
@@ -23,7 +23,7 @@ import WebhookTesting
     names.webhooks = [webhook]
     let handler = WebhookHandler.admission { request in
       request.object?[path: ["spec", "priorityClassName"]] == nil
-        ? .allowed() : .denied(Self.refusal)
+        ? .allowed() : .denied(Self.rejection)
     }
     return try await withRegisteredWebhooks(
       names, [webhook.path: handler], in: fixture.cluster, body)
@@ -55,11 +55,12 @@ import WebhookTesting
           let refused = try await speaker(fixture)
           #expect(refused.spec?.template.spec.priorityClassName == nil)
           #expect(
-            refused.metadata.annotations[PriorityVerdict.annotation]?.contains(Self.refusal) == true
+            refused.metadata.annotations[PriorityVerdict.annotation]?.contains(Self.rejection)
+              == true
           )
           try await fixture.cluster.eventually(MetalLB.self, "metallb", "says why") { metalLB in
             metalLB?.status?.conditions?.contains {
-              $0.type == "PlatformSupported" && $0.message.contains(Self.refusal)
+              $0.type == "PlatformSupported" && $0.message.contains(Self.rejection)
             } ?? false
           }
         }

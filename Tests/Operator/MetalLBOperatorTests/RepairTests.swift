@@ -7,7 +7,7 @@ import Testing
 
 /// How the operator handles external changes and errors.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct RepairTests {
-  @Test func `Objects that are deleted by hand return`() async throws {
+  @Test func `Manually deleted objects are recreated`() async throws {
     try await withOperatorFixture { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB()
@@ -145,13 +145,13 @@ import Testing
     }
   }
 
-  @Test func `An error of the API shows and is tried again`() async throws {
+  @Test func `An API error is reported in the status and retried`() async throws {
     try await withOperatorFixture { fixture in
       // The selector of a Deployment cannot be changed.
       let labels = ["app": "in-the-way"]
       var pod = PodSpec()
       pod.containers = [Container(name: "a", image: "b")]
-      let obstacle = try await fixture.client.create(
+      let blocker = try await fixture.client.create(
         Deployment(
           metadata: ObjectMeta(name: "controller", namespace: fixture.namespace),
           spec: .init(
@@ -165,7 +165,7 @@ import Testing
         #expect(degraded.message.contains("immutable"))
         // The other objects are still applied.
         try await fixture.eventuallyExists(DaemonSet.self, "speaker")
-        try await fixture.client.delete(obstacle)
+        try await fixture.client.delete(blocker)
         try await fixture.eventuallyCondition("Degraded", "False")
         try await fixture.eventuallyExists(Deployment.self, "controller")
       }
@@ -202,7 +202,7 @@ import Testing
     }
   }
 
-  @Test func `A speaker that runs keeps its backend`() async throws {
+  @Test func `A running speaker keeps its backend`() async throws {
     try await withOperatorFixture { fixture in
       let labels = ["app": "metallb", "component": "speaker"]
       var container = Container(name: "speaker", image: "old")

@@ -26,7 +26,8 @@ import Testing
   }
 
   @Test(.needsClusterOfItsOwn)
-  func `One backend after the other, each without what only another needs`() async throws {
+  func `Switching backends removes the objects that only the previous backend needs`() async throws
+  {
     try await withOperatorFixture(isAlone: true) { fixture in
       try await fixture.withOperator(Self.upstream) {
         try await fixture.createMetalLB { $0.bgpBackend = "frr-k8s" }
@@ -45,7 +46,7 @@ import Testing
         try await fixture.cluster.eventuallyGone(ConfigMap.self, "frr-startup")
         // If the resource specifies no backend, the running backend is kept.
         try await setBackend(nil, fixture)
-        try await fixture.cluster.eventually(MetalLB.self, "metallb", "the wish is looked at") {
+        try await fixture.cluster.eventually(MetalLB.self, "metallb", "the new spec is observed") {
           $0?.status?.conditions?.allSatisfy { $0.observedGeneration == 4 } ?? false
         }
       }
@@ -55,7 +56,7 @@ import Testing
     }
   }
 
-  @Test(.needsClusterOfItsOwn) func `In frr mode FRR's start-up files stay the objects they are`()
+  @Test(.needsClusterOfItsOwn) func `In frr mode, FRR's startup files are not recreated`()
     async throws
   {
     try await withOperatorFixture(isAlone: true) { fixture in
@@ -84,7 +85,7 @@ import Testing
     }
   }
 
-  @Test func `An object with every knob is installed as it says`() async throws {
+  @Test func `An object that sets every option is installed as specified`() async throws {
     let file = URL(filePath: #filePath).deletingLastPathComponent()
       .appending(path: "../../../samples/metallb-advanced.yaml").standardized
     var object = try JSONValue(yaml: String(contentsOf: file, encoding: .utf8))
@@ -140,7 +141,7 @@ import Testing
     }
   }
 
-  @Test(.needsClusterOfItsOwn) func `The controller may reach the API server wherever it listens`()
+  @Test(.needsClusterOfItsOwn) func `The network policy allows the API server's actual ports`()
     async throws
   {
     try await withOperatorFixture(isAlone: true) { fixture in

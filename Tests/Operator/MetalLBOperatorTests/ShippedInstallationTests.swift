@@ -41,21 +41,21 @@ struct ShippedInstallationTests {
   ) async throws -> APIClient {
     let path = ServiceAccount.resource.path(
       namespace: fixture.namespace, name: account, subresource: "token")
-    let answer = try await fixture.client.send(
+    let response = try await fixture.client.send(
       APIRequest(
         .post, path,
         json: [
           "apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest",
           "spec": ["expirationSeconds": 3600],
         ]))
-    let token = try #require(answer[path: ["status", "token"]]?.stringValue)
+    let token = try #require(response[path: ["status", "token"]]?.stringValue)
     var configuration = fixture.cluster.configuration
     configuration.credentials = .token(.init(token))
     return APIClient(configuration: configuration, userAgent: "metallb-operator")
   }
 
   @Test(arguments: Platform.allCases)
-  func `Everything that upstream's validation looks for is there`(platform: Platform) async throws {
+  func `Every object that upstream's validation expects exists`(platform: Platform) async throws {
     try await withOperatorFixture(isAlone: true) { fixture in
       if platform == .openshift { try await fixture.becomeOpenShift() }
       try await install(platform, fixture)
@@ -195,8 +195,8 @@ struct ShippedInstallationTests {
       #expect(warned.refusal == nil)
       #expect(warned.warnings.map { $0.contains("metadata.namespace") } == [true])
       #expect(warned.warnings.first?.contains(fixture.namespace) == true)
-      let faulty = await judge(elsewhere, "nonsense")
-      #expect(faulty.refusal?.message.contains("spec.addresses[0]") == true)
+      let invalid = await judge(elsewhere, "nonsense")
+      #expect(invalid.refusal?.message.contains("spec.addresses[0]") == true)
       try await fixture.createPool("gold", ["192.0.2.1"])
       let taken = await judge(elsewhere, "192.0.2.1")
       #expect(
@@ -216,13 +216,13 @@ struct ShippedInstallationTests {
       let conversions = names.convertedDefinitions.map {
         InjectionTarget.conversion(ofDefinition: $0)
       }
-      let keeper = CertificateKeeper(
+      let reconciler = CertificateReconciler(
         secret: NamespacedName(namespace: fixture.namespace, name: names.secret),
         names: ["\(names.service).\(fixture.namespace).svc"],
         targets: [registration] + conversions, client: try await client(of: account, fixture),
         logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
       try await withThrowingTaskGroup(of: Void.self) { group in
-        group.addTask { try await keeper.run() }
+        group.addTask { try await reconciler.run() }
         defer { group.cancelAll() }
         try await fixture.cluster.eventually(registration.resource, registration.name) { object in
           let webhooks = object?["webhooks"]?.arrayValue ?? []
@@ -245,21 +245,21 @@ struct ShippedInstallationTests {
   @Test func `Missing permission for a webhook configuration is reported`() async throws {
     try await withOperatorFixture(isAlone: true) { fixture in
       try await install(.kubernetes, fixture)
-      let (answers, tell) = AsyncStream<String>.makeStream()
+      let (responses, continuation) = AsyncStream<String>.makeStream()
       let names = WebhookServerNames.controller
-      let keeper = CertificateKeeper(
+      let reconciler = CertificateReconciler(
         secret: NamespacedName(namespace: fixture.namespace, name: names.secret),
         names: ["localhost"], targets: [.validatingWebhooks("acme-\(names.configuration)")],
         client: try await client(of: "webhook-server", fixture),
         logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() },
-        readiness: { tell.yield($0 ?? "ready") })
+        readiness: { continuation.yield($0 ?? "ready") })
       await withThrowingTaskGroup(of: Void.self) { group in
-        group.addTask { try await keeper.run() }
+        group.addTask { try await reconciler.run() }
         defer { group.cancelAll() }
         let name = "ValidatingWebhookConfiguration acme-metallb-webhook-configuration"
-        for await answer in answers {
-          #expect(answer != "ready")
-          if answer.contains(name) { break }
+        for await response in responses {
+          #expect(response != "ready")
+          if response.contains(name) { break }
         }
       }
     }
@@ -331,7 +331,7 @@ struct ShippedInstallationTests {
     }
   }
 
-  @Test func `On OpenShift the security constraints come and go`() async throws {
+  @Test func `On OpenShift, the SCC is created and deleted with the MetalLB object`() async throws {
     try await withOperatorFixture(isAlone: true) { fixture in
       try await fixture.becomeOpenShift()
       try await install(.openshift, fixture)

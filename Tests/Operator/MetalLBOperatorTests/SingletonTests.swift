@@ -8,7 +8,7 @@ import Testing
 
 /// Only one MetalLB resource takes effect, and only one operator is active.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct SingletonTests {
-  @Test func `A wrong name is answered and deploys nothing`() async throws {
+  @Test func `An object with the wrong name gets a status and deploys nothing`() async throws {
     try await withOperatorFixture { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB("metallb2")
@@ -23,7 +23,7 @@ import Testing
     }
   }
 
-  @Test func `A wrong name does not disturb the right one`() async throws {
+  @Test func `An object with the wrong name does not affect the installation`() async throws {
     try await withOperatorFixture { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB("wrong")
@@ -43,7 +43,8 @@ import Testing
     }
   }
 
-  @Test(.needsClusterOfItsOwn) func `Another namespace is answered and deploys nothing`()
+  @Test(.needsClusterOfItsOwn)
+  func `An object in another namespace gets a status and deploys nothing`()
     async throws
   {
     // In a shared cluster, the operators of all other tests would also update the object.

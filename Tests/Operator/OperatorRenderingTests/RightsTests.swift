@@ -19,9 +19,9 @@ import Testing
   /// The users, keyed by account and resource. Resources of the core group have no group suffix.
   static let users: [String: User] = [
     "manager-account metallbs.metallb.io": .source(
-      "Operator/MetalLBOperator/OperatorParts.swift", "informer: Informer("),
+      "Operator/MetalLBOperator/Operator+Reconcilers.swift", "informer: Informer("),
     "manager-account addresspools.metallb.io": .source(
-      "Operator/MetalLBOperator/OperatorParts.swift", "addressPools: Informer("),
+      "Operator/MetalLBOperator/Operator+Reconcilers.swift", "addressPools: Informer("),
     "manager-account configurationstates.metallb.io": .source(
       "Operator/MetalLBOperator/SpeakerReports.swift", "Informer<ConfigurationState>"),
     "manager-account metallbs/status.metallb.io": .source(
@@ -31,9 +31,9 @@ import Testing
     "manager-account metallbs/finalizers.metallb.io": .source(
       "Operator/OperatorRendering/Workloads.swift", "blockOwnerDeletion: true"),
     "manager-account events": .source(
-      "Operator/MetalLBOperator/OperatorParts.swift", "EventRecorder("),
+      "Operator/MetalLBOperator/Operator+Reconcilers.swift", "EventRecorder("),
     "manager-account nodes": .source(
-      "Operator/MetalLBOperator/PlatformSurvey.swift", "Node.resource"),
+      "Operator/MetalLBOperator/PlatformScanner.swift", "Node.resource"),
     "manager-account daemonsets.apps": .source(
       "Operator/MetalLBOperator/OwnedKinds.swift", "DaemonSet.resource"),
     "manager-account deployments.apps": .source(
@@ -51,7 +51,7 @@ import Testing
     "manager-account leases.coordination.k8s.io": .source(
       "Operator/MetalLBOperator/Operator.swift", "LeaderElector("),
     "manager-account secrets": .source(
-      "Kubernetes/WebhookServer/CertificateKeeper.swift", "Informer<Secret>"),
+      "Kubernetes/WebhookServer/CertificateReconciler.swift", "Informer<Secret>"),
     "manager-account serviceaccounts": .source(
       "Operator/MetalLBOperator/PredecessorObjects.swift", "ServiceAccount.resource"),
     "manager-account validatingwebhookconfigurations.admissionregistration.k8s.io": .source(
@@ -85,7 +85,7 @@ import Testing
     "manager-account securitycontextconstraints.security.openshift.io": .source(
       "Operator/MetalLBOperator/OwnedKinds.swift", "SecurityContextConstraints.resource"),
     "webhook-server secrets": .source(
-      "Kubernetes/WebhookServer/CertificateKeeper.swift", "Informer<Secret>"),
+      "Kubernetes/WebhookServer/CertificateReconciler.swift", "Informer<Secret>"),
     "webhook-server validatingwebhookconfigurations.admissionregistration.k8s.io": .source(
       "Kubernetes/WebhookServer/InjectionTarget.swift", "validatingwebhookconfigurations"),
     "webhook-server customresourcedefinitions.apiextensions.k8s.io": .source(
@@ -113,8 +113,9 @@ import Testing
     "controller servicebgpstatuses.metallb.io": .upstream,
     "controller servicebgpstatuses/status.metallb.io": .upstream,
     "controller events": .source(
-      "Controller/MetalLBController/MetalLBControllerService.swift", "EventRecorder("),
-    "controller secrets": .source("Controller/MetalLBController/MemberlistSecret.swift", "Secret("),
+      "Controller/MetalLBController/MetalLBControllerService+Leader.swift", "EventRecorder("),
+    "controller secrets": .source(
+      "Controller/MetalLBController/MemberlistSecretReconciler.swift", "Secret("),
     "controller configmaps": .source(
       "Configuration/ConfigurationWatch/ConfigurationInformers.swift", "configMaps = Informer("),
     "controller deployments.apps": .source(

@@ -25,14 +25,14 @@ struct FloatingIPTarget: Hashable, Sendable {
   var authorities: String?
 }
 
-protocol FloatingIPCalling: Sendable {
-  func call(_ call: FloatingIPCall, _ target: FloatingIPTarget) async -> FloatingIPAnswer
+protocol FloatingIPClient: Sendable {
+  func call(_ call: FloatingIPCall, _ target: FloatingIPTarget) async -> FloatingIPResponse
 }
 
 /// Calls hook endpoints over HTTPS. Redirects are treated as failures because the headers contain secrets.
-final class FloatingIPEndpoint: FloatingIPCalling {
+final class FloatingIPEndpoint: FloatingIPClient {
   private static let timeout = TimeAmount.seconds(10)
-  private static let answerLimit = 16 * 1024
+  private static let bodyLimit = 16 * 1024
 
   private let http: HTTPClient
 
@@ -46,7 +46,7 @@ final class FloatingIPEndpoint: FloatingIPCalling {
 
   deinit { _ = http.shutdown() }
 
-  func call(_ call: FloatingIPCall, _ target: FloatingIPTarget) async -> FloatingIPAnswer {
+  func call(_ call: FloatingIPCall, _ target: FloatingIPTarget) async -> FloatingIPResponse {
     do {
       var request = HTTPClientRequest(url: target.url)
       request.method = .POST
@@ -62,20 +62,20 @@ final class FloatingIPEndpoint: FloatingIPCalling {
       }
       request.body = .bytes(ByteBuffer(bytes: try JSONEncoder().encode(call)))
       let response = try await http.execute(request, timeout: Self.timeout)
-      let body = try await response.body.collect(upTo: Self.answerLimit)
-      return Self.answer(Int(response.status.code), Array(buffer: body))
+      let body = try await response.body.collect(upTo: Self.bodyLimit)
+      return Self.response(Int(response.status.code), Array(buffer: body))
     } catch {
       return .failed(error.plainText)
     }
   }
 
   /// Interprets a response. The body may contain secrets, so it is never included in a message.
-  static func answer(_ code: Int, _ body: [UInt8]) -> FloatingIPAnswer {
-    struct Refusal: Codable { var number: Int64? }
+  static func response(_ code: Int, _ body: [UInt8]) -> FloatingIPResponse {
+    struct Conflict: Codable { var number: Int64? }
     switch code {
     case 200..<300: return .accepted
     case 409:
-      return .outdated(last: (try? JSONDecoder().decode(Refusal.self, from: Data(body)))?.number)
+      return .outdated(last: (try? JSONDecoder().decode(Conflict.self, from: Data(body)))?.number)
     default: return .failed("the hook endpoint returned HTTP status \(code)")
     }
   }

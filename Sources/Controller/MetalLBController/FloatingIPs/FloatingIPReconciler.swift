@@ -22,10 +22,10 @@ import Timekeeping
 ///
 /// Only the leader runs this reconciler. The queue hands each address to one worker at a time, so at most one call per
 /// address is in flight. Each call uses the current owner, so a newer change supersedes a pending call.
-final class FloatingIPReconciler: Sendable {
+final class FloatingIPReconciler: Reconciler {
   /// The maximum number of concurrent calls, so that one hung endpoint does not block the others.
-  static let workers = 8
-  private static let longestPause = Duration.seconds(60)
+  private static let workers = 8
+  private static let maximumRetryDelay = Duration.seconds(60)
 
   /// An address with a hook.
   private struct Assignment: Hashable {
@@ -45,11 +45,13 @@ final class FloatingIPReconciler: Sendable {
   }
 
   let queue: WorkQueue<IPAddress>
+  let concurrency = ReconcileConcurrency(workers: workers)
   private let informers: Informers
+  private let configuration: ConfigurationReconciler
   private let client: APIClient
   private let namespace: String
   private let loadBalancerClass: String
-  private let endpoint: any FloatingIPCalling
+  private let endpoint: any FloatingIPClient
   private let recorder: EventRecorder
   private let metrics: ControllerMetrics
   private let time: TimeSource
@@ -57,25 +59,39 @@ final class FloatingIPReconciler: Sendable {
   private let state = Mutex(State())
 
   init(
-    _ options: ControllerOptions, informers: Informers, client: APIClient,
-    endpoint: any FloatingIPCalling, recorder: EventRecorder, metrics: ControllerMetrics,
-    time: TimeSource, logger: Logger
+    _ options: ControllerOptions, informers: Informers, configuration: ConfigurationReconciler,
+    client: APIClient, endpoint: any FloatingIPClient, recorder: EventRecorder,
+    metrics: ControllerMetrics, manager: Manager
   ) {
     self.informers = informers
+    self.configuration = configuration
     self.client = client
     namespace = options.namespace
     loadBalancerClass = options.loadBalancerClass
     self.endpoint = endpoint
     self.recorder = recorder
     self.metrics = metrics
-    self.time = time
-    self.logger = logger
-    queue = WorkQueue(time: time)
+    (queue, time, logger) = (manager.makeQueue(), manager.time, manager.logger)
+  }
+
+  var watches: [Watch<IPAddress>] {
+    [
+      .handling(configuration.changes) { self.configure($0.configuration) },
+      .handling(informers.services) { self.queueAddresses(of: $0.key) },
+      .handling(informers.layer2Statuses) { change in
+        guard let service = change.new?.announcedService ?? change.old?.announcedService else {
+          return
+        }
+        self.queueAddresses(of: service)
+      },
+      // A call includes the provider ID of the node, so the cache must have synced.
+      Watch(informers.nodes) { _ in nil },
+    ]
   }
 
   // MARK: Addresses with hooks
 
-  func configure(_ configuration: ValidatedConfiguration) {
+  private func configure(_ configuration: ValidatedConfiguration) {
     let hasHooks = configuration.pools.contains { pool in
       pool.l2Advertisements.contains { $0.hook != nil }
     }
@@ -84,11 +100,11 @@ final class FloatingIPReconciler: Sendable {
       return state.hasHooks
     }
     guard hadHooks || hasHooks else { return }
-    for service in informers.services.store.keys { note(service) }
+    for service in informers.services.store.keys { queueAddresses(of: service) }
   }
 
   /// Queues the addresses of a Service after the Service or its owning node changes.
-  func note(_ name: NamespacedName) {
+  private func queueAddresses(of name: NamespacedName) {
     let service = informers.services.store[name]
     let (isOwn, labels) = (
       service?.hasClass(loadBalancerClass) ?? false, service?.metadata.labels ?? [:]
@@ -144,15 +160,15 @@ final class FloatingIPReconciler: Sendable {
     guard case .call(let entry) = step else { return .done }
     // Persist the entry before the call so that the next leader continues with a higher number.
     try await write(entry, address, assignment)
-    let answer = await endpoint.call(
+    let response = await endpoint.call(
       FloatingIPCall(
         address: text, node: entry.node, providerID: providerID(of: entry.node),
         previousNode: entry.previousNode, number: entry.number),
       try await target(assignment.hook))
-    metrics.countFloatingIPCall(answer)
-    try await write(entry.after(answer), address, assignment)
-    tell(answer, entry, assignment, isNews: known?.message != entry.after(answer).message)
-    guard answer != .accepted else {
+    metrics.countFloatingIPCall(response)
+    try await write(entry.after(response), address, assignment)
+    report(response, entry, assignment, hasChanged: known?.message != entry.after(response).message)
+    guard response != .accepted else {
       state.withLock { $0.failures[address] = nil }
       // If the owner changed during the call, the address has already been requeued.
       return .done
@@ -161,7 +177,7 @@ final class FloatingIPReconciler: Sendable {
       state.failures[address, default: 0] += 1
       return state.failures[address, default: 1]
     }
-    return .requeue(after: min(Self.longestPause, .seconds(1 << min(failures - 1, 6))))
+    return .requeue(after: min(Self.maximumRetryDelay, .seconds(1 << min(failures - 1, 6))))
   }
 
   private func providerID(of node: String) -> String? {
@@ -213,16 +229,16 @@ final class FloatingIPReconciler: Sendable {
     state.withLock { $0.known[address] = entry }
   }
 
-  private func tell(
-    _ answer: FloatingIPAnswer, _ entry: L2Advertisement.FloatingIP, _ assignment: Assignment,
-    isNews: Bool
+  private func report(
+    _ response: FloatingIPResponse, _ entry: L2Advertisement.FloatingIP, _ assignment: Assignment,
+    hasChanged: Bool
   ) {
     let metadata: Logger.Metadata = [
       "service": "\(assignment.service)", "ip": "\(entry.address)", "node": "\(entry.node)",
       "number": "\(entry.number)",
     ]
     let service = informers.services.store[assignment.service]
-    switch answer {
+    switch response {
     case .accepted:
       logger.info("floating IP moved", metadata: metadata)
       guard let service else { return }
@@ -231,11 +247,11 @@ final class FloatingIPReconciler: Sendable {
         "the floating IP hook of L2Advertisement \(assignment.advertisement.name) moved \(entry.address) to node \"\(entry.node)\"",
         on: service)
     case .outdated, .failed:
-      let reason = entry.after(answer).message ?? ""
+      let reason = entry.after(response).message ?? ""
       logger.warning(
         "failed to move the floating IP", metadata: metadata.merging(["reason": "\(reason)"]) { $1 }
       )
-      guard let service, isNews else { return }
+      guard let service, hasChanged else { return }
       recorder.record(
         .warning, reason: EventReason.floatingIPFailed.rawValue,
         "failed to move \(entry.address) to node \"\(entry.node)\", will retry: \(reason)",

@@ -37,7 +37,7 @@ enum FloatingIPStep: Hashable {
 }
 
 /// The result of a call.
-enum FloatingIPAnswer: Hashable, Sendable {
+enum FloatingIPResponse: Hashable, Sendable {
   case accepted
   /// The endpoint has seen a higher request number, which is `last` if the endpoint reported it.
   case outdated(last: Int64?)
@@ -46,9 +46,9 @@ enum FloatingIPAnswer: Hashable, Sendable {
 
 extension L2Advertisement.FloatingIP {
   /// Returns the entry updated with the result of a call.
-  func after(_ answer: FloatingIPAnswer) -> Self {
+  func after(_ response: FloatingIPResponse) -> Self {
     var next = self
-    switch answer {
+    switch response {
     case .accepted: (next.state, next.message) = (.accepted, nil)
     case .outdated(let last):
       next.number = max(number, last ?? number) + 1

@@ -17,14 +17,14 @@ struct DeadEndpoints: Hashable {
   /// The endpoints to remove, sorted by Pod name.
   private(set) var leaving: [Endpoint] = []
   /// The number of Pods that are kept because one of their Services has no healthy alternative.
-  private(set) var indispensable = 0
+  private(set) var keptCount = 0
 
   /// Selects the Pods to remove.
   ///
   /// - Parameters:
   ///   - dead: The nodes whose Pods should be removed.
-  ///   - missed: The nodes that may also be dead.
-  init(_ slices: some Sequence<EndpointSlice>, dead: Set<String>, missed: Set<String>) {
+  ///   - suspected: The nodes that may also be dead.
+  init(_ slices: some Sequence<EndpointSlice>, dead: Set<String>, suspected: Set<String>) {
     var groups: [EndpointGroup: (pods: [Endpoint], hasOthers: Bool)] = [:]
     for slice in slices {
       guard let group = EndpointGroup(slice) else { continue }
@@ -34,7 +34,7 @@ struct DeadEndpoints: Hashable {
           groups[group, default: ([], false)].pods.append(
             Endpoint(
               pod: pod.namespacedName, uid: uid, node: node, services: [slice.serviceReference]))
-        } else if !dead.contains(node), !missed.contains(node) {
+        } else if !dead.contains(node), !suspected.contains(node) {
           groups[group, default: ([], false)].hasOthers = true
         }
       }
@@ -47,14 +47,14 @@ struct DeadEndpoints: Hashable {
         if !hasOthers { kept.insert(endpoint.uid) }
       }
     }
-    indispensable = kept.count
+    keptCount = kept.count
     leaving = pods.values.filter { !kept.contains($0.uid) }.sorted { $0.pod < $1.pod }
   }
 }
 
 /// Detects Pods on dead nodes that become ready again. Only a kubelet makes a Pod ready, so this shows that the kubelet
 /// is running and can reach the API server.
-struct KubeletSigns: Sendable {
+struct KubeletLivenessTracker: Sendable {
   private struct Key: Hashable {
     var group: EndpointGroup
     var uid: String
@@ -64,7 +64,7 @@ struct KubeletSigns: Sendable {
   private var unready: Set<Key> = []
 
   /// Returns the nodes with a live kubelet.
-  mutating func note(_ slices: some Sequence<EndpointSlice>, dead: Set<String>) -> Set<String> {
+  mutating func update(_ slices: some Sequence<EndpointSlice>, dead: Set<String>) -> Set<String> {
     var (present, alive): (Set<Key>, Set<String>) = ([], [])
     for slice in slices {
       guard let group = EndpointGroup(slice) else { continue }

@@ -2,7 +2,7 @@
 ///
 /// ```
 ///  reports ─▶ claims, with the time of their arrival ─▶ more than half of all speakers? ─(agreementTime)─▶ dead
-///                                                    └▶ more than a third of all nodes? ─▶ spared
+///                                                    └▶ more than a third of all nodes? ─▶ exempt
 /// ```
 ///
 /// When in doubt, a node is treated as alive, because a false positive removes working Pods from their Services. If no
@@ -17,9 +17,9 @@ struct DeadNodeVote: Sendable {
     /// The nodes whose Pods are removed from their Services.
     var dead: Set<String> = []
     /// The nodes that at least one speaker reports as dead. Their Pods do not count as replacements for other Pods.
-    var missed: Set<String> = []
+    var suspected: Set<String> = []
     /// Whether so many nodes are reported as dead that a network failure is the more likely cause.
-    var isWide = false
+    var isWidespread = false
     /// When to reevaluate if no new reports arrive.
     var next: Instant?
   }
@@ -36,7 +36,7 @@ struct DeadNodeVote: Sendable {
   static let agreementTime = Duration.milliseconds(800)
   /// How long a recovered node is exempt from being declared dead, so that a flapping link does not make endpoints
   /// flap.
-  static let rest = Duration.seconds(60)
+  static let exemptionPeriod = Duration.seconds(60)
 
   /// The number of speakers.
   private var speakers = 0
@@ -46,7 +46,7 @@ struct DeadNodeVote: Sendable {
   private var agreed: [String: Instant] = [:]
   private var dead: Set<String> = []
   /// The nodes that are exempt from being declared dead, with the time at which each was last reported as dead.
-  private var spared: [String: Instant] = [:]
+  private var exempt: [String: Instant] = [:]
 
   /// - Parameter reports: The reports that exist at startup. Their age is unknown, so their claims are not counted.
   init(_ reports: [String: Set<String>], now: Instant) {
@@ -55,7 +55,7 @@ struct DeadNodeVote: Sendable {
   }
 
   /// Whether no speaker reports any node as dead.
-  var isQuiet: Bool { claims.isEmpty }
+  var hasNoClaims: Bool { claims.isEmpty }
 
   /// Replaces the reports.
   ///
@@ -64,8 +64,8 @@ struct DeadNodeVote: Sendable {
   mutating func update(_ reports: [String: Set<String>], now: Instant) {
     speakers = reports.count
     // A node's exemption period starts when the last speaker stops reporting it as dead.
-    for node in Set(claims.keys.map(\.node)) where spared[node] != nil { spared[node] = now }
-    spared = spared.filter { now - $0.value < Self.rest }
+    for node in Set(claims.keys.map(\.node)) where exempt[node] != nil { exempt[node] = now }
+    exempt = exempt.filter { now - $0.value < Self.exemptionPeriod }
     var present: [Claim: Instant] = [:]
     for (speaker, nodes) in reports {
       // A node without a speaker has left the cluster.
@@ -78,27 +78,27 @@ struct DeadNodeVote: Sendable {
   }
 
   /// Records that a node is alive because its kubelet has written a Pod's status.
-  mutating func noteLife(of node: String, now: Instant) {
+  mutating func recordAlive(of node: String, now: Instant) {
     dead.remove(node)
-    spared[node] = now
+    exempt[node] = now
   }
 
   mutating func decide(now: Instant) -> Decision {
     let valid = claims.filter { now - $0.value < Self.validity }.map(\.key)
     // Ignore the claims of speakers that a majority reports as dead.
-    let accused = majority(valid)
-    let credible = valid.filter { !accused.contains($0.speaker) }
-    let (condemned, missed) = (majority(credible), Set(credible.map(\.node)))
-    for node in dead.subtracting(condemned) { spared[node] = now }
-    dead.formIntersection(condemned)
-    var decision = Decision(missed: missed, isWide: 3 * missed.count > speakers)
-    guard !decision.isWide else {
+    let reportedDead = majority(valid)
+    let credible = valid.filter { !reportedDead.contains($0.speaker) }
+    let (confirmed, suspected) = (majority(credible), Set(credible.map(\.node)))
+    for node in dead.subtracting(confirmed) { exempt[node] = now }
+    dead.formIntersection(confirmed)
+    var decision = Decision(suspected: suspected, isWidespread: 3 * suspected.count > speakers)
+    guard !decision.isWidespread else {
       // Nodes that were partitioned together recover one at a time, and the last one must not be declared dead.
-      for node in missed { spared[node] = now }
+      for node in suspected { exempt[node] = now }
       (agreed, dead) = ([:], [])
       return decision
     }
-    let candidates = condemned.subtracting(dead).filter { spared[$0] == nil }
+    let candidates = confirmed.subtracting(dead).filter { exempt[$0] == nil }
     agreed = agreed.filter { candidates.contains($0.key) }
     for node in candidates {
       let due = agreed[node, default: now] + Self.agreementTime

@@ -6,7 +6,7 @@ import Testing
 
 /// The platform check against an API server. It inspects the whole cluster, so it needs a dedicated cluster.
 @Suite(.serialized, .timeLimit(.minutes(3)), .needsClusterOfItsOwn)
-struct PlatformSurveyTests {
+struct PlatformScannerTests {
   private func createNode(_ name: String, _ identifier: String?, _ client: APIClient) async throws {
     var spec = Node.Spec()
     spec.providerID = identifier

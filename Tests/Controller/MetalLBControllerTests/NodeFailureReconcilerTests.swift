@@ -9,7 +9,7 @@ import Timekeeping
 @testable import MetalLBController
 
 /// Tests marking the Pods of a dead node against a real API server.
-@Suite(.timeLimit(.minutes(3))) struct PodMarkerTests {
+@Suite(.timeLimit(.minutes(3))) struct NodeFailureReconcilerTests {
   private func createPod(_ name: String, on node: String, _ harness: ControllerHarness) async throws
     -> EndpointSlice.Endpoint
   {

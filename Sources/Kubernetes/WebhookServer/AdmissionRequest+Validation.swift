@@ -2,17 +2,17 @@ import ErrorText
 package import KubernetesAPI
 
 extension AdmissionRequest {
-  /// Decodes the object and validates it with `judge`.
+  /// Decodes the object and validates it with `validate`.
   ///
   /// Deletions, terminating objects, and updates that change neither the spec nor relevant labels are allowed without
   /// validation. This lets finalizers be removed from an object that predates the rules.
   ///
-  /// - Parameter labelsCount: Whether labels are relevant because other objects select this kind by label.
-  package func judged<R: KubernetesResource>(
-    _ type: R.Type, labelsCount: Bool = true, by judge: (R) async -> AdmissionResponse
+  /// - Parameter comparesLabels: Whether labels are relevant because other objects select this kind by label.
+  package func validated<R: KubernetesResource>(
+    _ type: R.Type, comparesLabels: Bool = true, by validate: (R) async -> AdmissionResponse
   ) async -> AdmissionResponse {
     guard let object else { return .allowed() }
-    if let oldObject, changesNothing(object, oldObject, labelsCount) { return .allowed() }
+    if let oldObject, changesNothing(object, oldObject, comparesLabels) { return .allowed() }
     let decoded: R
     do {
       decoded = try object.decode(R.self)
@@ -21,11 +21,11 @@ extension AdmissionRequest {
       return .undecodable("cannot decode \(kind): \(reason)")
     }
     guard decoded.metadata.deletionTimestamp == nil else { return .allowed() }
-    return await judge(decoded)
+    return await validate(decoded)
   }
 
-  private func changesNothing(_ new: JSONValue, _ old: JSONValue, _ labelsCount: Bool) -> Bool {
+  private func changesNothing(_ new: JSONValue, _ old: JSONValue, _ comparesLabels: Bool) -> Bool {
     let labels = ["metadata", "labels"]
-    return new["spec"] == old["spec"] && (!labelsCount || new[path: labels] == old[path: labels])
+    return new["spec"] == old["spec"] && (!comparesLabels || new[path: labels] == old[path: labels])
   }
 }

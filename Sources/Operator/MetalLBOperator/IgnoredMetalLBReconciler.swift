@@ -1,25 +1,32 @@
+import ControllerRuntime
 import KubernetesAPI
 import Logging
 import MetalLBAPI
 
 /// Sets the status of MetalLB resources that are ignored because they have the wrong name or namespace.
-struct RefusalReconciler: Sendable {
+struct IgnoredMetalLBReconciler: Reconciler {
   let metalLBs: MetalLBObjects
   let reporter: MetalLBReporter
+  let queue: WorkQueue<NamespacedName>
 
-  func reconcile(_ name: NamespacedName) async throws {
-    guard name != metalLBs.singleton, let object = metalLBs[name] else { return }
+  var watches: [Watch<NamespacedName>] {
+    [Watch(metalLBs.informer) { $0.key == metalLBs.singleton ? nil : $0.key }]
+  }
+
+  func reconcile(_ name: NamespacedName) async throws -> ReconcileResult {
+    guard let object = metalLBs[name] else { return .done }
     let problem = problem(with: name)
     let present = object.status?.conditions ?? []
     let reason = present.first { $0.type == "Degraded" }?.reason
     // The namespace may have an operator of its own, whose status must not be overwritten.
     if name.namespace != metalLBs.namespace, !present.isEmpty, reason != problem.reason.rawValue {
-      return
+      return .done
     }
-    guard try await reporter.report(object, .unknown, problem) else { return }
+    guard try await reporter.report(object, .unknown, problem) else { return .done }
     reporter.logger.warning(
       "ignoring MetalLB resource",
       metadata: ["object": "\(name)", "reason": "\(problem.reason.rawValue)"])
+    return .done
   }
 
   private func problem(with name: NamespacedName) -> MetalLBConditions.Problem {

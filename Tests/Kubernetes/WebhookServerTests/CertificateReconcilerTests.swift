@@ -11,7 +11,7 @@ import Timekeeping
 @testable import WebhookServer
 
 /// Tests certificate management against a real API server, whose webhook calls must never fail.
-@Suite(.timeLimit(.minutes(3))) struct CertificateKeeperTests {
+@Suite(.timeLimit(.minutes(3))) struct CertificateReconcilerTests {
   static let pods = ResourceKind(version: "v1", kind: "ConfigMap", plural: "configmaps")
 
   /// A test cluster with a webhook that is registered for the ConfigMaps in the test's namespace.
@@ -20,12 +20,12 @@ import Timekeeping
     var registration: InjectionTarget
     var secret: NamespacedName
 
-    func keeper(
+    func reconciler(
       planner: CertificatePlanner = CertificatePlanner(names: ["localhost"]),
       targets: [InjectionTarget]? = nil, time: TimeSource = .system,
       readiness: @escaping @Sendable (String?) -> Void = { _ in }
-    ) -> CertificateKeeper {
-      CertificateKeeper(
+    ) -> CertificateReconciler {
+      CertificateReconciler(
         secret: secret, planner: planner, targets: targets ?? [registration],
         client: cluster.client, time: time, logger: quiet, readiness: readiness)
     }
@@ -39,7 +39,7 @@ import Timekeeping
           [
             "name": "configmaps.example.com", "sideEffects": "None",
             "admissionReviewVersions": ["v1"], "failurePolicy": "Fail",
-            "clientConfig": ["url": .string("https://localhost:\(port)/judge")],
+            "clientConfig": ["url": .string("https://localhost:\(port)/validate")],
             "namespaceSelector": [
               "matchLabels": ["kubernetes.io/metadata.name": .string(cluster.namespace)]
             ],
@@ -102,28 +102,30 @@ import Timekeeping
     }
   }
 
-  /// Runs the keepers, and an endpoint for each, while `body` runs. `body` receives the endpoints' ports.
+  /// Runs the reconcilers, and an endpoint for each, while `body` runs. `body` receives the endpoints' ports.
   func running(
-    _ keepers: [CertificateKeeper], _ body: ([Int]) async throws -> Void
+    _ reconcilers: [CertificateReconciler], _ body: ([Int]) async throws -> Void
   ) async throws {
     let (ports, continuation) = AsyncStream<Int>.makeStream()
-    let endpoints = keepers.map { keeper in
+    let endpoints = reconcilers.map { reconciler in
       WebhookEndpoint(
-        address: .loopback(port: 0), certificate: keeper.served.source, limits: TLSLimits(),
+        address: .loopback(port: 0), certificate: reconciler.served.source, limits: TLSLimits(),
         handlers: [
-          "/judge": .admission { $0.name.hasPrefix("bad") ? .denied("no \($0.name)") : .allowed() }
+          "/validate": .admission {
+            $0.name.hasPrefix("bad") ? .denied("no \($0.name)") : .allowed()
+          }
         ],
-        logger: quiet, ready: { try await keeper.served.waitForFirst() },
+        logger: quiet, ready: { try await reconciler.served.waitForFirst() },
         onListening: { continuation.yield($0) })
     }
-    let services: [any ServiceLifecycle.Service] = keepers + endpoints
+    let services: [any ServiceLifecycle.Service] = reconcilers + endpoints
     let group = ServiceGroup(services: services, logger: quiet)
     try await withThrowingTaskGroup(of: Void.self) { tasks in
       tasks.addTask { try await group.run() }
       var open: [Int] = []
       for await port in ports {
         open.append(port)
-        if open.count == keepers.count { break }
+        if open.count == reconcilers.count { break }
       }
       try await body(open)
       await group.triggerGracefulShutdown()
@@ -131,11 +133,11 @@ import Timekeeping
     }
   }
 
-  /// A gate that opens when a keeper reports that it is ready.
+  /// A gate that opens when a reconciler reports that it is ready.
   final class ReadyGate: Sendable {
     let gate = Gate()
     let failures = Mutex<[String]>([])
-    func note(_ failure: String?) {
+    func record(_ failure: String?) {
       if let failure { failures.withLock { $0.append(failure) } } else { gate.open() }
     }
   }
@@ -145,19 +147,20 @@ import Timekeeping
   {
     try await withFixture { fixture in
       let ready = ReadyGate()
-      let keeper = fixture.keeper { ready.note($0) }
-      try await running([keeper]) { ports in
+      let reconciler = fixture.reconciler { ready.record($0) }
+      try await running([reconciler]) { ports in
         try await fixture.register(port: ports[0])
         try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
         ) { Fixture.bundle(of: $0) != nil }
         try await ready.gate.wait()
         try await fixture.createOnceAdmitted("good")
-        let refusal = await #expect(throws: KubernetesError.self) {
+        let rejection = await #expect(throws: KubernetesError.self) {
           try await fixture.create("bad")
         }
         #expect(
-          refusal?.message.contains("\"configmaps.example.com\" denied the request: no bad") == true
+          rejection?.message.contains("\"configmaps.example.com\" denied the request: no bad")
+            == true
         )
         let object = try await fixture.cluster.client.get(
           fixture.registration.resource, fixture.registration.name)
@@ -175,12 +178,14 @@ import Timekeeping
     }
   }
 
-  @Test func `The keeper is not ready until every existing registration has the CA`() async throws {
+  @Test func `The reconciler is not ready until every existing registration has the CA`()
+    async throws
+  {
     try await withFixture { fixture in
       // Nothing listens on this port. Only the registration matters here.
       try await fixture.register(port: 1)
       let ready = ReadyGate()
-      try await running([fixture.keeper { ready.note($0) }]) { _ in
+      try await running([fixture.reconciler { ready.record($0) }]) { _ in
         try await ready.gate.wait()
         let stored = try await fixture.stored()
         let authority = try #require(stored.authorities.first).pem
@@ -195,17 +200,17 @@ import Timekeeping
       let target = fixture.registration
       let read = ["get", "list", "watch"]
       let client = try await fixture.cluster.account(
-        "keeper",
+        "reconciler",
         [
           PolicyRule(apiGroups: [""], resources: ["secrets"], verbs: read + ["create", "update"]),
           PolicyRule(
             apiGroups: [target.resource.group], resources: [target.resource.plural], verbs: read),
         ])
       let (states, continuation) = AsyncStream<Bool>.makeStream()
-      let keeper = CertificateKeeper(
+      let reconciler = CertificateReconciler(
         secret: fixture.secret, names: ["localhost"], targets: [target], client: client,
         logger: quiet, readiness: { continuation.yield($0 == nil) })
-      try await running([keeper]) { _ in
+      try await running([reconciler]) { _ in
         for await isReady in states where isReady { break }
         try await fixture.register(port: 1)
         for await isReady in states where !isReady { break }
@@ -224,7 +229,7 @@ import Timekeeping
       _ = try await cluster.client.create(account)
       let path = ServiceAccount.resource.path(
         namespace: cluster.namespace, name: "classic", subresource: "token")
-      let answer = try await cluster.client.send(
+      let response = try await cluster.client.send(
         APIRequest(
           .post, path,
           json: [
@@ -232,39 +237,39 @@ import Timekeeping
           ]))
       var configuration = cluster.configuration
       configuration.credentials = .token(
-        .init(try #require(answer[path: ["status", "token"]]?.stringValue)))
+        .init(try #require(response[path: ["status", "token"]]?.stringValue)))
       let off = Gate()
-      let keeper = CertificateKeeper(
+      let reconciler = CertificateReconciler(
         secret: NamespacedName(namespace: cluster.namespace, name: "webhook-cert"),
         names: ["localhost"], targets: [.validatingWebhooks("webhooks")],
         client: APIClient(configuration: configuration), logger: quiet,
-        onSwitchedOff: { off.open() })
+        onDisabled: { off.open() })
       try await withThrowingTaskGroup(of: Void.self) { tasks in
-        tasks.addTask { try await keeper.run() }
+        tasks.addTask { try await reconciler.run() }
         defer { tasks.cancelAll() }
         try await off.wait()
       }
-      #expect(keeper.served.certificates == nil)
+      #expect(reconciler.served.certificates == nil)
     }
   }
 
   @Test func `The failure policy applies when the server is down`() async throws {
     try await withFixture { fixture in
       let ready = ReadyGate()
-      let keeper = fixture.keeper { ready.note($0) }
-      try await running([keeper]) { ports in
+      let reconciler = fixture.reconciler { ready.record($0) }
+      try await running([reconciler]) { ports in
         try await fixture.register(port: ports[0])
         try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
         ) { Fixture.bundle(of: $0) != nil }
         try await fixture.createOnceAdmitted("good")
       }
-      let refusal = await #expect(throws: KubernetesError.self) {
+      let rejection = await #expect(throws: KubernetesError.self) {
         try await fixture.create("later")
       }
-      #expect(refusal?.code == 500)
+      #expect(rejection?.code == 500)
       #expect(
-        refusal?.message.contains("failed calling webhook \"configmaps.example.com\"") == true)
+        rejection?.message.contains("failed calling webhook \"configmaps.example.com\"") == true)
       _ = try await fixture.cluster.client.patch(
         fixture.registration.resource, fixture.registration.name,
         .json([["op": "replace", "path": "/webhooks/0/failurePolicy", "value": "Ignore"]]))
@@ -275,7 +280,7 @@ import Timekeeping
   @Test func `An edited or removed CA bundle is restored`() async throws {
     try await withFixture { fixture in
       let ready = ReadyGate()
-      try await running([fixture.keeper { ready.note($0) }]) { ports in
+      try await running([fixture.reconciler { ready.record($0) }]) { ports in
         try await fixture.register(port: ports[0])
         let injected = try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
@@ -335,7 +340,7 @@ import Timekeeping
       ]
       _ = try await fixture.cluster.client.create(definition, target.resource)
       let ready = ReadyGate()
-      try await running([fixture.keeper(targets: [target]) { ready.note($0) }]) { _ in
+      try await running([fixture.reconciler(targets: [target]) { ready.record($0) }]) { _ in
         try await ready.gate.wait()
         let object = try await fixture.cluster.client.get(target.resource, name)
         let bundle = object[path: ["spec", "conversion", "webhook", "clientConfig", "caBundle"]]?
@@ -352,15 +357,15 @@ import Timekeeping
   @Test func `Multiple replicas converge on one shared Secret`() async throws {
     try await withFixture { fixture in
       let gates = (0..<3).map { _ in ReadyGate() }
-      let keepers = gates.map { gate in fixture.keeper { gate.note($0) } }
-      try await running(keepers) { ports in
+      let reconcilers = gates.map { gate in fixture.reconciler { gate.record($0) } }
+      try await running(reconcilers) { ports in
         try await fixture.register(port: ports[2])
         for gate in gates { try await gate.gate.wait() }
         try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
         ) { Fixture.bundle(of: $0) != nil }
         try await fixture.createOnceAdmitted("good")
-        let chains = Set(keepers.map { $0.served.certificates?.chain })
+        let chains = Set(reconcilers.map { $0.served.certificates?.chain })
         #expect(chains == [try await fixture.stored().chain])
         let secret = try await fixture.cluster.client.get(
           Secret.self, fixture.secret.name, namespace: fixture.secret.namespace)
@@ -397,9 +402,9 @@ import Timekeeping
     }
   }
 
-  func isServing(_ keeper: CertificateKeeper, _ fixture: Fixture) async throws {
+  func isServing(_ reconciler: CertificateReconciler, _ fixture: Fixture) async throws {
     let chain = try await fixture.stored().chain
-    while keeper.served.certificates?.chain != chain {
+    while reconciler.served.certificates?.chain != chain {
       try await TimeSource.system.sleep(for: .milliseconds(50))
     }
   }
@@ -408,8 +413,8 @@ import Timekeeping
   {
     try await withFixture { fixture in
       let ready = ReadyGate()
-      let keeper = fixture.keeper { ready.note($0) }
-      try await running([keeper]) { ports in
+      let reconciler = fixture.reconciler { ready.record($0) }
+      try await running([reconciler]) { ports in
         try await fixture.register(port: ports[0])
         try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
@@ -433,7 +438,7 @@ import Timekeeping
               let stored = StoredCertificates(secret?.data ?? [:])
               return !stored.chain.isEmpty && stored.chain != before
             }
-            try await isServing(keeper, fixture)
+            try await isServing(reconciler, fixture)
             chain = try await fixture.stored().chain
           }
         }
@@ -454,32 +459,34 @@ import Timekeeping
       policy.renewBefore = 1
       let early = try CertificatePlanner(names: ["localhost"], policy: policy).plan(
         for: nil, served: nil, now: time.wall)
-      guard case .write(let first, _) = early else { throw CertificateFault("nothing to write") }
+      guard case .write(let first, _) = early else {
+        throw UnusableCertificateError("nothing to write")
+      }
       _ = try await fixture.cluster.client.create(
         Secret(
           metadata: ObjectMeta(name: fixture.secret.name, namespace: fixture.secret.namespace),
           data: first.secretData))
-      let keeper = fixture.keeper(time: time)
-      try await running([keeper]) { ports in
-        #expect(keeper.served.certificates == first)
+      let reconciler = fixture.reconciler(time: time)
+      try await running([reconciler]) { ports in
+        #expect(reconciler.served.certificates == first)
         try await fixture.register(port: ports[0])
         try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
         ) { Fixture.bundle(of: $0) != nil }
         let calls = try await underLoad(fixture) {
           ahead.withLock { $0 = .zero }
-          // Any event triggers a reconcile. Without one, the keeper would check within twelve hours.
+          // Any event triggers a reconcile. Without one, the reconciler would check within twelve hours.
           _ = try await fixture.cluster.client.patch(
             Secret.self, fixture.secret.name, namespace: fixture.secret.namespace,
             .merge(["metadata": ["labels": ["look": "now"]]]))
           try await fixture.cluster.eventually(
             Secret.self, fixture.secret.name, "a second authority"
           ) { StoredCertificates($0?.data ?? [:]).authorities.count == 2 }
-          try await isServing(keeper, fixture)
+          try await isServing(reconciler, fixture)
         }
         #expect(calls > 0)
-        #expect(keeper.served.certificates?.authorities.first != first.authorities.first)
-        #expect(try await fixture.bundle() == keeper.served.certificates?.trustBundle)
+        #expect(reconciler.served.certificates?.authorities.first != first.authorities.first)
+        #expect(try await fixture.bundle() == reconciler.served.certificates?.trustBundle)
       }
     }
   }

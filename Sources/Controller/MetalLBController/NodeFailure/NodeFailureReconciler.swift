@@ -13,7 +13,7 @@ import Timekeeping
 ///
 /// ```
 ///  ConfigurationStates of speakers ─▶ DeadNodeVote ─▶ DeadEndpoints ─▶ Ready=False in the status of Pods ─▶ EndpointSlices
-///  EndpointSlices ──▶ KubeletSigns ───────┘                └─▶ events on the Services
+///  EndpointSlices ─▶ KubeletLivenessTracker ─┘             └─▶ events on the Services
 /// ```
 ///
 /// Every replica does this, because the leader may be on the dead node. Replicas reach the same decisions and make the
@@ -22,10 +22,11 @@ import Timekeeping
 ///
 /// Marks never need to be reverted. If the node is alive, its kubelet checks the status of its Pods every 10 s and
 /// corrects it.
-final class PodMarker: ServiceLifecycle.Service {
+final class NodeFailureReconciler: SingletonReconciler {
   /// The maximum number of concurrent Pod writes.
   private static let writers = 16
 
+  let trigger: Trigger
   private let states: Informer<ConfigurationState>
   private let endpointSlices: Informer<EndpointSlice>
   private let client: APIClient
@@ -33,13 +34,12 @@ final class PodMarker: ServiceLifecycle.Service {
   private let metrics: ControllerMetrics
   private let time: TimeSource
   private let logger: Logger
-  private let queue: WorkQueue<SingleKey>
   private let state = Mutex(State())
 
   private struct State {
     /// The vote, or `nil` until the informers have synced.
     var vote: DeadNodeVote?
-    var signs = KubeletSigns()
+    var liveness = KubeletLivenessTracker()
     var decision = DeadNodeVote.Decision()
     /// The UIDs of the marked Pods. This ensures that a Pod that remains an endpoint while not ready is written only
     /// once.
@@ -48,13 +48,12 @@ final class PodMarker: ServiceLifecycle.Service {
 
   /// - Parameter client: A client without a lease guard, because every replica writes with it.
   init(
-    client: APIClient, namespace: String, metrics: ControllerMetrics, time: TimeSource,
-    logger: Logger
+    client: APIClient, namespace: String, metrics: ControllerMetrics, manager: Manager
   ) {
     self.client = client.timeout(.seconds(4))
     self.metrics = metrics
-    self.time = time
-    self.logger = logger
+    (time, logger) = (manager.time, manager.logger)
+    trigger = manager.makeTrigger(maximumDelay: .seconds(5))
     recorder = EventRecorder(
       client: client, component: "metallb-controller", time: time, logger: logger)
     states = Informer(
@@ -63,41 +62,35 @@ final class PodMarker: ServiceLifecycle.Service {
       logger: logger
     ) { $0.dropUnread() }
     endpointSlices = Informer(client: client, time: time, logger: logger) { $0.dropUnread() }
-    queue = WorkQueue(maximumDelay: .seconds(5), time: time)
-    let key = SingleKey("dead nodes")
-    states.enqueue(into: queue) { $0.old?.status == $0.new?.status ? nil : key }
-    // Endpoint changes are irrelevant while all nodes are healthy.
-    endpointSlices.enqueue(into: queue) { [weak self] _ in self?.isAlert == true ? key : nil }
   }
 
-  func run() async throws {
-    let controller = Controller(
-      name: "deadNodes", queue: queue, logger: logger,
-      ready: { [self] in
-        try await states.waitForSync()
-        try await endpointSlices.waitForSync()
-        let vote = DeadNodeVote(reports, now: time.now)
-        state.withLock { $0.vote = vote }
-      },
-      reconcile: { [self] _ in try await reconcile() })
-    try await ServiceGroup(
-      parts: [recorder, states, endpointSlices, controller], logger: logger
-    ).run()
+  /// The services that must run alongside the reconciler.
+  var services: [any ServiceLifecycle.Service] { [recorder, states, endpointSlices] }
+
+  var watches: [Watch<Void>] {
+    [
+      .changes(of: states) { $0.old?.status != $0.new?.status },
+      // Endpoint changes are irrelevant while all nodes are healthy.
+      .changes(of: endpointSlices) { _ in self.state.withLock { !$0.decision.suspected.isEmpty } },
+    ]
   }
 
-  private var isAlert: Bool { state.withLock { !$0.decision.missed.isEmpty } }
+  func waitUntilReady() {
+    let vote = DeadNodeVote(reports, now: time.now)
+    state.withLock { $0.vote = vote }
+  }
 
   /// The reports of all speakers, by node.
   private var reports: [String: Set<String>] {
     Dictionary(states.store.values.compactMap(\.report)) { first, _ in first }
   }
 
-  private func reconcile() async throws -> ReconcileResult {
+  func reconcile() async throws -> ReconcileResult {
     let (before, decision, leaving) = decide()
-    if decision.isWide, !before.isWide {
+    if decision.isWidespread, !before.isWidespread {
       logger.warning(
         "speakers report more than a third of the nodes as failed; not removing their Pods from endpoints",
-        metadata: ["nodes": "\(decision.missed.sorted().joined(separator: ","))"])
+        metadata: ["nodes": "\(decision.suspected.sorted().joined(separator: ","))"])
     }
     if !leaving.isEmpty { try await mark(leaving) }
     return decision.next.map { .requeue(after: max(.milliseconds(1), $0 - time.now)) } ?? .done
@@ -112,18 +105,18 @@ final class PodMarker: ServiceLifecycle.Service {
       guard var vote = state.vote else { return (before, before, []) }
       vote.update(reports, now: now)
       var slices: [EndpointSlice] = []
-      if !before.missed.isEmpty || !vote.isQuiet { slices = endpointSlices.store.values }
-      for node in state.signs.note(slices, dead: before.missed) {
-        vote.noteLife(of: node, now: now)
+      if !before.suspected.isEmpty || !vote.hasNoClaims { slices = endpointSlices.store.values }
+      for node in state.liveness.update(slices, dead: before.suspected) {
+        vote.recordAlive(of: node, now: now)
         logger.info(
           "a node is still alive although speakers reported it as failed",
           metadata: ["node": "\(node)"])
       }
       let decision = vote.decide(now: now)
       (state.vote, state.decision) = (vote, decision)
-      if decision.missed.isEmpty { state.marked = [] }
+      if decision.suspected.isEmpty { state.marked = [] }
       guard !decision.dead.isEmpty else { return (before, decision, []) }
-      let endpoints = DeadEndpoints(slices, dead: decision.dead, missed: decision.missed)
+      let endpoints = DeadEndpoints(slices, dead: decision.dead, suspected: decision.suspected)
       return (before, decision, endpoints.leaving.filter { !state.marked.contains($0.uid) })
     }
   }
@@ -156,7 +149,7 @@ final class PodMarker: ServiceLifecycle.Service {
         begin()
       }
     }
-    tell(marked)
+    report(marked)
     if let failure { throw failure }
   }
 
@@ -182,7 +175,7 @@ final class PodMarker: ServiceLifecycle.Service {
   }
 
   /// Reports marked Pods in metrics and logs, and records one event per Service and node.
-  private func tell(_ endpoints: [DeadEndpoints.Endpoint]) {
+  private func report(_ endpoints: [DeadEndpoints.Endpoint]) {
     guard !endpoints.isEmpty else { return }
     metrics.podsOfDeadNodes.increment(by: endpoints.count)
     for (node, endpoints) in Dictionary(grouping: endpoints, by: \.node) {

@@ -1,3 +1,4 @@
+import ControllerRuntime
 import ErrorText
 import KubernetesAPI
 import KubernetesClient
@@ -10,14 +11,15 @@ import Timekeeping
 ///
 /// It reads one page at a time and keeps only the findings. Kinds that it is forbidden to read are skipped, because the
 /// check is advisory and must not warn without evidence.
-final class PlatformSurvey: ServiceLifecycle.Service {
+final class PlatformScanner: ServiceLifecycle.Service {
+  /// Sends an event when the findings change.
+  let changes = EventSource<Void>()
   private let client: APIClient
   private let namespace: String
   private let interval: Duration
   private let time: TimeSource
   private let logger: Logger
-  private let onChange: @Sendable () -> Void
-  private let surveyed = Gate()
+  private let firstScan = Gate()
   private let state: Mutex<State>
 
   private struct State {
@@ -26,57 +28,56 @@ final class PlatformSurvey: ServiceLifecycle.Service {
     var unreadable: Set<String> = []
   }
 
-  /// - Parameters:
-  ///   - client: The API client, which is used only for reading.
-  ///   - onChange: Called when the findings change.
+  /// - Parameter client: The API client, which is used only for reading.
   init(
     client: APIClient, namespace: String, version: KubernetesVersion?, interval: Duration,
-    time: TimeSource, logger: Logger, onChange: @escaping @Sendable () -> Void
+    time: TimeSource, logger: Logger
   ) {
     self.client = client.timeout(.seconds(30))
     self.namespace = namespace
     self.interval = interval
     self.time = time
     self.logger = logger
-    self.onChange = onChange
     state = Mutex(State(facts: PlatformFacts(version: version)))
   }
 
   var facts: PlatformFacts { state.withLock { $0.facts } }
 
-  /// Returns once the cluster has been read; throws `CancellationError`.
-  func waitForFirst() async throws { try await surveyed.wait() }
+  /// Watches the findings. It has synced after the first scan, even if that scan failed.
+  var watch: Watch<Void> {
+    Watch(waitForSync: { try await self.waitForFirstScan() }) { self.changes.subscribe($0) }
+  }
+
+  /// Returns after the first scan; throws `CancellationError`.
+  func waitForFirstScan() async throws { try await firstScan.wait() }
 
   func run() async throws {
     try? await cancelWhenGracefulShutdown {
       while true {
-        let delay = try await self.lookAround() ? self.interval : min(self.interval, .seconds(30))
-        self.surveyed.open()
+        let delay =
+          try await self.updateFindings() ? self.interval : min(self.interval, .seconds(30))
+        self.firstScan.open()
         try await self.time.sleep(for: delay)
       }
     }
   }
 
   /// - Returns: Whether the API server responded. If it did not, the findings are unchanged.
-  private func lookAround() async throws -> Bool {
+  private func updateFindings() async throws -> Bool {
     let found: PlatformFacts
     do {
-      found = try await survey()
+      found = try await scan()
     } catch is CancellationError {
       throw CancellationError()
     } catch {
       logger.debug("platform check failed", metadata: ["error": "\(error.plainText)"])
       return false
     }
-    let isNews = state.withLock { state in
-      defer { state.facts = found }
-      return state.facts != found
-    }
-    if isNews { onChange() }
+    if state.withLock({ exchange(&$0.facts, with: found) }) != found { changes.send(()) }
     return true
   }
 
-  private func survey() async throws -> PlatformFacts {
+  private func scan() async throws -> PlatformFacts {
     var facts = PlatformFacts(version: facts.version)
     // The version is read each time, as the cluster may be upgraded.
     try await reading("version") {

@@ -1,4 +1,4 @@
-import ControllerRuntime
+package import ControllerRuntime
 package import KubernetesAPI
 package import KubernetesClient
 package import Logging
@@ -16,68 +16,65 @@ package import Timekeeping
 /// 2. Each target's CA bundle is set to exactly the CAs in the Secret. Other fields are left unchanged.
 /// 3. The server switches to the Secret's certificate once every target has trusted it for `propagationTime`. Until
 ///    then it serves the previous certificate, which is still trusted, so no call fails.
-package final class CertificateKeeper: ServiceLifecycle.Service {
+package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle.Service {
   /// The field manager name, which matches upstream's.
   static let fieldManager = "MetalLB"
   /// The time allowed for API servers to pick up a changed webhook registration.
   static let propagationTime = Duration.seconds(2)
 
   package let served = ServedCertificate()
+  package let trigger: Trigger
+  private let manager: Manager
   private let secretName: NamespacedName
   private let planner: CertificatePlanner
   private let client: APIClient
   private let time: TimeSource
   private let logger: Logger
   private let readiness: @Sendable (_ failure: String?) -> Void
-  private let onSwitchedOff: @Sendable () -> Void
+  private let onDisabled: @Sendable () -> Void
   private let secrets: Informer<Secret>
   private let targets: [(target: InjectionTarget, informer: Informer<InjectedObject>)]
-  private let queue: WorkQueue<Key>
   private let state = Mutex(State())
-
-  struct Key: Hashable, Sendable, CustomStringConvertible {
-    var description: String { "certificates" }
-  }
 
   private struct State {
     /// The CA that signed the Secret's certificate, and the time since which all targets have trusted it.
     var trusted: (authority: String, since: ContinuousClock.Instant)?
-    var paces: [InjectionTarget: BackoffLimiter] = [:]
+    var targetBackoffs: [InjectionTarget: BackoffLimiter] = [:]
     /// The backoff for writes that admission mutated, which could otherwise repeat indefinitely.
-    var secretPace = BackoffLimiter.repairs
+    var secretBackoff = BackoffLimiter.repairs
     var isReady = false
     /// Whether webhooks are disabled because reading the Secret is forbidden.
-    var isOff = false
+    var isDisabled = false
     /// The targets that this service account is not permitted to update.
-    var refused: Set<InjectionTarget> = []
+    var forbidden: Set<InjectionTarget> = []
     /// The last message logged about targets that cannot be updated.
-    var complaint = ""
+    var lastPermissionError = ""
   }
 
-  /// Creates a certificate keeper.
+  /// Creates a reconciler.
   ///
   /// - Parameters:
   ///   - secret: The Secret that stores the certificates.
   ///   - names: The DNS names that API servers use to call the webhook, such as `SERVICE.NAMESPACE.svc`.
   ///   - targets: The objects that need the CA bundle. Targets that do not exist are ignored.
   ///   - readiness: Called with the reason why the server is not ready for calls, or with `nil` once it is.
-  ///   - onSwitchedOff: Called if reading the Secret is forbidden, in which case no webhooks are served.
+  ///   - onDisabled: Called if reading the Secret is forbidden, in which case no webhooks are served.
   package convenience init(
     secret: NamespacedName, names: [String], targets: [InjectionTarget], client: APIClient,
     time: TimeSource = .system, logger: Logger,
     readiness: @escaping @Sendable (_ failure: String?) -> Void = { _ in },
-    onSwitchedOff: @escaping @Sendable () -> Void = {}
+    onDisabled: @escaping @Sendable () -> Void = {}
   ) {
     self.init(
       secret: secret, planner: CertificatePlanner(names: names), targets: targets, client: client,
-      time: time, logger: logger, readiness: readiness, onSwitchedOff: onSwitchedOff)
+      time: time, logger: logger, readiness: readiness, onDisabled: onDisabled)
   }
 
   init(
     secret: NamespacedName, planner: CertificatePlanner, targets: [InjectionTarget],
     client: APIClient, time: TimeSource, logger: Logger,
     readiness: @escaping @Sendable (_ failure: String?) -> Void,
-    onSwitchedOff: @escaping @Sendable () -> Void = {}
+    onDisabled: @escaping @Sendable () -> Void = {}
   ) {
     secretName = secret
     self.planner = planner
@@ -85,7 +82,7 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
     self.time = time
     self.logger = logger
     self.readiness = readiness
-    self.onSwitchedOff = onSwitchedOff
+    self.onDisabled = onDisabled
     secrets = Informer(
       client: client, namespace: secret.namespace, fieldSelector: "metadata.name=\(secret.name)",
       isOptional: true, time: time, logger: logger)
@@ -97,33 +94,31 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
           isOptional: true, time: time, logger: logger)
       )
     }
-    queue = WorkQueue(maximumDelay: .seconds(15), time: time)
+    manager = Manager(time: time, logger: logger)
+    trigger = manager.makeTrigger(maximumDelay: .seconds(15))
   }
 
-  /// Runs until graceful shutdown or cancellation.
+  /// Runs the reconciler and its informers until graceful shutdown or cancellation. Every replica runs them, without
+  /// leader election.
   package func run() async throws {
-    let queue = queue
-    secrets.enqueue(into: queue) { _ in Key() }
-    for (_, informer) in targets { informer.enqueue(into: queue) { _ in Key() } }
     readiness("waiting for a certificate")
-    let controller = Controller(
-      name: "certificates", queue: queue, logger: logger,
-      ready: {
-        try await self.secrets.waitForSync()
-        for (_, informer) in self.targets { try await informer.waitForSync() }
-        queue.add(Key())
-      },
-      reconcile: { _ in try await self.reconcile() })
-    let informers: [any ServiceLifecycle.Service] = [secrets] + targets.map(\.informer)
-    try await ServiceGroup(parts: informers + [controller], logger: logger).run()
+    manager.add(services: [secrets] + targets.map(\.informer))
+    manager.add(self, name: "certificates")
+    try await manager.run()
   }
+
+  package var watches: [Watch<Void>] {
+    [.changes(of: secrets)] + targets.map { .changes(of: $0.informer) }
+  }
+
+  package func waitUntilReady() { trigger.schedule() }
 
   /// The interval for rechecking missing RBAC permissions or webhooks.
   private static let checkInterval = Duration.seconds(30)
 
-  private func reconcile() async throws -> ReconcileResult {
+  package func reconcile() async throws -> ReconcileResult {
     if let error = secrets.unavailable {
-      switchOff(because: error)
+      disable(because: error)
       return .requeue(after: Self.checkInterval)
     }
     let secret = secrets.store[secretName]
@@ -131,7 +126,7 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
       for: secret.map { $0.data ?? [:] }, served: served.certificates, now: time.wall)
     switch plan {
     case .write(let certificates, let reason):
-      let delay = state.withLock { $0.secretPace.delay(at: time.now) }
+      let delay = state.withLock { $0.secretBackoff.delay(at: time.now) }
       guard delay == .zero else { return .requeue(after: delay) }
       guard try await store(certificates, in: secret, because: reason) else {
         // Another replica wrote the Secret first. The informer will deliver it shortly.
@@ -139,8 +134,8 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
       }
       // The informer will deliver the written Secret shortly, which triggers another reconcile.
       return .done
-    case .keep(let certificates, let nextLook):
-      let microseconds = nextLook.microseconds - time.wall.microseconds
+    case .keep(let certificates, let nextCheck):
+      let microseconds = nextCheck.microseconds - time.wall.microseconds
       var next = max(.seconds(1), Duration.microseconds(microseconds))
       let wait = try await inject(certificates, secret)
       if let wait { next = min(next, wait) }
@@ -154,14 +149,10 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
   }
 
   /// Disables webhooks because this service account cannot read the Secret, as in installations that predate webhooks.
-  private func switchOff(because error: KubernetesError) {
-    let isNews = state.withLock { state in
-      defer { state.isOff = true }
-      return !state.isOff
-    }
-    guard isNews else { return }
+  private func disable(because error: KubernetesError) {
+    guard !state.withLock({ exchange(&$0.isDisabled, with: true) }) else { return }
     logger.warning("not serving webhooks", metadata: ["reason": "\(error)"])
-    if served.certificates == nil { onSwitchedOff() }
+    if served.certificates == nil { onDisabled() }
   }
 
   // MARK: The Secret
@@ -192,7 +183,7 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
     logger.info(
       "issued certificates", metadata: ["secret": "\(secretName)", "reason": "\(reason)"])
     if data.contains(where: { stored.data?[$0.key] != $0.value }) {
-      state.withLock { $0.secretPace.record(at: time.now) }
+      state.withLock { $0.secretBackoff.record(at: time.now) }
       logger.warning(
         "an admission policy changed the certificates; exclude the Secret from the policy",
         metadata: ["secret": "\(secretName)"])
@@ -213,12 +204,12 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
         let changed = object.injecting(bundle, service: target.service)
       else {
         // The target is gone or up to date, so it no longer matters that an update was forbidden.
-        _ = state.withLock { $0.refused.remove(target) }
+        _ = state.withLock { $0.forbidden.remove(target) }
         continue
       }
       let now = time.now
       let delay = state.withLock {
-        $0.paces[target, default: BackoffLimiter.repairs].delay(at: now)
+        $0.targetBackoffs[target, default: BackoffLimiter.repairs].delay(at: now)
       }
       guard delay == .zero else {
         wait = min(wait ?? delay, delay)
@@ -237,13 +228,13 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
         wait = .milliseconds(200)
         continue
       } catch let error as KubernetesError where error.isForbidden {
-        _ = state.withLock { $0.refused.insert(target) }
+        _ = state.withLock { $0.forbidden.insert(target) }
         wait = min(wait ?? Self.checkInterval, Self.checkInterval)
         continue
       }
       state.withLock { state in
-        state.refused.remove(target)
-        state.paces[target, default: BackoffLimiter.repairs].record(at: now)
+        state.forbidden.remove(target)
+        state.targetBackoffs[target, default: BackoffLimiter.repairs].record(at: now)
       }
       logger.info(
         "injected the CA bundle", metadata: ["object": "\(target)"])
@@ -253,20 +244,17 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
 
   /// Returns a message about missing RBAC permissions that prevent injecting the CA bundle, which makes webhook calls
   /// fail, or `nil` if none are missing. A changed message is also logged.
-  private func complaint() -> String? {
-    let refused = state.withLock { $0.refused }
+  private func permissionError() -> String? {
+    let forbidden = state.withLock { $0.forbidden }
     let names = targets.filter { target, informer in
-      refused.contains(target) || informer.unavailable?.isForbidden ?? false
+      forbidden.contains(target) || informer.unavailable?.isForbidden ?? false
     }.map(\.target.description)
     let text =
       names.isEmpty
       ? ""
       : "not permitted to update \(names.joined(separator: ", ")), so the API server does not trust the webhook's CA: add the name to the resourceNames of the RBAC role. With Kustomize, use the directory that contains the manifest as the base, not the manifest file, so that the roles are updated as well"
-    let isNews = state.withLock { state in
-      defer { state.complaint = text }
-      return state.complaint != text
-    }
-    if isNews, !text.isEmpty { logger.error("\(text)") }
+    let previous = state.withLock { exchange(&$0.lastPermissionError, with: text) }
+    if text != previous, !text.isEmpty { logger.error("\(text)") }
     return text.isEmpty ? nil : text
   }
 
@@ -308,16 +296,16 @@ package final class CertificateKeeper: ServiceLifecycle.Service {
   /// they are restored. Other problems are repaired automatically, and removing the server from the Service in the
   /// meantime would not help.
   private func report(_ waiting: [InjectionTarget], isServed: Bool) {
-    if let complaint = complaint() {
+    if let message = permissionError() {
       state.withLock { $0.isReady = false }
-      return readiness(complaint)
+      return readiness(message)
     }
-    let isNews = state.withLock { state in
+    let becameReady = state.withLock { state in
       guard !state.isReady, isServed, waiting.isEmpty else { return false }
       state.isReady = true
       return true
     }
-    if isNews {
+    if becameReady {
       readiness(nil)
     } else if !state.withLock({ $0.isReady }) {
       let names = waiting.map(\.description).joined(separator: ", ")

@@ -3,18 +3,18 @@ import MetalLBOperator
 import ServiceLifecycle
 import Testing
 
-@Suite(.timeLimit(.minutes(3))) struct SettingsFollowerTests {
+@Suite(.timeLimit(.minutes(3))) struct RestartingServiceGroupTests {
   private struct Failure: Error {}
 
   private struct Server: Service {
     var settings: Int
-    var tell: @Sendable (String) -> Void
+    var record: @Sendable (String) -> Void
 
     func run() async throws {
       if settings < 0 { throw Failure() }
-      tell("start \(settings)")
+      record("start \(settings)")
       try? await gracefulShutdown()
-      tell("stop \(settings)")
+      record("stop \(settings)")
     }
   }
 
@@ -22,15 +22,15 @@ import Testing
 
   @Test func `Each change stops the running services before starting new ones`() async throws {
     let (settings, change) = AsyncStream.makeStream(of: Int.self)
-    let (events, tell) = AsyncStream.makeStream(of: String.self)
-    let follower = SettingsFollower(settings, logger: logger) { settings in
-      [Server(settings: settings) { tell.yield($0) }]
+    let (events, continuation) = AsyncStream.makeStream(of: String.self)
+    let restarting = RestartingServiceGroup(settings, logger: logger) { settings in
+      [Server(settings: settings) { continuation.yield($0) }]
     }
-    let group = ServiceGroup(services: [follower], logger: logger)
+    let group = ServiceGroup(services: [restarting], logger: logger)
     try await withThrowingTaskGroup(of: Void.self) { tasks in
       tasks.addTask {
         try await group.run()
-        tell.finish()
+        continuation.finish()
       }
       // Two changes arrive before the first service has started.
       change.yield(1)
@@ -52,12 +52,12 @@ import Testing
   @Test func `Shuts down even if it never received settings`() async throws {
     let (settings, change) = AsyncStream.makeStream(of: Int.self)
     defer { change.finish() }
-    let (events, tell) = AsyncStream.makeStream(of: String.self)
-    let follower = SettingsFollower(settings, logger: logger) { settings in
-      [Server(settings: settings) { tell.yield($0) }]
+    let (events, continuation) = AsyncStream.makeStream(of: String.self)
+    let restarting = RestartingServiceGroup(settings, logger: logger) { settings in
+      [Server(settings: settings) { continuation.yield($0) }]
     }
-    let other = Server(settings: 0) { tell.yield($0) }
-    let group = ServiceGroup(services: [follower, other], logger: logger)
+    let other = Server(settings: 0) { continuation.yield($0) }
+    let group = ServiceGroup(services: [restarting, other], logger: logger)
     try await withThrowingTaskGroup(of: Void.self) { tasks in
       tasks.addTask { try await group.run() }
       for await _ in events { break }
@@ -66,12 +66,12 @@ import Testing
     }
   }
 
-  @Test func `A failing service stops the follower`() async throws {
+  @Test func `A failing service stops the whole group`() async throws {
     let (settings, change) = AsyncStream.makeStream(of: Int.self)
     change.yield(-1)
-    let follower = SettingsFollower(settings, logger: logger) { settings in
+    let restarting = RestartingServiceGroup(settings, logger: logger) { settings in
       [Server(settings: settings) { _ in }]
     }
-    await #expect(throws: Failure.self) { try await follower.run() }
+    await #expect(throws: Failure.self) { try await restarting.run() }
   }
 }

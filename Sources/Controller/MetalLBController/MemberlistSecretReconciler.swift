@@ -1,31 +1,44 @@
+import ControllerRuntime
 import FoundationEssentials
 import KubernetesAPI
 import KubernetesClient
 import Logging
 
-/// The Secret with the key that encrypts the speakers' gossip. It is created if missing, and the key is never changed.
+/// Creates the Secret with the key that encrypts the speakers' gossip, if it is missing. The key is never changed.
 ///
-/// It is owned by both the controller's Deployment and the Deployment's owner, the MetalLB object. It therefore
+/// The Secret is owned by both the controller's Deployment and the Deployment's owner, the MetalLB object. It therefore
 /// survives replacement of the Deployment, which matters because a new key would partition new speakers from those with
 /// the old key. Deleting the MetalLB object also deletes the Secret.
-struct MemberlistSecret: Sendable {
+struct MemberlistSecretReconciler: SingletonReconciler {
   /// The data key that speakers mount as a file.
   static let dataKey = "secretkey"
   private static let byteCount = 16
 
-  var options: ControllerOptions
-  var client: APIClient
-  var logger: Logger
+  let options: ControllerOptions
+  /// The informer of the Secret, or `nil` if no name is configured.
+  let informer: Informer<Secret>?
+  let client: APIClient
+  let logger: Logger
+  let trigger: Trigger
 
-  /// Creates the Secret if a name is configured and the Secret is missing.
-  func ensure() async throws {
+  var watches: [Watch<Void>] {
+    guard let informer else { return [] }
+    // Recreate a deleted Secret immediately, because speakers wait for it at startup.
+    return [.changes(of: informer, waitsForSync: false) { $0.new == nil }]
+  }
+
+  func waitUntilReady() {
+    if informer != nil { trigger.schedule() }
+  }
+
+  func reconcile() async throws -> ReconcileResult {
     let name = options.memberlistSecretName
-    guard !name.isEmpty else { return }
     if let present = try await client.find(Secret.self, name, namespace: options.namespace) {
-      try await complete(present)
+      try await addMissingOwners(to: present)
     } else {
       try await create(name)
     }
+    return .done
   }
 
   private func create(_ name: String) async throws {
@@ -49,7 +62,7 @@ struct MemberlistSecret: Sendable {
 
   /// Adds missing owners to a Secret that a controller created with only the Deployment as its owner. A user-created
   /// Secret is left unchanged.
-  private func complete(_ secret: Secret) async throws {
+  private func addMissingOwners(to secret: Secret) async throws {
     let present = secret.metadata.ownerReferences
     guard present.contains(where: { $0.kind == "Deployment" && $0.name == options.deploymentName }),
       let owners = try await owners()
@@ -78,10 +91,10 @@ struct MemberlistSecret: Sendable {
         Deployment.self, options.deploymentName, namespace: options.namespace),
       deployment.metadata.deletionTimestamp == nil
     else { return nil }
-    let above = deployment.metadata.ownerReferences.map {
+    let parents = deployment.metadata.ownerReferences.map {
       OwnerReference(apiVersion: $0.apiVersion, kind: $0.kind, name: $0.name, uid: $0.uid)
     }
-    return [deployment.ownerReference(controller: false, blockOwnerDeletion: false)] + above
+    return [deployment.ownerReference(controller: false, blockOwnerDeletion: false)] + parents
   }
 
   /// 16 random bytes in standard base64 without padding: 22 characters.

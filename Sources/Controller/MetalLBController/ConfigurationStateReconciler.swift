@@ -1,3 +1,4 @@
+import ClusterConfiguration
 import ConfigurationWatch
 import ControllerRuntime
 import KubernetesAPI
@@ -8,19 +9,29 @@ import NetworkAddresses
 import Synchronization
 import Timekeeping
 
-/// Publishes quarantined addresses and contested Services in the status of `ConfigurationState/controller`, where users
-/// and the operator can read them.
-final class AllocationReporter: Sendable {
+/// Maintains `ConfigurationState/controller`, which shows users and the operator whether the configuration is valid,
+/// which addresses are quarantined, and which Services are contested.
+final class ConfigurationStateReconciler: Reconciler {
+  /// The parts of the object, which are written independently.
+  enum Key: Hashable {
+    /// The object itself, with the result and the conditions.
+    case assessment
+    /// The quarantined addresses and contested Services in `status.extensions`.
+    case allocation
+  }
+
   typealias Quarantine = ConfigurationState.Quarantine
   typealias ContestedService = ConfigurationState.ContestedService
 
   /// The maximum number of contested Services in the status. Another load balancer usually affects all Services.
   private static let contestedLimit = 10
 
-  let queue: WorkQueue<SingleKey>
-  private static let key = SingleKey("allocation status")
+  let queue: WorkQueue<Key>
+  let concurrency = ReconcileConcurrency(workers: 2)
   private let name: NamespacedName
-  private let states: Store<ConfigurationState>
+  private let states: Informer<ConfigurationState>
+  private let configuration: ConfigurationReconciler
+  private let writer: ConfigurationStateWriter
   private let client: APIClient
   private let time: TimeSource
   private let logger: Logger
@@ -34,55 +45,74 @@ final class AllocationReporter: Sendable {
   }
 
   init(
-    namespace: String, states: Store<ConfigurationState>, client: APIClient, time: TimeSource,
-    logger: Logger
+    _ options: ControllerOptions, states: Informer<ConfigurationState>,
+    configuration: ConfigurationReconciler, client: APIClient, manager: Manager
   ) {
     name = NamespacedName(
-      namespace: namespace, name: ConfigurationStateWriter.Component.controller.name)
+      namespace: options.namespace, name: ConfigurationStateWriter.Component.controller.name)
     self.states = states
+    self.configuration = configuration
     self.client = client
-    self.time = time
-    self.logger = logger
-    queue = WorkQueue(time: time)
+    (queue, time, logger) = (manager.makeQueue(), manager.time, manager.logger)
+    let pod = OwnPod(options.podName, namespace: options.namespace, client: client)
+    writer = ConfigurationStateWriter(
+      .controller, namespace: options.namespace, states: states.store, client: client, time: time,
+      logger: logger, owner: { try await pod.reference() })
   }
 
-  func schedule() { queue.add(Self.key) }
+  var watches: [Watch<Key>] {
+    [
+      Watch(states) { _ in .assessment },
+      Watch(states) { _ in .allocation },
+      configuration.assessments.watch.compactMap { [writer] assessment in
+        writer.report(assessment)
+        return .assessment
+      },
+    ]
+  }
 
-  /// - Parameter hardwareAddress: The MAC address of the conflicting host.
+  func reconcile(_ key: Key) async throws -> ReconcileResult {
+    switch key {
+    case .assessment: try await writer.reconcile()
+    case .allocation: try await writeAllocationStatus()
+    }
+  }
+
+  /// - Parameter macAddress: The MAC address of the conflicting host.
   func beginQuarantine(
-    of address: IPAddress, usedBy hardwareAddress: String, for duration: Duration
+    of address: IPAddress, usedBy macAddress: String, for duration: Duration
   ) {
     let end = time.wall.advanced(by: duration)
     let quarantine = Quarantine(
-      address: "\(address)", hardwareAddress: hardwareAddress,
+      address: "\(address)", hardwareAddress: macAddress,
       until: Timestamp(seconds: end.microseconds / 1_000_000))
     state.withLock { $0.quarantines[address] = quarantine }
-    schedule()
+    queue.add(.allocation)
   }
 
   func endQuarantine(of address: IPAddress) {
     state.withLock { $0.quarantines[address] = nil }
-    schedule()
+    queue.add(.allocation)
   }
 
   func addContested(_ name: NamespacedName, _ service: ContestedService) {
     state.withLock { $0.contested[name] = service }
-    schedule()
+    queue.add(.allocation)
   }
 
   func retainContested(where isContested: (NamespacedName) -> Bool) {
     state.withLock { state in state.contested = state.contested.filter { isContested($0.key) } }
-    schedule()
+    queue.add(.allocation)
   }
 
   /// Updates the status if it changed. If the object is missing, ``ConfigurationStateWriter`` creates it, which
   /// triggers another reconcile.
-  func reconcile() async throws -> ReconcileResult {
+  private func writeAllocationStatus() async throws -> ReconcileResult {
     let current = state.withLock { $0 }
     let quarantines = current.quarantines.sorted { $0.key < $1.key }.map(\.value)
     let contested = current.contested.sorted { $0.key < $1.key }.prefix(Self.contestedLimit).map(
       \.value)
-    guard !current.isForbidden, let object = states[name],
+    guard !current.isForbidden, let object = states.store[name],
       quarantines != object.status?.extensions?.quarantined ?? []
         || contested != object.contestedServices
     else { return .done }

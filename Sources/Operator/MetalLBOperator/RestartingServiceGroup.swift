@@ -5,7 +5,7 @@ internal import Timekeeping
 
 /// Runs services that read their settings only at startup, such as servers with TLS settings. When the settings change,
 /// the services are shut down gracefully and replaced.
-package struct SettingsFollower<Settings: Sendable>: ServiceLifecycle.Service {
+package struct RestartingServiceGroup<Settings: Sendable>: ServiceLifecycle.Service {
   private let settings: AsyncStream<Settings>
   private let logger: Logger
   private let makeServices: @Sendable (Settings) throws -> [any ServiceLifecycle.Service]

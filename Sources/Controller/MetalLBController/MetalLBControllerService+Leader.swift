@@ -1,0 +1,48 @@
+import ConfigurationWatch
+import ControllerRuntime
+import KubernetesClient
+
+extension MetalLBControllerService {
+  /// Creates the manager for one term of leadership.
+  func makeLeaderManager(elector: LeaderElector) -> Manager {
+    let manager = Manager(elector: elector, time: time, logger: logger)
+    let client = manager.guardingWrites(of: client.timeout(.seconds(4)))
+    let recorder = EventRecorder(
+      client: client, component: "metallb-controller", time: time, logger: logger)
+    let informers = Informers(client: client, options: options, time: time, logger: logger)
+    manager.add(services: [recorder])
+    manager.add(leaderServices: informers.all)
+
+    let configuration = ConfigurationReconciler(
+      informers, follower: informers.makeFollower(bgpType: options.bgpType, time: time),
+      recorder: recorder, metrics: metrics, manager: manager)
+    configuration.assessments.subscribe { [readiness] _ in readiness(nil) }
+    let secret = MemberlistSecretReconciler(
+      options: options, informer: informers.memberlistSecret, client: client, logger: logger,
+      trigger: manager.makeTrigger())
+    let state = ConfigurationStateReconciler(
+      options, states: informers.states, configuration: configuration, client: client,
+      manager: manager)
+    let services = ServiceReconciler(
+      options, informers: informers, configuration: configuration, reporter: state, client: client,
+      recorder: recorder, metrics: metrics, manager: manager)
+    let retention = RetentionReconciler(
+      namespace: options.namespace, configMaps: informers.retained, services: services,
+      client: client, manager: manager)
+    let poolStatus = PoolStatusReconciler(
+      pools: informers.configuration.current.ipAddressPools, configuration: configuration,
+      services: services, client: client, metrics: metrics, manager: manager)
+    let floatingIPs = FloatingIPReconciler(
+      options, informers: informers, configuration: configuration, client: client,
+      endpoint: makeEndpoint(), recorder: recorder, metrics: metrics, manager: manager)
+
+    manager.add(secret, name: "secret")
+    manager.add(configuration, name: "configuration")
+    manager.add(state, name: "configurationState")
+    manager.add(retention, name: "retention")
+    manager.add(poolStatus, name: "poolStatus")
+    manager.add(floatingIPs, name: "floatingIPs")
+    manager.add(services, name: "services")
+    return manager
+  }
+}

@@ -1,0 +1,92 @@
+import ControllerRuntime
+import IPAllocation
+import KubernetesAPI
+import KubernetesClient
+import Logging
+import MetalLBAPI
+import NetworkAddresses
+import ServiceAssignment
+import Synchronization
+import Timekeeping
+
+/// Replaces newly assigned addresses that turn out to be in use.
+extension ServiceReconciler {
+  /// How long an address that another host uses is quarantined. If the host still uses it afterward, the speaker
+  /// detects the conflict again for the next Service that gets it.
+  static let quarantine = Duration.seconds(600)
+
+  /// Handles a speaker's status report. If another host uses an address that was never announced, the Service is
+  /// assigned a different address if possible. An address that has been announced stays with its Service.
+  func handleStatus(_ status: ServiceL2Status?) {
+    guard let status, let service = status.announcedService else { return }
+    let (key, now) = (ServiceKey(service), time.now)
+    let conflicts = (status.status?.extensions?.conflicts ?? []).filter { !$0.announced }
+    if conflicts.isEmpty, status.status?.extensions?.announced != false {
+      state.withLock { state in
+        let held = state.convergence.allocator.assignment(of: key)?.addresses ?? []
+        state.newAddresses.noteAnnouncement(
+          of: key, held, isCertain: status.status?.extensions?.addresses == nil, now: now)
+      }
+    }
+    for conflict in conflicts {
+      guard let address = IPAddress(conflict.address) else { continue }
+      let holders = state.withLock { state -> [ServiceKey] in
+        guard let stored = services[service],
+          state.convergence.allocator.services(on: address).contains(key),
+          !state.routedPools.contains(state.convergence.allocator.pool(of: address) ?? ""),
+          state.convergence.hasAlternative(to: address, for: state.latestVersion(of: stored)),
+          state.newAddresses.exchange(address, of: key, now: now)
+        else { return [] }
+        state.reportedQuarantines.insert(address)
+        return state.convergence.quarantine(address)
+      }
+      guard !holders.isEmpty else { continue }
+      logger.warning(
+        "an assigned address is in use by another host; quarantining the address",
+        metadata: [
+          "service": "\(service)", "ip": "\(address)", "mac": "\(conflict.hardwareAddress)",
+        ])
+      for holder in holders {
+        queue.add(.service(holder.namespacedName), priority: Self.changePriority)
+      }
+      queue.add(.endOfQuarantine(address), after: Self.quarantine)
+      reporter.beginQuarantine(of: address, usedBy: conflict.hardwareAddress, for: Self.quarantine)
+    }
+  }
+
+  /// Returns the recently assigned addresses of a Service that are configured on a node and were not requested.
+  func newNodeAddresses(of name: NamespacedName, in state: State) -> [IPAddress] {
+    guard state.convergence.hasConfiguredAddresses, let stored = services[name] else { return [] }
+    return state.convergence.unrequestedNodeAddresses(of: stored)
+      .filter { state.newAddresses.isNew($0, of: ServiceKey(name), now: time.now) }
+  }
+
+  /// Releases automatically assigned addresses that turn out to be configured on a node, unless the Service has been
+  /// announced. This happens when the controller assigns an address before the node's speaker has started.
+  func releaseNodeAddresses(_ addresses: [IPAddress], of name: NamespacedName) async {
+    let key = ServiceKey(name)
+    // Layer 2 announcements are already recorded in `newAddresses`. If the request fails, the addresses are kept.
+    let selector =
+      "\(StatusLabel.serviceNamespace)=\(name.namespace),\(StatusLabel.serviceName)=\(name.name)"
+    let advertised = try? await client.list(
+      ServiceBGPStatus.self, namespace: namespace, options: ListOptions(labelSelector: selector))
+    guard let advertised else { return }
+    guard advertised.items.isEmpty else {
+      return state.withLock {
+        $0.newAddresses.noteAnnouncement(of: key, addresses, isCertain: true, now: time.now)
+      }
+    }
+    for address in addresses {
+      let isReleased = state.withLock { state in
+        state.convergence.allocator.services(on: address) == [key]
+          && state.newAddresses.exchange(address, of: key, now: time.now)
+          && !state.convergence.quarantine(address).isEmpty
+      }
+      guard isReleased else { continue }
+      logger.warning(
+        "an assigned address is configured on a node; releasing the address",
+        metadata: ["service": "\(name)", "ip": "\(address)"])
+      queue.add(.endOfQuarantine(address), after: Self.quarantine)
+    }
+  }
+}

@@ -1,0 +1,69 @@
+import ConfigurationWatch
+import ControllerRuntime
+import KubernetesAPI
+import KubernetesClient
+import MetalLBAPI
+import OperatorRendering
+import ServiceLifecycle
+import Synchronization
+
+extension Operator {
+  /// Creates the manager for one term of leadership. Its informers also run while another replica is the leader.
+  func makeManager(_ facts: ClusterFacts, elector: LeaderElector?) -> Manager {
+    // The reconcilers share the owned objects and the status writer.
+    let manager = Manager(
+      elector: elector, isSerial: true, time: time, logger: logger,
+      onReconcile: { [metrics] in metrics.recordReconcile(of: $0, succeeded: $1) })
+    let (client, namespace) = (manager.guardingWrites(of: client), options.environment.namespace)
+
+    let recorder = EventRecorder(
+      client: client, component: "metallb-operator", time: time, logger: logger)
+    let scanner = PlatformScanner(
+      client: client, namespace: namespace, version: facts.version,
+      interval: options.platformScanInterval, time: time, logger: logger)
+    let metalLBs = MetalLBObjects(
+      informer: Informer(client: client, time: time, logger: logger), namespace: namespace)
+    let objects = OwnedObjects(
+      client: client, kinds: OwnedKinds.all(on: facts.platform), namespace: namespace, time: time,
+      logger: logger)
+    let openShift =
+      facts.platform == .openshift
+      ? OpenShiftSettings(client: client, time: time, logger: logger) : nil
+    openShift?.onTLSChange { [weak self] in self?.publish(tls: $0) }
+    let reporter = MetalLBReporter(
+      status: StatusWriter(client: client, time: time), recorder: recorder, scanner: scanner,
+      priorities: PriorityClasses(objects: objects, client: client, namespace: namespace),
+      speakerReports: SpeakerReports(
+        client: client, namespace: namespace, time: time, logger: logger), logger: logger)
+
+    let addressPools = AddressPoolReconciler(
+      metalLBs: metalLBs,
+      addressPools: Informer(client: client, isOptional: true, time: time, logger: logger),
+      currentObjects: CurrentObjects(
+        client: client, namespace: namespace, time: time, logger: logger),
+      configMaps: Informer(
+        client: client, kind: ConfigMap.resource, namespace: namespace, time: time, logger: logger),
+      objects: objects, status: reporter.status, recorder: recorder, logger: logger,
+      trigger: manager.makeTrigger(maximumDelay: Self.maximumRetryDelay))
+    let installation = InstallationReconciler(
+      facts, options: options, metalLBs: metalLBs, objects: objects, openShift: openShift,
+      addressPools: addressPools, reporter: reporter, client: client, metrics: metrics,
+      manager: manager)
+    let ignored = IgnoredMetalLBReconciler(
+      metalLBs: metalLBs, reporter: reporter,
+      queue: manager.makeQueue(maximumDelay: Self.maximumRetryDelay))
+
+    manager.add(services: [recorder, scanner, metalLBs.informer])
+    manager.add(services: addressPools.informers + installation.informers)
+    // The names are also the values of a metric label.
+    manager.add(installation, name: "installation")
+    manager.add(addressPools, name: "addresspools")
+    manager.add(ignored, name: "refusal")
+    readinessCheck.withLock {
+      $0 = {
+        metalLBs.failure ?? (manager.hasSynced ? nil : "waiting for informer caches to sync")
+      }
+    }
+    return manager
+  }
+}

@@ -1,0 +1,250 @@
+import KubernetesAPI
+import KubernetesClient
+import KubernetesTesting
+import Logging
+import ManualTime
+import ServiceLifecycle
+import Synchronization
+import Testing
+import Timekeeping
+
+@testable import ControllerRuntime
+
+private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+
+@Suite(.timeLimit(.minutes(3))) struct ManagerTests {
+  private struct Failure: Error {}
+
+  /// Records events in the order in which they happen.
+  private final class Log: Sendable {
+    private let entries = Mutex<[String]>([])
+
+    var all: [String] { entries.withLock { $0 } }
+
+    func append(_ entry: String) { entries.withLock { $0.append(entry) } }
+
+    func wait(for entry: String, count: Int = 1) async throws {
+      while all.count(where: { $0 == entry }) < count {
+        try Task.checkCancellation()
+        await Task.yield()
+      }
+    }
+  }
+
+  private struct KeyedReconciler: Reconciler {
+    let queue: WorkQueue<String>
+    var watches: [Watch<String>] = []
+    var onReady: @Sendable () -> Void = {}
+    let body: @Sendable (String) async throws -> Void
+
+    func waitUntilReady() { onReady() }
+
+    func reconcile(_ key: String) async throws -> ReconcileResult {
+      try await body(key)
+      return .done
+    }
+  }
+
+  private struct KeylessReconciler: SingletonReconciler {
+    let trigger: Trigger
+    var watches: [Watch<Void>] = []
+    let body: @Sendable () -> Void
+
+    func reconcile() -> ReconcileResult {
+      body()
+      return .done
+    }
+  }
+
+  private struct LoggingService: ServiceLifecycle.Service {
+    let name: String
+    let log: Log
+    var onShutdown: @Sendable () -> Void = {}
+
+    func run() async throws {
+      log.append("start \(name)")
+      try await gracefulShutdown()
+      onShutdown()
+      log.append("stop \(name)")
+    }
+  }
+
+  /// Runs the manager while `body` runs, then shuts it down gracefully.
+  private func running(_ manager: Manager, _ body: () async throws -> Void) async throws {
+    let group = ServiceGroup(services: [manager], logger: silent)
+    try await withThrowingTaskGroup(of: Void.self) { tasks in
+      tasks.addTask { try await group.run() }
+      try await body()
+      await group.triggerGracefulShutdown()
+      try await tasks.waitForAll()
+    }
+  }
+
+  /// A watch that queues a key immediately, and that has synced once the gate opens.
+  private func watch(_ key: String, syncedBy gate: Gate, _ log: Log) -> Watch<String> {
+    Watch(
+      waitForSync: {
+        log.append("sync \(key)")
+        try await gate.wait()
+      }, subscribe: { $0(key) })
+  }
+
+  private func elector(_ identity: String, _ cluster: TestCluster, _ log: Log) -> LeaderElector {
+    LeaderElector(
+      client: cluster.client, lease: NamespacedName(namespace: cluster.namespace, name: "lease"),
+      identity: identity,
+      timing: LeaseTiming(
+        duration: .seconds(120), renewDeadline: .seconds(90), retryPeriod: .milliseconds(20)),
+      logger: silent, onRoleChange: { log.append("\($0)") })
+  }
+
+  @Test func `a reconciler waits for its own caches, but not for those of others`() async throws {
+    let (manager, log, synced) = (Manager(logger: silent), Log(), Gate())
+    manager.add(
+      KeyedReconciler(
+        queue: manager.makeQueue(), watches: [watch("slow", syncedBy: synced, log)],
+        onReady: { log.append("ready") }, body: { log.append($0) }), name: "slow")
+    let source = EventSource<Int>()
+    manager.add(
+      KeyedReconciler(
+        queue: manager.makeQueue(), watches: [source.watch.compactMap { $0 > 1 ? "\($0)" : nil }],
+        body: { log.append($0) }), name: "fast")
+    try await running(manager) {
+      try await log.wait(for: "sync slow")
+      for event in [1, 2] { source.send(event) }
+      try await log.wait(for: "2")
+      #expect(!manager.hasSynced)
+      synced.open()
+      try await log.wait(for: "slow")
+      #expect(manager.hasSynced)
+    }
+    #expect(log.all == ["sync slow", "2", "ready", "slow"])
+  }
+
+  @Test func `a serial manager waits for all caches and runs one reconcile at a time`() async throws
+  {
+    let (log, release) = (Log(), Gate())
+    let manager = Manager(isSerial: true, logger: silent)
+    let (queues, gates): ([WorkQueue<String>], _) = (
+      [manager.makeQueue(), manager.makeQueue()], [Gate(), Gate()]
+    )
+    for (index, key) in ["a", "b"].enumerated() {
+      manager.add(
+        KeyedReconciler(
+          queue: queues[index], watches: [watch(key, syncedBy: gates[index], Log())],
+          onReady: { #expect(gates.allSatisfy { $0.isOpen }) },
+          body: { _ in
+            log.append("begin")
+            try await release.wait()
+            log.append("end")
+          }), name: key)
+    }
+    gates[0].open()
+    try await running(manager) {
+      for _ in 0..<1000 { await Task.yield() }
+      gates[1].open()
+      // Both workers have taken their keys.
+      while queues.contains(where: { $0.count > 0 }) { await Task.yield() }
+      release.open()
+      try await log.wait(for: "end", count: 2)
+    }
+    #expect(log.all == ["begin", "end", "begin", "end"])
+  }
+
+  @Test func `a failed reconcile is reported, and retried on the manager's clock`() async throws {
+    let (clock, log) = (ManualClock(), Log())
+    let manager = Manager(
+      isSerial: true, time: TimeSource(clock: clock), logger: silent,
+      onReconcile: { log.append("\($0) \($1)") })
+    let reconciler = KeyedReconciler(queue: manager.makeQueue()) { _ in
+      if log.all.isEmpty { throw Failure() }
+    }
+    manager.add(reconciler, name: "test")
+    reconciler.queue.add("a")
+    try await running(manager) {
+      await clock.waitForSleepers()
+      #expect(log.all == ["test false"])
+      clock.advance(by: .seconds(1))
+      try await log.wait(for: "test true")
+    }
+  }
+
+  @Test func `a debounced trigger coalesces requests, and can be scheduled again`() async throws {
+    let (clock, log, source) = (ManualClock(), Log(), EventSource<Void>())
+    let manager = Manager(time: TimeSource(clock: clock), logger: silent)
+    let trigger = manager.makeTrigger(debounce: .seconds(2))
+    manager.add(
+      KeylessReconciler(trigger: trigger, watches: [source.watch]) { log.append("run") },
+      name: "test")
+    try await running(manager) {
+      for round in 1...2 {
+        let due = clock.now.advanced(by: .seconds(2))
+        source.send(())
+        clock.advance(by: .seconds(1))
+        source.send(())
+        while clock.deadlines != [due] { await Task.yield() }
+        #expect(log.all.count == round - 1)
+        clock.advance(to: due)
+        try await log.wait(for: "run", count: round)
+        while !trigger.queue.isIdle { await Task.yield() }
+      }
+    }
+    #expect(log.all.count == 2)
+  }
+
+  @Test func `a standby runs its services, but writes and reconciles only as the leader`()
+    async throws
+  {
+    try await withTestCluster { cluster in
+      let log = Log()
+      let (other, elector) = (elector("other", cluster, Log()), elector("own", cluster, log))
+      let manager = Manager(elector: elector, logger: silent)
+      manager.add(
+        services: [LoggingService(name: "always", log: log) { #expect(elector.isLeader) }])
+      manager.add(leaderServices: [LoggingService(name: "leader", log: log)])
+      let reconciler = KeyedReconciler(queue: manager.makeQueue()) { log.append($0) }
+      manager.add(reconciler, name: "test")
+      reconciler.queue.add("key")
+      let client = manager.guardingWrites(of: cluster.client)
+      let object = ConfigMap(metadata: ObjectMeta(name: "a", namespace: cluster.namespace))
+
+      try await withThrowingTaskGroup(of: Void.self) { tasks in
+        tasks.addTask { try await other.run() }
+        try await other.waitForLeadership()
+        try await running(manager) {
+          try await log.wait(for: "standby")
+          try await log.wait(for: "start always")
+          await #expect(throws: KubernetesError.self) { try await client.create(object) }
+          #expect(Set(log.all) == ["candidate", "standby", "start always"])
+          tasks.cancelAll()
+          try await log.wait(for: "key")
+          try await log.wait(for: "start leader")
+          _ = try await client.create(object)
+        }
+      }
+      #expect(log.all[3] == "leader")
+      #expect(log.all.suffix(2) == ["stop leader", "stop always"])
+      #expect(!elector.isLeader)
+    }
+  }
+
+  @Test func `a new manager rejoins the election after the Lease is lost`() async throws {
+    try await withTestCluster { cluster in
+      let log = Log()
+      try await withThrowingTaskGroup(of: Void.self) { tasks in
+        tasks.addTask {
+          try await Manager.runRejoiningElection {
+            Manager(elector: elector("own", cluster, log), logger: silent)
+          }
+        }
+        try await log.wait(for: "leader")
+        _ = try await cluster.client.patch(
+          Lease.self, "lease", namespace: cluster.namespace,
+          .merge(["spec": ["holderIdentity": "other"]]))
+        try await log.wait(for: "standby")
+        tasks.cancelAll()
+      }
+      #expect(log.all == ["candidate", "leader", "candidate", "standby"])
+    }
+  }
+}
