@@ -12,28 +12,26 @@ package struct BGPSessionState: KubernetesResource {
   package var status: Status?
 
   /// The name of a BGP session state (RFC 4271 §8.2.2). Other values, such as FRR's `Clearing`, are preserved.
-  package struct BGPStatus: RawRepresentable, Codable, Sendable, Hashable {
-    package static let idle = Self(rawValue: "Idle")
-    package static let connect = Self(rawValue: "Connect")
-    package static let active = Self(rawValue: "Active")
-    package static let openSent = Self(rawValue: "OpenSent")
-    package static let openConfirm = Self(rawValue: "OpenConfirm")
-    package static let established = Self(rawValue: "Established")
+  package struct BGPStatus: OpenEnum {
+    package static let idle: Self = "Idle"
+    package static let connect: Self = "Connect"
+    package static let active: Self = "Active"
+    package static let openSent: Self = "OpenSent"
+    package static let openConfirm: Self = "OpenConfirm"
+    package static let established: Self = "Established"
 
     package let rawValue: String
-
     package init(rawValue: String) { self.rawValue = rawValue }
   }
 
   /// The name of a BFD session state (RFC 5880 §4.1). Other values that frr-k8s writes are preserved.
-  package struct BFDStatus: RawRepresentable, Codable, Sendable, Hashable {
-    package static let up = Self(rawValue: "Up")
-    package static let down = Self(rawValue: "Down")
+  package struct BFDStatus: OpenEnum {
+    package static let up: Self = "Up"
+    package static let down: Self = "Down"
     /// The session does not use BFD.
-    package static let notApplicable = Self(rawValue: "N/A")
+    package static let notApplicable: Self = "N/A"
 
     package let rawValue: String
-
     package init(rawValue: String) { self.rawValue = rawValue }
   }
 

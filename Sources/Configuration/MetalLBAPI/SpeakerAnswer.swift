@@ -166,13 +166,12 @@ package struct SpeakerAnswer: Codable, Sendable, Hashable {
   /// One BGP session of the node. To add a field, add a row to `SessionDetail.all`.
   package struct Session: Codable, Sendable, Hashable {
     /// A ``BGPSessionState/BFDStatus`` in lowercase.
-    package struct BFDState: RawRepresentable, Codable, Sendable, Hashable {
-      package static let up = Self(rawValue: "up")
-      package static let down = Self(rawValue: "down")
-      package static let initializing = Self(rawValue: "init")
+    package struct BFDState: OpenEnum {
+      package static let up: Self = "up"
+      package static let down: Self = "down"
+      package static let initializing: Self = "init"
 
       package let rawValue: String
-
       package init(rawValue: String) { self.rawValue = rawValue }
 
       /// Returns nil if the session does not use BFD.
