@@ -41,7 +41,7 @@ final class ConfigurationReconciler: SingletonReconciler {
       informers.configuration.watch,
       // Retained addresses are restored from the first configuration, so their cache must have synced.
       .changes(of: informers.retained) { _ in false },
-      .changes(of: informers.services) { self.changesClusterIPInPool($0) },
+      .changes(of: informers.services) { [weak self] in self?.changesClusterIPInPool($0) ?? false },
       .changes(of: informers.speakerStates, waitsForSync: false) {
         $0.old?.status?.extensions?.nodeAddresses != $0.new?.status?.extensions?.nodeAddresses
       },

@@ -97,17 +97,19 @@ final class ServiceReconciler: Reconciler {
     (queue, time, logger) = (manager.makeQueue(), manager.time, manager.logger)
     state = Mutex(
       State(convergence: ServiceConvergence(loadBalancerClass: options.loadBalancerClass)))
-    recorder.makeWay { _ in self.isBusy }
+    // There is a backlog if more Services are queued than there are writers.
+    let isBusy = { @Sendable [queue] in queue.count > Self.writers }
+    recorder.makeWay { _ in isBusy() }
     informers.services.expectEchoes(
-      of: { name in self.state.withLock { $0.writes.written(name) } }, areMany: { self.isBusy })
+      of: { [weak self] name in self?.state.withLock { $0.writes.written(name) } }, areMany: isBusy)
   }
 
   var watches: [Watch<Key>] {
     [
-      .handling(configuration.changes) { self.configure($0) },
-      .handling(configuration.assessments) { self.setOccupied($0.occupied) },
-      .handling(informers.services) { self.handleChange($0) },
-      .handling(informers.layer2Statuses, waitsForSync: false) { self.handleStatus($0.new) },
+      .handling(configuration.changes) { [weak self] in self?.configure($0) },
+      .handling(configuration.assessments) { [weak self] in self?.setOccupied($0.occupied) },
+      .handling(informers.services) { [weak self] in self?.handleChange($0) },
+      .handling(informers.layer2Statuses, waitsForSync: false) { [weak self] in self?.handleStatus($0.new) },
     ]
   }
 
@@ -143,9 +145,6 @@ final class ServiceReconciler: Reconciler {
     }
     if needsReconcile { queue.add(.service(change.key), priority: Self.changePriority) }
   }
-
-  /// Whether there is a backlog: more Services are queued than there are writers.
-  private var isBusy: Bool { queue.count > Self.writers }
 
   /// Updates the cluster's own addresses, which are assigned only on request.
   private func setOccupied(_ occupied: OccupiedAddresses) {

@@ -185,18 +185,12 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     case .changed(let change):
       for handler in state.withLock({ $0.handlers }) { handler(change) }
     case .listed:
-      let wasUnavailable = state.withLock { state in
-        defer { state.unavailable = nil }
-        return state.unavailable != nil
-      }
-      if wasUnavailable { logger.info("the resource type is now available") }
+      let previous = state.withLock { exchange(&$0.unavailable, with: nil) }
+      if previous != nil { logger.info("the resource type is now available") }
       synced.open()
     case .unavailable(let error):
-      let hasChanged = state.withLock { state in
-        defer { state.unavailable = error }
-        return state.unavailable?.failure != error.failure
-      }
-      if hasChanged {
+      let previous = state.withLock { exchange(&$0.unavailable, with: error) }
+      if previous?.failure != error.failure {
         // A missing optional kind is expected.
         logger.log(
           level: isOptional && error.isNotFound ? .info : .warning,

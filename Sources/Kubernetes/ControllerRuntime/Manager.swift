@@ -123,11 +123,11 @@ package final class Manager: Service {
   /// The gates that every reconciler waits for.
   private var sharedSyncGates: [Gate] { serialLock == nil ? [] : syncGates.withLock { $0 } }
 
-  /// Runs everything that was added until graceful shutdown or cancellation.
+  /// Runs everything that was added until graceful shutdown or cancellation. Call this only once.
   ///
   /// - Throws: `LeaderElectionError`, or the first error of a service.
   package func run() async throws {
-    var all = services.withLock { $0 }
+    var all = services.withLock { exchange(&$0, with: []) }
     if let elector { all.insert(elector, at: 0) }
     try await ServiceGroup(parts: all, logger: logger).run()
   }

@@ -13,6 +13,8 @@ package protocol Reconciler: Sendable {
   var queue: WorkQueue<Key> { get }
 
   /// The sources of keys. The manager subscribes to them once, and waits for their caches to sync.
+  ///
+  /// Sources retain their handlers, so capture the reconciler weakly if it does not live as long as the process.
   var watches: [Watch<Key>] { get }
 
   /// How many keys are reconciled concurrently, and on which executor.

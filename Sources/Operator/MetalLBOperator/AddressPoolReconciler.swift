@@ -32,12 +32,13 @@ struct AddressPoolReconciler: SingletonReconciler {
   var informers: [any AnyInformer] { [addressPools, configMaps] + currentObjects.informers }
 
   var watches: [Watch<Void>] {
-    [
+    let (singleton, configKey, trigger) = (metalLBs.singleton, configKey, trigger)
+    return [
       .changes(of: addressPools),
       currentObjects.watch,
       // The creation and the deletion of the MetalLB resource decide whether there is a ConfigMap.
       .changes(of: metalLBs.informer) {
-        $0.key == metalLBs.singleton && ($0.old == nil || $0.new?.isBeingDeleted ?? true)
+        $0.key == singleton && ($0.old == nil || $0.new?.isBeingDeleted ?? true)
       },
       .changes(of: configMaps) {
         $0.key == configKey.name || $0.old?.configMap != nil || $0.new?.configMap != nil

@@ -18,7 +18,7 @@ final class FRRConfigurationSweep: Sendable {
   /// The operator's namespace.
   private let namespace: String
   /// Whether to sweep before the rollout, because the new speakers do not delete the old speakers' objects.
-  private let isEarly: Bool
+  private let sweepsBeforeRollout: Bool
   private let logger: Logger
   private let state: Mutex<State>
 
@@ -33,12 +33,12 @@ final class FRRConfigurationSweep: Sendable {
   /// - Parameters:
   ///   - namespace: The operator's namespace, which may contain objects from before a restart.
   ///   - external: The namespace of an frr-k8s installation that the operator does not manage.
-  ///   - isEarly: Whether to sweep before the rollout, because the new speakers do not delete the old speakers'
+  ///   - sweepsBeforeRollout: Whether to sweep before the rollout, because the new speakers do not delete the old speakers'
   ///     objects.
   init(
-    client: APIClient, namespace: String, external: String?, isEarly: Bool, logger: Logger
+    client: APIClient, namespace: String, external: String?, sweepsBeforeRollout: Bool, logger: Logger
   ) {
-    self.isEarly = isEarly
+    self.sweepsBeforeRollout = sweepsBeforeRollout
     self.client = client
     self.namespace = namespace
     self.logger = logger
@@ -54,7 +54,7 @@ final class FRRConfigurationSweep: Sendable {
   ) async throws {
     recordNamespace(of: speaker)
     if let target { state.withLock { _ = $0.pending.insert(target) } }
-    guard isEarly, backend == .native || backend == .frr else { return }
+    guard sweepsBeforeRollout, backend == .native || backend == .frr else { return }
     try await sweepAll(isLast: false)
   }
 
@@ -99,8 +99,11 @@ final class FRRConfigurationSweep: Sendable {
   private func sweep(_ namespace: String) async throws {
     do {
       let list = try await client.list(FRRConfiguration.self, namespace: namespace)
-      for object in list.items where Self.isSpeakers(object) {
-        try await delete(object, namespace)
+      for object in list.items where Self.isWrittenBySpeaker(object) {
+        guard try await client.deleteIfPresent(object) else { continue }
+        logger.info(
+          "deleted unused speaker FRRConfiguration",
+          metadata: ["object": "\(namespace)/\(object.metadata.name)"])
       }
     } catch let error as KubernetesError where error.isNotFound {
       // frr-k8s was never installed.
@@ -111,22 +114,9 @@ final class FRRConfigurationSweep: Sendable {
     }
   }
 
-  private func delete(_ object: FRRConfiguration, _ namespace: String) async throws {
-    do {
-      try await client.delete(
-        FRRConfiguration.resource, object.metadata.name, namespace: namespace,
-        options: DeleteOptions(uid: object.metadata.uid))
-      logger.info(
-        "deleted unused speaker FRRConfiguration",
-        metadata: ["object": "\(namespace)/\(object.metadata.name)"])
-    } catch let error as KubernetesError where error.isNotFound || error.isConflict {
-      return
-    }
-  }
-
   /// Returns whether a speaker wrote the object. A user's object either has a different name or does not select the
   /// node in its name. Our speakers also add a label, because a node's name can differ from its hostname.
-  static func isSpeakers(_ object: FRRConfiguration) -> Bool {
+  static func isWrittenBySpeaker(_ object: FRRConfiguration) -> Bool {
     if object.metadata.labels[StatusLabel.node] != nil { return true }
     let node = object.spec?.nodeSelector?.matchLabels?["kubernetes.io/hostname"]
     return node.map { object.metadata.name == "metallb-\($0)" } ?? false

@@ -68,7 +68,7 @@ struct ImagePull: Sendable {
   /// The timeout after which the speakers restart even if some nodes lack the image, because those nodes may be down.
   static let limit = Duration.seconds(300)
 
-  private static let refusals: Set = [
+  private static let pullErrors: Set = [
     "ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull",
     "RegistryUnavailable",
   ]
@@ -78,16 +78,16 @@ struct ImagePull: Sendable {
   ///   - speakers: The number of ready speakers.
   static func progress(states: [JSONValue], speakers: Int, elapsed: Duration) -> Progress {
     let waiting = states.compactMap { $0["waiting"] }
-    let refused = waiting.filter { refusals.contains($0["reason"]?.stringValue ?? "") }
+    let failed = waiting.filter { pullErrors.contains($0["reason"]?.stringValue ?? "") }
     let creating = waiting.filter {
       ["ContainerCreating", "PodInitializing"].contains($0["reason"]?.stringValue ?? "")
     }
     // A container that started and then failed must also have pulled the image.
-    let present = states.count - refused.count - creating.count
+    let present = states.count - failed.count - creating.count
     if present >= speakers { return .finished }
     // If no Pod reports a state, the cluster does not run these Pods, and waiting longer would not help.
-    if present == 0, !states.isEmpty, refused.count >= speakers || elapsed >= limit {
-      let error = refused.first.flatMap { $0["message"]?.stringValue ?? $0["reason"]?.stringValue }
+    if present == 0, !states.isEmpty, failed.count >= speakers || elapsed >= limit {
+      let error = failed.first.flatMap { $0["message"]?.stringValue ?? $0["reason"]?.stringValue }
       return .failed(error ?? "no pull has finished within five minutes")
     }
     return elapsed < limit ? .running : .finished

@@ -66,7 +66,7 @@ final class InstallationReconciler: SingletonReconciler {
       interval: options.podDiagnosisInterval, time: time)
     sweep = FRRConfigurationSweep(
       client: client, namespace: namespace, external: environment.externalFRRK8sNamespace,
-      isEarly: environment.images.areUpstreams, logger: logger)
+      sweepsBeforeRollout: environment.images.areUpstreams, logger: logger)
     frrK8sDefinitions = FRRK8sDefinitions(client: client, logger: logger)
     webhookServer = WebhookServerSettings(
       settings: settings, owner: facts.deployment, objects: objects, client: client,
@@ -93,9 +93,9 @@ final class InstallationReconciler: SingletonReconciler {
   }
 
   var watches: [Watch<Void>] {
-    let configMap = ObjectKey.configuration(in: metalLBs.namespace)
+    let (singleton, configMap) = (metalLBs.singleton, ObjectKey.configuration(in: metalLBs.namespace))
     let watches: [Watch<Void>] = [
-      .changes(of: metalLBs.informer) { $0.key == self.metalLBs.singleton },
+      .changes(of: metalLBs.informer) { $0.key == singleton },
       installer.objects.watch { [trigger] key, repairDelay in
         if key != configMap {
           trigger.schedule(after: repairDelay ?? .zero)
@@ -107,8 +107,8 @@ final class InstallationReconciler: SingletonReconciler {
       .changes(of: stalePods.accounts) { $0.old?.metadata.uid != $0.new?.metadata.uid },
       // Network policies let the controller reach the endpoints that move floating IPs.
       .changes(of: installer.l2Advertisements) { $0.isGenerationChange },
-      addressPools.failures.watch.compactMap { failure in
-        self.configFailure.withLock { exchange(&$0, with: failure) } == failure ? nil : ()
+      addressPools.failures.watch.compactMap { [weak self] failure in
+        self?.configFailure.withLock { exchange(&$0, with: failure) } == failure ? nil : ()
       },
       reporter.speakerReports.watch,
       reporter.scanner.watch,

@@ -22,7 +22,7 @@ struct MetalLBReporter: Sendable {
       workloads: workloads, problem: problem,
       platform: PlatformVerdict(
         scanner.facts, loadBalancerClass: metalLB.spec?.loadBalancerClass,
-        refusals: priorities.refusals,
+        rejections: priorities.rejections,
         extensions: metalLB.spec?.extensions, hostRulesObstacles: speakerReports.hostRulesObstacles,
         contestedServices: speakerReports.contestedServices))
     let change = try await status.update(

@@ -61,7 +61,8 @@ package final class Operator: ServiceLifecycle.Service {
   /// Runs until graceful shutdown or cancellation.
   /// - Throws: `LeaderElectionError.forbidden` if RBAC does not permit the use of Leases.
   package func run() async throws {
-    guard let facts = try await readFacts() else { return }
+    let facts = try? await cancelWhenGracefulShutdown { try await self.readFacts() }
+    guard let facts else { return }
     logger.info(
       "detected cluster platform",
       metadata: [
@@ -83,30 +84,21 @@ package final class Operator: ServiceLifecycle.Service {
     tlsContinuation.yield(current)
   }
 
-  /// Reads the cluster's properties, retrying until the API server is available. Returns `nil` if the operator is
-  /// shutting down.
-  private func readFacts() async throws -> ClusterFacts? {
+  /// Reads the cluster's properties, retrying until the API server is available. Throws only `CancellationError`.
+  private func readFacts() async throws -> ClusterFacts {
     let backoff = Backoff(initial: .milliseconds(200), cap: .seconds(15), jitter: 0.5)
     var failures = 0
     var generator = SystemRandomNumberGenerator()
     while true {
       do {
-        return try await cancelWhenGracefulShutdown {
-          try await ClusterFacts.read(self.client, environment: self.options.environment)
-        }
-      } catch is CancellationError {
-        return nil
-      } catch {
+        return try await ClusterFacts.read(client, environment: options.environment)
+      } catch let error where !(error is CancellationError) {
         failures += 1
         let delay = backoff.delay(afterFailures: failures, using: &generator)
         logger.warning(
           "cluster discovery failed; retrying",
           metadata: ["error": "\(error.plainText)", "retryIn": "\(delay)"])
-        do {
-          try await cancelWhenGracefulShutdown { try await self.time.sleep(for: delay) }
-        } catch {
-          return nil
-        }
+        try await time.sleep(for: delay)
       }
     }
   }

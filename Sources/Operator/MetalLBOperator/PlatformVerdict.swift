@@ -40,18 +40,18 @@ struct PlatformVerdict: Sendable, Hashable {
   /// - Parameters:
   ///   - loadBalancerClass: The class in the MetalLB resource. If it is set, there is no conflict with controllers that
   ///     handle Services without a class.
-  ///   - refusals: Why the Pods of each component do not get their default priority class.
+  ///   - rejections: Why the Pods of each component do not get their default priority class.
   ///   - extensions: The extensions in the MetalLB resource.
   ///   - hostRulesObstacles: Why nodes cannot use nftables rules. Ignored unless an extension needs such rules.
   ///   - contestedServices: The Services whose status another controller keeps overwriting.
   init(
-    _ facts: PlatformFacts, loadBalancerClass: String? = nil, refusals: [String: String] = [:],
+    _ facts: PlatformFacts, loadBalancerClass: String? = nil, rejections: [String: String] = [:],
     extensions: MetalLB.Extensions? = nil, hostRulesObstacles: [String] = [],
     contestedServices: [ConfigurationState.ContestedService] = []
   ) {
     let findings =
       Self.findings(facts, hasClass: loadBalancerClass?.isEmpty == false)
-      + (refusals.isEmpty ? [] : [Self.finding(refusals)])
+      + (rejections.isEmpty ? [] : [Self.finding(rejections)])
       + Self.findings(hostRulesObstacles, affecting: extensions)
       + (contestedServices.isEmpty ? [] : [Self.finding(contestedServices)])
     // The sort is stable, so the first of several equally severe findings wins.
@@ -73,8 +73,8 @@ struct PlatformVerdict: Sendable, Hashable {
     self.message = message
   }
 
-  private static func finding(_ refusals: [String: String]) -> Finding {
-    let components = refusals.keys.sorted()
+  private static func finding(_ rejections: [String: String]) -> Finding {
+    let components = rejections.keys.sorted()
     let fields = components.map { component in
       let name =
         component == ComponentName.speaker ? "system-node-critical" : "system-cluster-critical"
@@ -85,7 +85,7 @@ struct PlatformVerdict: Sendable, Hashable {
       message: """
         the \(components.joined(separator: " and ")) Pods run without a priority class or CPU \
         request, so they may be starved of CPU on a busy node; their default priority class \
-        was rejected in this namespace (\(refusals[components[0]] ?? "")); allow the class with \
+        was rejected in this namespace (\(rejections[components[0]] ?? "")); allow the class with \
         a ResourceQuota, then set \(fields.joined(separator: " and "))
         """)
   }

@@ -25,7 +25,7 @@ struct PriorityClasses: Sendable {
   }
 
   /// The API server's rejection message for each component whose Pods do not get their class.
-  var refusals: [String: String] {
+  var rejections: [String: String] {
     var messages: [String: String] = [:]
     for component in [ComponentName.speaker, ComponentName.controller] {
       let workload = try? objects.workload(component, namespace: namespace)

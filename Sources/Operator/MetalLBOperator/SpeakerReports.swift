@@ -34,8 +34,8 @@ struct SpeakerReports: Sendable {
 
   /// The problem that FRR rejects the configuration on some nodes. Those nodes send no new routes to their routers.
   var refusalByFRR: MetalLBConditions.Problem? {
-    let refusals = ConfigurationState.refusalsByFRR(in: states.store.values)
-    guard !refusals.isEmpty else { return nil }
-    return .init(reason: .refusedByFRR, message: refusals.joined(separator: "; "))
+    let rejections = ConfigurationState.refusalsByFRR(in: states.store.values)
+    guard !rejections.isEmpty else { return nil }
+    return .init(reason: .refusedByFRR, message: rejections.joined(separator: "; "))
   }
 }

@@ -101,11 +101,7 @@ final class StalePodRestarter: Sendable {
       recreated, \(stale.count) remaining
       """)
     for pod in stale.next {
-      do {
-        try await client.delete(pod)
-      } catch let error as KubernetesError where error.isNotFound || error.isConflict {
-        continue
-      }
+      guard try await client.deleteIfPresent(pod) else { continue }
       logger.info(
         "restarted Pod because its ServiceAccount was recreated",
         metadata: ["pod": "\(pod.metadata.name)", "serviceAccount": "\(workload.account)"])

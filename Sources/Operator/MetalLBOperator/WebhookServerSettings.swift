@@ -59,14 +59,9 @@ final class WebhookServerSettings: Sendable {
       Pod.self, namespace: settings.namespace,
       options: ListOptions(labelSelector: WebhookServerPods.selector))
     for pod in pods.items where pod.metadata.deletionTimestamp == nil {
-      guard let created = pod.metadata.creationTimestamp, created <= change else { continue }
-      do {
-        try await client.delete(
-          Pod.resource, pod.metadata.name, namespace: settings.namespace,
-          options: DeleteOptions(uid: pod.metadata.uid))
-      } catch let error as KubernetesError where error.isNotFound || error.isConflict {
-        continue
-      }
+      guard let created = pod.metadata.creationTimestamp, created <= change,
+        try await client.deleteIfPresent(pod)
+      else { continue }
       logger.info(
         "restarted webhook server to apply new TLS settings",
         metadata: ["pod": "\(pod.metadata.name)"])

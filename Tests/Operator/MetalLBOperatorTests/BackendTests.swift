@@ -330,19 +330,19 @@ import Testing
     var testDescription: String
     var name: String
     var node: String?
-    var isSpeakers: Bool
+    var isWrittenBySpeaker: Bool
   }
 
   @Test(arguments: [
-    Speakers(testDescription: "a speaker's", name: "metallb-n1", node: "n1", isSpeakers: true),
-    Speakers(testDescription: "of another node", name: "metallb-n1", node: "n2", isSpeakers: false),
-    Speakers(testDescription: "of all nodes", name: "metallb-n1", node: nil, isSpeakers: false),
-    Speakers(testDescription: "of another name", name: "n1", node: "n1", isSpeakers: false),
+    Speakers(testDescription: "a speaker's", name: "metallb-n1", node: "n1", isWrittenBySpeaker: true),
+    Speakers(testDescription: "of another node", name: "metallb-n1", node: "n2", isWrittenBySpeaker: false),
+    Speakers(testDescription: "of all nodes", name: "metallb-n1", node: nil, isWrittenBySpeaker: false),
+    Speakers(testDescription: "of another name", name: "n1", node: "n1", isWrittenBySpeaker: false),
   ])
   func `Recognizes FRRConfigurations that a speaker wrote`(row: Speakers) {
     let selector = row.node.map { LabelSelector(matchLabels: ["kubernetes.io/hostname": $0]) }
     let object = FRRConfiguration(
       metadata: ObjectMeta(name: row.name), spec: .init(nodeSelector: selector))
-    #expect(FRRConfigurationSweep.isSpeakers(object) == row.isSpeakers)
+    #expect(FRRConfigurationSweep.isWrittenBySpeaker(object) == row.isWrittenBySpeaker)
   }
 }

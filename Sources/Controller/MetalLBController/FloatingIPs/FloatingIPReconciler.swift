@@ -76,13 +76,13 @@ final class FloatingIPReconciler: Reconciler {
 
   var watches: [Watch<IPAddress>] {
     [
-      .handling(configuration.changes) { self.configure($0.configuration) },
-      .handling(informers.services) { self.queueAddresses(of: $0.key) },
-      .handling(informers.layer2Statuses) { change in
+      .handling(configuration.changes) { [weak self] in self?.configure($0.configuration) },
+      .handling(informers.services) { [weak self] in self?.queueAddresses(of: $0.key) },
+      .handling(informers.layer2Statuses) { [weak self] change in
         guard let service = change.new?.announcedService ?? change.old?.announcedService else {
           return
         }
-        self.queueAddresses(of: service)
+        self?.queueAddresses(of: service)
       },
       // A call includes the provider ID of the node, so the cache must have synced.
       Watch(informers.nodes) { _ in nil },
