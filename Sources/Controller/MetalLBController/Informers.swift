@@ -168,8 +168,8 @@ extension KubernetesAPI.Service {
     metadata.dropLongAnnotations()
     guard let full = spec else { return }
     var spec = Spec(type: full.type)
-    if full.type == "LoadBalancer" {
-      spec.selector = full.externalTrafficPolicy == "Local" ? full.selector : nil
+    if full.type == .loadBalancer {
+      spec.selector = full.externalTrafficPolicy == .local ? full.selector : nil
       spec.ports = full.ports?.map { Port(protocol: $0.protocol, port: $0.port) }
       spec.clusterIP = full.clusterIP
       spec.ipFamilyPolicy = full.ipFamilyPolicy

@@ -109,7 +109,9 @@ final class ServiceReconciler: Reconciler {
       .handling(configuration.changes) { [weak self] in self?.configure($0) },
       .handling(configuration.assessments) { [weak self] in self?.setOccupied($0.occupied) },
       .handling(informers.services) { [weak self] in self?.handleChange($0) },
-      .handling(informers.layer2Statuses, waitsForSync: false) { [weak self] in self?.handleStatus($0.new) },
+      .handling(informers.layer2Statuses, waitsForSync: false) { [weak self] in
+        self?.handleStatus($0.new)
+      },
     ]
   }
 

@@ -14,8 +14,8 @@ package import Timekeeping
 ///
 /// ```
 ///  API server ── POST /validate-… ──▶ WebhookEndpoint ──▶ WebhookHandler (the rules)
-///        ▲                                  ▲ certificate, at each handshake
-///        └── caBundle ── CertificateReconciler ─┘
+///        ▲                                   ▲ certificate, at each handshake
+///        └─ caBundle ─ CertificateReconciler ┘
 /// ```
 ///
 /// A body that is not a review gets an HTTP error, which the API server treats as a failed call. An object that does

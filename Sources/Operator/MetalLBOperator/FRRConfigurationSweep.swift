@@ -36,7 +36,8 @@ final class FRRConfigurationSweep: Sendable {
   ///   - sweepsBeforeRollout: Whether to sweep before the rollout, because the new speakers do not delete the old speakers'
   ///     objects.
   init(
-    client: APIClient, namespace: String, external: String?, sweepsBeforeRollout: Bool, logger: Logger
+    client: APIClient, namespace: String, external: String?, sweepsBeforeRollout: Bool,
+    logger: Logger
   ) {
     self.sweepsBeforeRollout = sweepsBeforeRollout
     self.client = client

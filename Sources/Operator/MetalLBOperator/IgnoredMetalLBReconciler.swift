@@ -10,16 +10,22 @@ struct IgnoredMetalLBReconciler: Reconciler {
   let queue: WorkQueue<NamespacedName>
 
   var watches: [Watch<NamespacedName>] {
-    [Watch(metalLBs.informer) { [singleton = metalLBs.singleton] in $0.key == singleton ? nil : $0.key }]
+    [
+      Watch(metalLBs.informer) { [singleton = metalLBs.singleton] in
+        $0.key == singleton ? nil : $0.key
+      }
+    ]
   }
 
   func reconcile(_ name: NamespacedName) async throws -> ReconcileResult {
     guard let object = metalLBs[name] else { return .done }
     let problem = problem(with: name)
     let conditions = object.status?.conditions ?? []
-    let reason = conditions.first { $0.type == "Degraded" }?.reason
+    let reason = conditions.first { $0.type == MetalLBConditions.ConditionType.degraded.rawValue }?
+      .reason
     // The namespace may have an operator of its own, whose status must not be overwritten.
-    if name.namespace != metalLBs.namespace, !conditions.isEmpty, reason != problem.reason.rawValue {
+    if name.namespace != metalLBs.namespace, !conditions.isEmpty, reason != problem.reason.rawValue
+    {
       return .done
     }
     guard try await reporter.report(object, .unknown, problem) else { return .done }

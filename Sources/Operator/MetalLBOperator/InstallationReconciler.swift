@@ -93,7 +93,9 @@ final class InstallationReconciler: SingletonReconciler {
   }
 
   var watches: [Watch<Void>] {
-    let (singleton, configMap) = (metalLBs.singleton, ObjectKey.configuration(in: metalLBs.namespace))
+    let (singleton, configMap) = (
+      metalLBs.singleton, ObjectKey.configuration(in: metalLBs.namespace)
+    )
     let watches: [Watch<Void>] = [
       .changes(of: metalLBs.informer) { $0.key == singleton },
       installer.objects.watch { [trigger] key, repairDelay in

@@ -5,6 +5,8 @@ import MetalLBAPI
 
 /// Writes the status of MetalLB objects, and reports changes in events and the log.
 struct MetalLBReporter: Sendable {
+  private typealias ConditionType = MetalLBConditions.ConditionType
+
   let status: StatusWriter
   let recorder: EventRecorder
   let scanner: PlatformScanner
@@ -32,21 +34,25 @@ struct MetalLBReporter: Sendable {
       conditions.conditions(generation: metalLB.metadata.generation, previous: $0, now: $1)
     }
     guard let change else { return false }
-    if let degraded = change.transition(of: "Degraded"), degraded.status == "True" {
+    if let degraded = change.transition(of: ConditionType.degraded.rawValue),
+      degraded.status == .true
+    {
       recorder.record(.warning, reason: degraded.reason, degraded.message, on: metalLB)
     }
-    if let platform = change.transition(of: "PlatformSupported"),
-      platform.status != "True"
+    if let platform = change.transition(of: ConditionType.platformSupported.rawValue),
+      platform.status != .true
         || [.priorityClassRefused, .hostRulesOff].contains(MetalLBReason(rawValue: platform.reason))
     {
       recorder.record(.warning, reason: platform.reason, platform.message, on: metalLB)
     }
-    if let available = change.transition(of: "Available"), available.status == "True" {
+    if let available = change.transition(of: ConditionType.available.rawValue),
+      available.status == .true
+    {
       recorder.record(
         .normal, reason: EventReason.available.rawValue, "the controller and speakers are running",
         on: metalLB)
     }
-    let held = change.conditions.filter { $0.status == "True" }.map(\.type)
+    let held = change.conditions.filter { $0.status == .true }.map(\.type)
     logger.info("updated status", metadata: ["conditions": "\(held.joined(separator: ","))"])
     return true
   }

@@ -155,7 +155,7 @@ final class PodDiagnosis: Sendable {
   /// Returns the scheduler's or the kubelet's explanation for a pending Pod, or `nil` if the Pod is starting normally.
   private static func pendingReason(_ pod: Pod) -> String? {
     let status = pod.status
-    let scheduling = status?.conditions?.first { $0.type == "PodScheduled" && $0.status == "False" }
+    let scheduling = status?.conditions?.first { $0.type == "PodScheduled" && $0.status == .false }
     if let message = scheduling?.message {
       return "Pod \(pod.metadata.name) cannot be scheduled: \(message)"
     }

@@ -334,9 +334,12 @@ import Testing
   }
 
   @Test(arguments: [
-    Speakers(testDescription: "a speaker's", name: "metallb-n1", node: "n1", isWrittenBySpeaker: true),
-    Speakers(testDescription: "of another node", name: "metallb-n1", node: "n2", isWrittenBySpeaker: false),
-    Speakers(testDescription: "of all nodes", name: "metallb-n1", node: nil, isWrittenBySpeaker: false),
+    Speakers(
+      testDescription: "a speaker's", name: "metallb-n1", node: "n1", isWrittenBySpeaker: true),
+    Speakers(
+      testDescription: "of another node", name: "metallb-n1", node: "n2", isWrittenBySpeaker: false),
+    Speakers(
+      testDescription: "of all nodes", name: "metallb-n1", node: nil, isWrittenBySpeaker: false),
     Speakers(testDescription: "of another name", name: "n1", node: "n1", isWrittenBySpeaker: false),
   ])
   func `Recognizes FRRConfigurations that a speaker wrote`(row: Speakers) {
