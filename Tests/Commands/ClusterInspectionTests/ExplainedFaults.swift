@@ -337,7 +337,7 @@ extension ExplainedFault {
       {
         $0.owners = []
         var event = Event(metadata: ObjectMeta(name: "e"), involvedObject: ObjectReference())
-        event.reason = AnnouncementEvent.failedReason
+        event.reason = EventReason.announceFailed.rawValue
         let source = AnnouncementEvent.source(node: "worker-2", protocolName: "layer2")
         event.message = "cannot announce 192.0.2.8 from \(source): eth0 is down"
         $0.events = [event]

@@ -149,14 +149,8 @@ extension ServiceExamination {
   /// Reports that the expected node is not announcing. The reason comes from its speaker's response or last event.
   private func noOwner(_ expected: String) -> Check {
     let state = wire.answers[expected]?.state
-    let event = service.layer2Events(
-      from: expected, reasons: AnnouncementEvent.failedReason, AnnouncementEvent.assignedReason
-    ).last
-    let failure = event?.reason == AnnouncementEvent.failedReason ? event?.message : nil
-    let source = AnnouncementEvent.source(node: expected, protocolName: "layer2")
-    let reason =
-      state.flatMap { $0.explanation ?? $0.reason }
-      ?? failure?.split(separator: "\(source): ", maxSplits: 1).last.map(String.init)
+    let failure = service.layer2Events.last { $0.node == expected }?.failure
+    let reason = state.flatMap { $0.explanation ?? $0.reason } ?? failure
     let lacksInterface = state.map { $0.outcome == .interfacesMissing } ?? (failure != nil)
     let labels = service.service.metadata.labels
     let choosy = address.pool?.l2Advertisements.first {

@@ -12,7 +12,7 @@ extension ServiceExamination {
 
   func interfaceCheck(_ owners: Owners) -> Check? {
     guard let owner = owners.nodes.first?.name else { return nil }
-    let failure = service.layer2Events(from: owner, reasons: AnnouncementEvent.failedReason).last
+    let failure = service.layer2Events.last { $0.node == owner && $0.failure != nil }?.event
     if let failure, (owners.nodes.first?.since).map({ failure.time >= $0 }) ?? true {
       return Check(
         .interface, .warning, .interfaceMissing, failure.message ?? "",

@@ -45,24 +45,16 @@ package struct ServiceKnowledge: Sendable {
     }.map(\.metadata.name).sorted()
   }
 
-  /// Returns the events with one of the given reasons about the layer 2 announcement from a node, oldest first.
-  func layer2Events(from node: String, reasons: String...) -> [Event] {
-    let source = AnnouncementEvent.source(node: node, protocolName: "layer2")
-    return events.filter {
-      reasons.contains($0.reason ?? "") && $0.message?.contains(source) == true
-    }
+  /// The speakers' events about the layer 2 announcement, oldest first.
+  var layer2Events: [AnnouncementEvent] {
+    events.compactMap(AnnouncementEvent.init).filter { $0.protocolName == "layer2" }
   }
 
   /// The node that announces the Service on layer 2 according to the last event. Events are the only source in older
   /// installations, and for users who may read only their own namespace.
   package var nodeAssigned: (node: String, since: Timestamp)? {
-    for event in events.reversed() where event.reason == AnnouncementEvent.assignedReason {
-      // The message has upstream's fixed format, in which the node and the protocol are quoted.
-      let parts = (event.message ?? "").split(separator: "\"", omittingEmptySubsequences: false)
-      guard parts.count >= 4, parts[3] == "layer2" else { continue }
-      return (String(parts[1]), event.firstTimestamp ?? event.time)
-    }
-    return nil
+    layer2Events.last { $0.failure == nil }
+      .map { ($0.node, $0.event.firstTimestamp ?? $0.event.time) }
   }
 }
 
