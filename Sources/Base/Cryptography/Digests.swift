@@ -47,11 +47,3 @@ package struct SHA256Hash {
     }
   }
 }
-
-/// The 64 bytes of a SHA-512 digest (FIPS 180-4).
-package func sha512(_ bytes: [UInt8]) -> [UInt8] {
-  [UInt8](unsafeUninitializedCapacity: Int(SHA512_DIGEST_LENGTH)) { buffer, count in
-    SHA512(bytes, bytes.count, buffer.baseAddress)
-    count = buffer.count
-  }
-}

@@ -60,31 +60,4 @@ package final class PrivateKey: Sendable {
   private func text(_ write: (_ file: OpaquePointer, _ key: OpaquePointer) -> Int32) -> String {
     withPointer { key in encodedText { write($0, key) } ?? "" }
   }
-
-  /// Signs the SHA-256 digest of `message`, using RSASSA-PKCS1-v1_5 (RFC 8017 §8.2) for RSA keys and ECDSA otherwise.
-  package func signature(for message: [UInt8]) throws(CryptographyError) -> [UInt8] {
-    let context = EVP_MD_CTX_new()
-    defer { EVP_MD_CTX_free(context) }
-    let signature = withPointer { key -> [UInt8]? in
-      var length = Int(EVP_PKEY_get_size(key))
-      var signature = [UInt8](repeating: 0, count: length)
-      guard EVP_DigestSignInit(context, nil, EVP_sha256(), nil, key) == 1,
-        EVP_DigestSign(context, &signature, &length, message, message.count) == 1
-      else { return nil }
-      return Array(signature.prefix(length))
-    }
-    guard let signature else { throw CryptographyError("cannot create the signature") }
-    return signature
-  }
-
-  /// Whether `signature` is this key's signature of `message`.
-  package func isValidSignature(_ signature: [UInt8], for message: [UInt8]) -> Bool {
-    let context = EVP_MD_CTX_new()
-    defer { EVP_MD_CTX_free(context) }
-    defer { ERR_clear_error() }
-    return withPointer { key in
-      EVP_DigestVerifyInit(context, nil, EVP_sha256(), nil, key) == 1
-        && EVP_DigestVerify(context, signature, signature.count, message, message.count) == 1
-    }
-  }
 }

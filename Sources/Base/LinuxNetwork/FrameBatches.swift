@@ -50,8 +50,6 @@ package struct OutgoingFrames: ~Copyable {
 
   package init() {}
 
-  package var count: Int { ends.count }
-
   package mutating func removeAll() {
     bytes.removeAll(keepingCapacity: true)
     ends.removeAll(keepingCapacity: true)

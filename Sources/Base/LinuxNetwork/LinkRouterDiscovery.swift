@@ -49,8 +49,6 @@ package final class LinkRouterDiscovery: Sendable {
     signal.wake()
   }
 
-  package var links: [String: Link] { state.withLock { $0.links } }
-
   /// Runs discovery until the calling task is canceled or ``stop()`` is called. Call this method only once.
   package func run() async throws {
     defer { continuation.finish() }

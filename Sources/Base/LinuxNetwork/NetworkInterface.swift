@@ -44,7 +44,6 @@ package struct NetworkInterface: Hashable, Sendable {
     package static let up = Flags(rawValue: 0x1)
     package static let broadcast = Flags(rawValue: 0x2)
     package static let loopback = Flags(rawValue: 0x8)
-    package static let pointToPoint = Flags(rawValue: 0x10)
     /// Up and with a carrier.
     package static let running = Flags(rawValue: 0x40)
     package static let noARP = Flags(rawValue: 0x80)

@@ -18,11 +18,6 @@ package struct NetworkNamespace: Hashable, Sendable {
     NetworkNamespace(path: "/run/netns/\(name)")
   }
 
-  /// The namespace of a process.
-  package static func ofProcess(_ identifier: Int32) -> NetworkNamespace {
-    NetworkNamespace(path: "/proc/\(identifier)/ns/net")
-  }
-
   /// The namespace that an open descriptor refers to. The descriptor must stay open until the namespace is entered.
   package static func descriptor(_ descriptor: Int32) -> NetworkNamespace {
     NetworkNamespace(path: "/proc/self/fd/\(descriptor)")

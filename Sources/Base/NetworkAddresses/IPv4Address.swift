@@ -36,8 +36,6 @@ package struct IPv4Address: Sendable, Hashable, RawRepresentable {
 
   /// `0.0.0.0`
   package static let unspecified = IPv4Address(rawValue: 0)
-  /// `255.255.255.255` (RFC 919)
-  package static let broadcast = IPv4Address(rawValue: .max)
 
   /// RFC 1122 §3.2.1.3: `127.0.0.0/8`
   package var isLoopback: Bool { rawValue >> 24 == 127 }

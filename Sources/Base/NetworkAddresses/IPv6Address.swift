@@ -79,8 +79,6 @@ package struct IPv6Address: Sendable, Hashable, RawRepresentable {
 
   /// `::`
   package static let unspecified = IPv6Address(rawValue: 0)
-  /// `::1`
-  package static let loopback = IPv6Address(rawValue: 1)
 
   package var isLoopback: Bool { rawValue == 1 }
   /// RFC 4291 §2.5.6: `fe80::/10`

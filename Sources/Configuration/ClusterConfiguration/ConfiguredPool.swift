@@ -87,6 +87,4 @@ package struct ConfiguredPool: Sendable, Hashable {
   }
 
   package var families: Set<AddressFamily> { Set(ranges.map(\.family)) }
-
-  package func contains(_ address: IPAddress) -> Bool { ranges.contains { $0.contains(address) } }
 }

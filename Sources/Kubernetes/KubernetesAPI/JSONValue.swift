@@ -42,11 +42,6 @@ package struct JSONObject: Sendable {
     _modify { yield &members[key] }
   }
 
-  package subscript(key: String, default value: @autoclosure () -> JSONValue) -> JSONValue {
-    get { members[key] ?? value() }
-    _modify { yield &members[key, default: value()] }
-  }
-
   @discardableResult
   package mutating func removeValue(forKey key: String) -> JSONValue? {
     members.removeValue(forKey: key)

@@ -42,22 +42,13 @@ package struct PodSpec: Codable, Sendable, Hashable {
   package var affinity: JSONValue?
   package var topologySpreadConstraints: [JSONValue]?
   package var priorityClassName: String?
-  package var priority: Int64?
   package var runtimeClassName: String?
-  package var hostname: String?
-  package var imagePullSecrets: [LocalObjectReference]?
   package var securityContext: PodSecurityContext?
   package var initContainers: [Container]?
   package var containers: [Container]?
   package var volumes: [Volume]?
 
   package init() {}
-}
-
-package struct LocalObjectReference: Codable, Sendable, Hashable {
-  package var name: String?
-
-  package init(name: String) { self.name = name }
 }
 
 package struct Toleration: Codable, Sendable, Hashable {
@@ -219,13 +210,11 @@ package struct ContainerPort: Codable, Sendable, Hashable {
 package struct Probe: Codable, Sendable, Hashable {
   package var httpGet: HTTPGet?
   package var tcpSocket: JSONValue?
-  package var exec: Exec?
   package var initialDelaySeconds: Int?
   package var periodSeconds: Int?
   package var timeoutSeconds: Int?
   package var successThreshold: Int?
   package var failureThreshold: Int?
-  package var terminationGracePeriodSeconds: Int64?
 
   package struct HTTPGet: Codable, Sendable, Hashable {
     package var path: String?
@@ -240,12 +229,6 @@ package struct Probe: Codable, Sendable, Hashable {
       self.host = host
       self.scheme = scheme
     }
-  }
-
-  package struct Exec: Codable, Sendable, Hashable {
-    package var command: [String]?
-
-    package init(command: [String]) { self.command = command }
   }
 
   package init() {}
@@ -298,11 +281,6 @@ package struct Volume: Codable, Sendable, Hashable {
   package struct KeyToPath: Codable, Sendable, Hashable {
     package var key: String
     package var path: String
-
-    package init(key: String, path: String) {
-      self.key = key
-      self.path = path
-    }
   }
 
   package init(name: String) { self.name = name }

@@ -9,9 +9,6 @@ package struct Quantity: Sendable, Hashable, Comparable {
   package private(set) var nanos: Int128
   package var format: Format
 
-  package static let malformed =
-    "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"
-
   package static func == (left: Quantity, right: Quantity) -> Bool { left.nanos == right.nanos }
   package func hash(into hasher: inout Hasher) { hasher.combine(nanos) }
   package static func < (left: Quantity, right: Quantity) -> Bool { left.nanos < right.nanos }

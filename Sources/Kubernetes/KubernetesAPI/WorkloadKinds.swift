@@ -15,7 +15,6 @@ package struct Deployment: KubernetesResource {
     package var template: PodTemplateSpec
     package var strategy: JSONValue?
     package var revisionHistoryLimit: Int?
-    package var paused: Bool?
 
     package init(selector: LabelSelector, template: PodTemplateSpec) {
       self.selector = selector

@@ -81,8 +81,6 @@ package struct DeleteOptions: Sendable, Hashable {
     case background = "Background"
     /// The object stays until its dependents are gone.
     case foreground = "Foreground"
-    /// Dependents are not deleted.
-    case orphan = "Orphan"
   }
 
   /// `nil` leaves the choice to the server.

@@ -8,8 +8,6 @@ package struct SessionCounters: Hashable, Sendable {
   package var downEvents = 0
   /// Packets of the peer that were dropped.
   package var dropped = 0
-  /// Control packets that could not be sent.
-  package var sendErrors = 0
 
   package init() {}
 }
@@ -23,10 +21,6 @@ package struct SessionStatus: Hashable, Sendable {
   package var since: ContinuousClock.Instant
   /// The reason why the session last went down, or `none` while it is up.
   package var diagnostic: Diagnostic
-  package var remoteState: BFDSessionState
-  package var remoteDiagnostic: Diagnostic
-  /// The longest interval between packets to the peer.
-  package var transmitInterval: Duration
   /// Nil while the peer is unknown.
   package var detectionTime: Duration?
   package var counters: SessionCounters

@@ -276,10 +276,7 @@ extension SessionStatus {
   fileprivate init(_ session: Session, lastDrop: Drop?) {
     self.init(
       key: session.settings.key, kind: session.kind, state: session.sessionState,
-      since: session.since, diagnostic: session.localDiag, remoteState: session.remote.state,
-      remoteDiagnostic: session.remote.diag,
-      transmitInterval: .microseconds(
-        Int64(max(session.timing.transmitInterval, session.remote.minRxInterval))),
+      since: session.since, diagnostic: session.localDiag,
       detectionTime: session.detectionTime, counters: session.counters, lastDrop: lastDrop)
   }
 }

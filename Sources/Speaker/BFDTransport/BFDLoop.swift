@@ -181,7 +181,6 @@ final class BFDLoop {
     for index in statuses.indices {
       let faults = sockets.faults(of: statuses[index].key, statuses[index].kind)
       statuses[index].counters.controlPacketsSent -= faults.count
-      statuses[index].counters.sendErrors = faults.count
       statuses[index].problem = faults.problem
       statuses[index].takenPort = faults.takenPort
     }

@@ -53,11 +53,6 @@ struct AdjRIBOut: Sendable {
 
   // MARK: Marks
 
-  /// Resets the state for a new session, in which the peer has no routes.
-  mutating func reset() {
-    self = AdjRIBOut()
-  }
-
   mutating func mark(_ slots: [Slot]) {
     for slot in slots { mark(slot) }
   }
@@ -107,8 +102,6 @@ struct AdjRIBOut: Sendable {
     private var places: [UInt64: Int] = [:]
     /// The group of the previous prefix, cached because the next prefix usually belongs to the same group.
     private var last: (key: UInt64, place: Int)?
-
-    var isEmpty: Bool { announced.isEmpty && withdrawn.isEmpty }
 
     fileprivate mutating func announce(
       _ prefix: CIDRBlock, _ slot: Slot, _ attributes: RouteTable.AttributesID

@@ -165,7 +165,6 @@ extension Peer {
 
   private mutating func noteFailure(_ failure: SessionFailure, _ step: inout Step) {
     status.lastFailure = failure
-    status.lastFailureTime = step.now
     status.failingSince = status.failingSince ?? step.now
     if case .notification(let message) = failure { status.lastNotification = message }
     if failure != .rejected { status.wasUnheard = failure == .noAnswer }

@@ -23,7 +23,6 @@ package struct PeerStatus: Sendable, Hashable {
   package var counters = MessageCounters()
   /// The last failure: why there is no session, or why the previous one ended.
   package var lastFailure: SessionFailure?
-  package var lastFailureTime: ContinuousClock.Instant?
   /// The last NOTIFICATION received since a session was last established. Cleared once the peer's BGP process has
   /// exited.
   package var lastNotification: NotificationMessage?

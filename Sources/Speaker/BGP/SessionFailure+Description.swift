@@ -17,28 +17,6 @@ extension SessionFailure {
     case .ended: .cease(.administrativeShutdown)
     }
   }
-
-  /// An identifier from a fixed set, for events and metrics.
-  package var reason: String {
-    switch self {
-    case .notConnected: "notConnected"
-    case .rejected, .rejectedSince: "rejected"
-    case .noOpen: "noOpen"
-    case .noAnswer: "noAnswer"
-    case .connectionLost: "connectionLost"
-    case .notification: "notification"
-    case .invalidMessage: "invalidMessage"
-    case .unexpectedAS: "unexpectedAS"
-    case .sameIdentifier: "sameIdentifier"
-    case .holdTimerExpired: "holdTimerExpired"
-    case .sendHoldTimerExpired: "sendHoldTimerExpired"
-    case .bfdDown: "bfdDown"
-    case .replacedByPeer: "replacedByPeer"
-    case .settingsChanged: "settingsChanged"
-    case .ended: "ended"
-    case .reported: "reported"
-    }
-  }
 }
 
 extension SessionFailure: CustomStringConvertible {

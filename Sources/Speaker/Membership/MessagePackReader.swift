@@ -12,8 +12,6 @@ struct MessagePackReader: ~Escapable {
     self.bytes = bytes
   }
 
-  var isAtEnd: Bool { offset == bytes.byteCount }
-
   private mutating func bigEndian(_ width: Int) throws(WireError) -> UInt64 {
     guard width <= bytes.byteCount - offset else { throw .truncated }
     var value: UInt64 = 0

@@ -16,7 +16,6 @@ import Testing
     #expect(
       SHA256Digest(of: message).bytes
         == Self.bytes("ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"))
-    #expect(sha512(message).prefix(8) == Self.bytes("ddaf35a193617aba")[...])
     var parts = SHA256Hash()
     for byte in message { withUnsafeBytes(of: byte) { parts.update($0) } }
     #expect(parts.finalize() == SHA256Digest(of: message))
@@ -105,17 +104,12 @@ import Testing
     #expect(other._subjectAlternativeNames().count == 3)
   }
 
-  @Test func `Keys round-trip through both PEM formats and verify their own signatures`() throws {
+  @Test func `Keys round-trip through both PEM formats`() throws {
     for key in [try PrivateKey.rsa(), try PrivateKey.p256()] {
       for text in [key.pem, key.traditionalPEM] {
         #expect(try PrivateKey(pem: Array(text.utf8)).publicKey == key.publicKey)
         _ = try NIOSSLPrivateKey(bytes: Array(text.utf8), format: .pem)
       }
-      let message = Array("message".utf8)
-      let signature = try key.signature(for: message)
-      #expect(key.isValidSignature(signature, for: message))
-      #expect(!key.isValidSignature(signature, for: message + [0]))
-      #expect(!key.isValidSignature([], for: message))
     }
   }
 

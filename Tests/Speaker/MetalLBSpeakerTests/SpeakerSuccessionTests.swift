@@ -58,7 +58,7 @@ import Testing
 
   /// Waits until the speaker's `ConfigurationState` has this result and its error summary contains `fragment`.
   private func eventually(
-    _ scene: Scene, _ result: String, _ fragment: String? = nil
+    _ scene: Scene, _ result: ConfigurationState.ValidationResult, _ fragment: String? = nil
   ) async throws {
     _ = try await scene.state(of: scene.nodes[0]) { state in
       state?.status?.result == result

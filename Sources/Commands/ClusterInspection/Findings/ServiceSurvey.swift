@@ -161,10 +161,6 @@ package struct ServiceSurvey: Sendable {
   /// The addresses that automatic allocation skips even if no Service of this installation has them.
   var withheld: Set<IPAddress> { convergence.allocator.withheld }
 
-  package func holders(of address: IPAddress) -> [NamespacedName] {
-    convergence.allocator.services(on: address).map(\.namespacedName)
-  }
-
   /// The pending Services, each with the controller's reason, or with nil if an address is available for it.
   package var refusals: [(name: NamespacedName, failure: ServiceDecision.Failure?)] {
     var convergence = convergence

@@ -32,8 +32,6 @@ package struct InstalledParts: Sendable, Hashable {
   package private(set) var ignoresExclusionLabel = false
   /// The port on which speakers gossip, or nil if it is not set explicitly.
   private(set) var gossipPort: String?
-  /// The value of `METALLB_BGP_TYPE`.
-  package private(set) var bgpType = ""
 
   package init() {}
 
@@ -69,7 +67,6 @@ package struct InstalledParts: Sendable, Hashable {
           containers.argument("ml-bindport")
           ?? speaker?.env?.first { $0.name == "METALLB_ML_BIND_PORT" }?.value
         ignoresExclusionLabel = containers.hasFlag("ignore-exclude-lb")
-        bgpType = speaker?.env?.first { $0.name == "METALLB_BGP_TYPE" }?.value ?? ""
       }
       parts.append(
         Part(
