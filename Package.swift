@@ -303,7 +303,7 @@ let wings: [[Target]] = [
           "Layer2Transport", "Membership", "MembershipTransport", "BGP", "BGPMessages",
           "BGPTransport", "FRR", "FRRControl", "HostRules",
           "KubernetesClient", "ControllerRuntime", "ConfigurationWatch", asyncHTTPClient,
-          coreMetrics, logging, metrics, nioCore, nioHTTP1, serviceLifecycle,
+          coreMetrics, dequeModule, logging, metrics, nioCore, nioHTTP1, serviceLifecycle,
         ]),
       tests("Layer2", ["NetworkAddresses", "SeededRandomness"], resources: [.copy("Fixtures")]),
       tests("Membership", ["SeededRandomness"], resources: [.copy("Fixtures")]),

@@ -1,48 +1,50 @@
 import Announcement
 import ClusterConfiguration
 import ControllerRuntime
-import CoreMetrics
 import KubernetesAPI
-import KubernetesClient
-import Logging
 import MetalLBAPI
 import ServiceLifecycle
-import Timekeeping
 
-/// A protocol implementation that announces the addresses of Services from this node.
+/// The reconciler of one protocol, which announces the addresses of Services from this node.
 ///
-/// The speaker core watches the cluster, makes the decisions that are common to all protocols, and asks each advertiser
-/// to reconcile each Service. Every advertiser has its own work queue and worker (``AdvertiserLane``), so advertisers
-/// never block each other.
+/// ``AnnouncementTracker`` queues the Services that have changed. Pass them to
+/// ``AnnouncementTracker/reconcile(_:with:)``, which applies the rules that are common to all protocols and then calls
+/// ``reconcile(_:in:)``. Every advertiser has its own queue and workers, so advertisers never block each other.
 ///
 /// ```
-/// waitUntilReady ─▶ follow, reconcile … ─▶ finishFirstPass ─▶ follow, reconcile … ─▶ leave ─▶ finish
+/// apply, reconcile … ─▶ didCompleteInitialSync ─▶ apply, reconcile … ─▶ beginShutdown ─▶ finishShutdown
 /// ```
-protocol Advertiser: Sendable {
+protocol Advertiser: Reconciler {
+  /// Returns the key that identifies a Service in the advertiser's queue.
+  static func key(for service: NamespacedName) -> Key
+
   /// The name of the protocol in log lines, events and metrics.
   var protocolName: String { get }
 
-  /// The advertiser's background services, such as links, sessions and status writers. They start before any Service is
-  /// reconciled, and stop in reverse order after ``finish(within:because:)``.
+  var tracker: AnnouncementTracker { get }
+
+  /// The advertiser's background services, such as its daemon and informers. They start before any Service is
+  /// reconciled, and stop in reverse order after ``finishShutdown(within:cause:)``.
   var services: [any ServiceLifecycle.Service] { get }
 
-  /// Returns once Services can be reconciled; throws `CancellationError`.
-  func waitUntilReady() async throws
+  /// Returns once addresses can be announced. Throws `CancellationError`.
+  func waitUntilBackendIsReady() async throws
 
-  /// Applies a new view without blocking. All Services are reconciled afterward.
-  func follow(_ view: SpeakerView)
+  /// Records a change of a Service without blocking. The Service is queued afterward.
+  func prepare(for change: Change<KubernetesAPI.Service>)
+
+  /// Applies a new view without blocking. All Services are queued afterward.
+  func apply(_ view: SpeakerView)
 
   /// Reconciles the announcement of one Service with the view.
-  func reconcile(
-    _ service: ServiceSituation, in view: SpeakerView
-  ) async throws -> AdvertiserAnswer
+  func reconcile(_ service: ServiceSituation, in view: SpeakerView) -> AnnouncementResult
 
-  /// Does less urgent work for a Service, some time after it or the view has changed.
+  /// Does low-priority work for a Service without blocking, some time after the Service or the view has changed.
   func review(_ service: ServiceSituation, in view: SpeakerView)
 
   /// Called once every Service in the initial list has been reconciled, so that the set of announced Services is
   /// complete.
-  func finishFirstPass()
+  func didCompleteInitialSync()
 
   /// Returns the parts of the configuration that this node cannot satisfy.
   ///
@@ -51,65 +53,49 @@ protocol Advertiser: Sendable {
     about configuration: ValidatedConfiguration, labels: [String: String]
   ) -> [ConfigurationWarning]
 
-  /// The parts of a valid configuration that are not applied on this node. Schedule ``AdvertiserContext/check`` when
-  /// they change.
+  /// The parts of a valid configuration that are not applied on this node. Call
+  /// ``SpeakerViewStore/scheduleConfigurationCheck()`` when they or the warnings change.
   var problems: [ConfigurationProblem] { get }
 
   /// Adds this protocol's information to the response to a user's query. This may send packets.
   ///
-  /// - Parameter subject: The Service in the query, or nil if the query is not about a Service.
-  func answer(
-    _ question: SpeakerQuestion, about subject: QuestionSubject?, in view: SpeakerView,
-    into answer: inout SpeakerAnswer
+  /// - Parameter target: The Service in the query, or nil if the query is not about a Service.
+  func respond(
+    to query: SpeakerQuestion, about target: QueryTarget?, in view: SpeakerView,
+    into response: inout SpeakerAnswer
   ) async
 
   /// Stops making new announcements because the process is shutting down. Does not block.
   ///
   /// - Parameters:
-  ///   - duration: How long other speakers have to take over. Zero if there are none.
+  ///   - timeout: How long other speakers have to take over. Zero if there are none.
   ///   - cause: Why the process is shutting down, which determines whether other speakers take over.
-  func leave(within duration: Duration, because cause: SpeakerEnding.Cause)
+  func beginShutdown(within timeout: Duration, cause: ShutdownCause)
 
   /// Waits until other speakers have taken over or the timeout expires. The advertiser announces nothing afterward.
-  func finish(within duration: Duration, because cause: SpeakerEnding.Cause) async
+  func finishShutdown(within timeout: Duration, cause: ShutdownCause) async
 }
 
 extension Advertiser {
+  func waitUntilReady() async throws { try await tracker.performInitialSync(of: self) }
+  func waitUntilBackendIsReady() async throws {}
+  func prepare(for change: Change<KubernetesAPI.Service>) {}
   func review(_ service: ServiceSituation, in view: SpeakerView) {}
   var problems: [ConfigurationProblem] { [] }
-
-  func answer(
-    _ question: SpeakerQuestion, about subject: QuestionSubject?, in view: SpeakerView,
-    into answer: inout SpeakerAnswer
-  ) async {}
 }
 
-/// The result of an advertiser for a Service.
-enum AdvertiserAnswer: Sendable, Hashable {
+/// Whether an advertiser announces a Service.
+enum AnnouncementResult: Sendable, Hashable {
+  enum Reason: Sendable, Hashable {
+    case layer2(WithholdReason)
+    /// This node was elected for layer 2, but has no suitable interface.
+    case interfacesMissing
+    /// A node that is missing from gossip answers for the addresses on layer 2.
+    case splitBrain
+    case bgp(BGPWithholdReason)
+    case shuttingDown
+  }
+
   case announced
-  /// The Service is not announced. `reason` is one of the advertiser's fixed reason codes, as used in logs.
-  case withheld(reason: String)
-}
-
-/// The dependencies from which an advertiser and its backend are built. They pass on to each of their components only
-/// the dependencies that it uses.
-struct AdvertiserContext: Sendable {
-  let options: SpeakerOptions
-  let client: APIClient
-  let informers: SpeakerInformers
-  let gossip: SpeakerGossip
-  let view: ViewFollower
-  /// The Pod that owns this node's status objects.
-  let pod: OwnPod
-  let recorder: EventRecorder
-  let metrics: SpeakerMetrics
-  let metricsFactory: any MetricsFactory
-  let time: TimeSource
-  let logger: Logger
-  let changes: AnnouncementChanges
-  /// The Services that this advertiser reconciles next.
-  let queue: WorkQueue<NamespacedName>
-  /// The check to schedule when ``Advertiser/warnings(about:labels:)`` or ``Advertiser/problems`` may have changed.
-  let check: ConfigurationCheck
-  let runProbe: TCPProbe.Runner
+  case notAnnounced(Reason)
 }

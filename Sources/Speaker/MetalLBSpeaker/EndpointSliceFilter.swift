@@ -35,12 +35,9 @@ final class EndpointSliceFilter: ServiceLifecycle.Service {
     }
   }
 
-  func run() async throws {
-    do {
-      try await cancelWhenGracefulShutdown { try await self.reviewPeriodically() }
-    } catch is CancellationError {
-      return
-    }
+  func run() async {
+    // The review throws only when it is canceled.
+    try? await cancelWhenGracefulShutdown { try await self.reviewPeriodically() }
   }
 
   private func reviewPeriodically() async throws {
@@ -54,7 +51,7 @@ final class EndpointSliceFilter: ServiceLifecycle.Service {
         let names = services.store.snapshot.values.lazy.filter(\.needsEndpoints).map(
           \.metadata.name)
         var next = selection ?? EndpointSelection()
-        let needed = Set(names).union([ProxyMonitor.apiService.name])
+        let needed = Set(names).union([KubeProxyProber.apiService.name])
         if next.review(needed, total: total, now: time.now) { apply(next.scope) }
         selection = next
       }

@@ -9,33 +9,33 @@ import Membership
 ///
 /// ```
 ///  files   A A A A B B B B B B B B B B B B
-///  encrypt A A A A A A A B B B B B B B B B     spreading: 2 min
-///  accept  A A A A A A A A A A A A A B B B     retirement: 5 min
+///  encrypt A A A A A A A B B B B B B B B B     propagation: 2 min
+///  accept  A A A A A A A A A A A A A B B B     retention: 5 min
 ///                  B B B B B B B B B
 /// ```
 struct GossipKeyring {
   /// A kubelet checks Secrets every minute, and its cache may be a minute old.
-  static let spreading = Duration.seconds(120)
-  static let retirement = Duration.seconds(300)
+  static let propagationDelay = Duration.seconds(120)
+  static let retention = Duration.seconds(300)
 
   /// The keys in the files at the last read.
   private var files: [GossipKey]
   /// The key for encryption.
-  private var sending: GossipKey?
-  /// The time at which the first key in the files replaces `sending`.
-  private var change: ContinuousClock.Instant?
+  private var primary: GossipKey?
+  /// The time at which the first key in the files replaces `primary`.
+  private var switchTime: ContinuousClock.Instant?
   private var retired: [(key: GossipKey, until: ContinuousClock.Instant)] = []
 
   /// - Parameter files: The initial keys, with the encryption key first.
   init(_ files: [GossipKey]) {
     self.files = files
-    sending = files.first
+    primary = files.first
   }
 
   /// The keys in use. The first is used for encryption, and all are used for decryption.
   var keys: [GossipKey] {
     var keys: [GossipKey] = []
-    for key in [sending].compactMap(\.self) + files + retired.map(\.key) where !keys.contains(key) {
+    for key in [primary].compactMap(\.self) + files + retired.map(\.key) where !keys.contains(key) {
       keys.append(key)
     }
     return keys
@@ -43,27 +43,27 @@ struct GossipKeyring {
 
   /// Updates the keyring with the keys currently in the files. Call this periodically.
   mutating func update(_ read: [GossipKey], now: ContinuousClock.Instant) {
-    if read != files { take(read, now) }
-    if let change, change <= now { switchOver() }
+    if read != files { replace(with: read, now: now) }
+    if let switchTime, switchTime <= now { switchOver() }
     retired.removeAll { $0.until <= now }
   }
 
-  private mutating func take(_ read: [GossipKey], _ now: ContinuousClock.Instant) {
+  private mutating func replace(with read: [GossipKey], now: ContinuousClock.Instant) {
     let known = keys
     // Keys that are already retired keep their deadline.
-    let used = ([sending].compactMap(\.self) + files).filter { !read.contains($0) }
-    retired += used.map { ($0, now.advanced(by: Self.retirement)) }
+    let used = ([primary].compactMap(\.self) + files).filter { !read.contains($0) }
+    retired += used.map { ($0, now.advanced(by: Self.retention)) }
     files = read
-    guard let first = read.first, first != sending else { return change = nil }
+    guard let first = read.first, first != primary else { return switchTime = nil }
     if known.contains(first) {
       switchOver()
     } else {
-      change = now.advanced(by: Self.spreading)
+      switchTime = now.advanced(by: Self.propagationDelay)
     }
   }
 
   private mutating func switchOver() {
-    sending = files.first
-    change = nil
+    primary = files.first
+    switchTime = nil
   }
 }

@@ -11,7 +11,7 @@ import Membership
 /// with it.
 enum GossipKeys {
   enum Source: Sendable, Hashable {
-    case clear
+    case unencrypted
     case secret([UInt8])
     case directory(String)
 
@@ -21,7 +21,7 @@ enum GossipKeys {
       } else if !options.secret.isEmpty {
         self = .secret(Array(options.secret.utf8))
       } else {
-        self = .clear
+        self = .unencrypted
       }
     }
   }
@@ -32,15 +32,15 @@ enum GossipKeys {
   /// keys are configured but missing.
   static func read(_ source: Source) -> [GossipKey]? {
     switch source {
-    case .clear: return []
+    case .unencrypted: return []
     case .secret(let secret): return keys(of: [secret])
     case .directory(let path):
-      let folder = URL(filePath: path)
-      guard let first = secret(folder, fileName) else { return nil }
+      let directory = URL(filePath: path)
+      guard let first = secret(directory, fileName) else { return nil }
       let names = (try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []
       let others = names.compactMap { name -> (Int, [UInt8])? in
         guard name.hasPrefix("\(fileName)."), let number = Int(name.dropFirst(fileName.count + 1)),
-          let secret = secret(folder, name)
+          let secret = secret(directory, name)
         else { return nil }
         return (number, secret)
       }
@@ -53,8 +53,8 @@ enum GossipKeys {
   }
 
   /// Returns the raw bytes of a file, from which the key is derived, or nil if the file is missing or empty.
-  private static func secret(_ folder: URL, _ name: String) -> [UInt8]? {
-    guard let data = try? Data(contentsOf: folder.appending(path: name)), !data.isEmpty else {
+  private static func secret(_ directory: URL, _ name: String) -> [UInt8]? {
+    guard let data = try? Data(contentsOf: directory.appending(path: name)), !data.isEmpty else {
       return nil
     }
     return Array(data)

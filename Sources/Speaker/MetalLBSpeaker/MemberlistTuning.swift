@@ -10,7 +10,7 @@ import Membership
 /// `500ms` and are required, and a missing number or Boolean is treated as 0 or false.
 enum MemberlistTuning {
   /// The error thrown when the file cannot be read or is invalid.
-  struct Invalid: Error, CustomStringConvertible {
+  struct InvalidFileError: Error, CustomStringConvertible {
     var path: String
     var reason: String
 
@@ -22,7 +22,7 @@ enum MemberlistTuning {
   /// - Parameter gossip: The gossip options, or nil if gossip is off.
   static func parameters(
     speaker: SpeakerOptions, gossip: GossipOptions?
-  ) throws(Invalid) -> MemberlistParameters {
+  ) throws(InvalidFileError) -> MemberlistParameters {
     guard let gossip else { return .lan }
     var result = try parameters(gossip)
     if speaker.reportsDeadNodes { result.toleratedSilence = .zero }
@@ -30,7 +30,8 @@ enum MemberlistTuning {
   }
 
   /// Returns the parameters from the file if it exists, and those of the profile otherwise.
-  static func parameters(_ options: GossipOptions) throws(Invalid) -> MemberlistParameters {
+  static func parameters(_ options: GossipOptions) throws(InvalidFileError) -> MemberlistParameters
+  {
     let profile: MemberlistParameters =
       switch (options.profile, options.isWAN) {
       case (.fast, _): .fast
@@ -41,10 +42,10 @@ enum MemberlistTuning {
     do {
       let text = try String(contentsOf: URL(filePath: options.tuningPath), encoding: .utf8)
       return try parameters(json: text, base: profile)
-    } catch let invalid as Invalid {
-      throw Invalid(path: options.tuningPath, reason: invalid.reason)
+    } catch let invalid as InvalidFileError {
+      throw InvalidFileError(path: options.tuningPath, reason: invalid.reason)
     } catch {
-      throw Invalid(path: options.tuningPath, reason: error.plainText)
+      throw InvalidFileError(path: options.tuningPath, reason: error.plainText)
     }
   }
 
@@ -54,7 +55,7 @@ enum MemberlistTuning {
   ) throws -> MemberlistParameters {
     let object = try JSONValue(parsing: text)
     guard object.objectValue != nil else {
-      throw Invalid(path: "", reason: "expected a JSON object")
+      throw InvalidFileError(path: "", reason: "expected a JSON object")
     }
     let reader = Reader(object: object)
     var parameters = base
@@ -66,14 +67,14 @@ enum MemberlistTuning {
     parameters.pushPullInterval = try reader.duration("PushPullInterval")
     parameters.probeTimeout = try reader.duration("ProbeTimeout")
     parameters.probeInterval = try reader.duration("ProbeInterval")
-    parameters.usesStreamPings = try !reader.truth("DisableTcpPings")
+    parameters.usesStreamPings = try !reader.bool("DisableTcpPings")
     parameters.awarenessMaxMultiplier = try reader.number("AwarenessMaxMultiplier")
     parameters.gossipNodes = try reader.number("GossipNodes")
     parameters.gossipInterval = try reader.duration("GossipInterval")
     parameters.gossipToTheDead = try reader.duration("GossipToTheDeadTime")
-    parameters.verifiesIncoming = try reader.truth("GossipVerifyIncoming")
-    parameters.verifiesOutgoing = try reader.truth("GossipVerifyOutgoing")
-    parameters.compresses = try reader.truth("EnableCompression")
+    parameters.verifiesIncoming = try reader.bool("GossipVerifyIncoming")
+    parameters.verifiesOutgoing = try reader.bool("GossipVerifyOutgoing")
+    parameters.compresses = try reader.bool("EnableCompression")
     parameters.datagramBudget = try reader.number("UDPBufferSize")
     // These two fields tune queues that this implementation does not have.
     _ = try reader.number("HandoffQueueDepth")
@@ -84,33 +85,33 @@ enum MemberlistTuning {
   private struct Reader {
     let object: JSONValue
 
-    func duration(_ name: String) throws(Invalid) -> Duration {
+    func duration(_ name: String) throws(InvalidFileError) -> Duration {
       guard let text = object[name]?.stringValue else {
-        throw Invalid(path: "", reason: "\(name) must be a duration such as 500ms")
+        throw InvalidFileError(path: "", reason: "\(name) must be a duration such as 500ms")
       }
       guard let duration = Duration(goText: text), duration >= .zero else {
-        throw Invalid(
+        throw InvalidFileError(
           path: "",
           reason: "\(name) has the invalid value \(text): must be a duration such as 500ms")
       }
       return duration
     }
 
-    func number(_ name: String) throws(Invalid) -> Int {
+    func number(_ name: String) throws(InvalidFileError) -> Int {
       guard let value = object[name], !value.isNull else { return 0 }
       // No field has a sensible value outside of this range.
       guard let number = value.integerValue, 0...1_000_000 ~= number else {
-        throw Invalid(path: "", reason: "\(name) must be an integer between 0 and 1000000")
+        throw InvalidFileError(path: "", reason: "\(name) must be an integer between 0 and 1000000")
       }
       return Int(number)
     }
 
-    func truth(_ name: String) throws(Invalid) -> Bool {
+    func bool(_ name: String) throws(InvalidFileError) -> Bool {
       guard let value = object[name], !value.isNull else { return false }
-      guard let truth = value.boolValue else {
-        throw Invalid(path: "", reason: "\(name) must be true or false")
+      guard let bool = value.boolValue else {
+        throw InvalidFileError(path: "", reason: "\(name) must be true or false")
       }
-      return truth
+      return bool
     }
   }
 }

@@ -1,5 +1,6 @@
 import Announcement
 import ControllerRuntime
+import DequeModule
 import KubernetesAPI
 import KubernetesClient
 import Logging
@@ -11,137 +12,225 @@ import Timekeeping
 protocol NodeStatusSource<Object>: Sendable {
   associatedtype Object: NodeStatusObject
 
-  /// The subjects whose status may have changed.
-  var statusQueue: WorkQueue<Object.Subject> { get }
-  /// Returns the desired object for a subject.
-  func desired(_ subject: Object.Subject) -> NodeStatusWriter<Object>.Desired
+  func desiredStatus(of subject: Object.Subject) -> NodeStatusWriter<Object>.DesiredStatus
   /// Whether one more object may exist. Called before each creation.
   func mayCreate() async throws -> Bool
   /// Whether the object for a subject outlives this process's Pod. If not, it is deleted with the Pod.
   func outlivesPod(_ subject: Object.Subject) -> Bool
   /// Decides what to do with another node's object for a subject for which this node also has an object.
-  func fate(of object: Object, about subject: Object.Subject) -> NodeStatusWriter<Object>.Fate
-  /// Called when such objects cannot be read or written.
-  func noteRefusal()
+  func disposition(
+    of object: Object, about subject: Object.Subject
+  ) -> NodeStatusWriter<Object>.Disposition
+  /// Called when the API server denies permission to write these objects.
+  func didLoseAccess()
 }
 
 extension NodeStatusSource {
   func mayCreate() async throws -> Bool { true }
   func outlivesPod(_ subject: Object.Subject) -> Bool { false }
-  func fate(of object: Object, about subject: Object.Subject) -> NodeStatusWriter<Object>.Fate {
-    .stays
-  }
-  func noteRefusal() {}
+  func disposition(
+    of object: Object, about subject: Object.Subject
+  ) -> NodeStatusWriter<Object>.Disposition { .keep }
+  func didLoseAccess() {}
 }
 
-/// Keeps the status objects of this node up to date: one for each subject with a status, and no others.
+/// Keeps this node's status objects of one kind up to date: one for each subject with a status, and no others.
+///
+/// A startup or failover schedules thousands of subjects, which take the API server half a minute to write. These are
+/// moved to a backlog, so that later changes are written immediately and the backlog can yield to announcements.
 final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
-  /// The desired object for a subject.
-  enum Desired: Hashable, Sendable {
-    case contents(Object.Status)
+  enum DesiredStatus: Hashable, Sendable {
+    case present(Object.Status)
     case absent
     /// The status is still unknown: leave the objects as they are.
-    case undecided
+    case unknown
   }
 
   /// What to do with another node's object.
-  enum Fate: Sendable {
-    case stays
-    case goes
-    /// Check again later, and give the other node time to delete the object itself.
-    case waits
+  enum Disposition: Sendable {
+    case keep
+    case delete
+    /// Give the other node time to delete the object itself.
+    case checkLater
   }
 
-  /// The writes that the informer has not delivered yet. This is a separate object so that the informer's handler does
-  /// not retain the writer.
-  private final class Writes: Sendable {
-    let pending = Mutex(PendingWrites<NamespacedName, Object>())
+  /// The keys of this writer in the queue of ``StatusReconciler``.
+  enum Work: Hashable, Sendable {
+    /// Waits for the cache, and then queues the subjects that were scheduled in the meantime.
+    case start
+    case subject(Object.Subject)
+    /// Writes the oldest subject in the backlog. The number of these keys limits the backlog's concurrency.
+    case backlog(worker: Int)
+  }
+
+  private struct State {
+    var source: (any NodeStatusSource<Object>)?
+    /// The subjects that were scheduled before writing started, or nil once it has started.
+    var held: Set<Object.Subject>? = []
+    /// True from when the queue exceeds the backlog threshold until it may contain only backlog keys.
+    var isDiverting = false
+    var backlog = Deque<Object.Subject>()
+    /// The elements of `backlog`.
+    var backlogged: Set<Object.Subject> = []
+    /// The subjects that are being written. A subject can be in the queue and in the backlog at the same time.
+    var active: Set<Object.Subject> = []
+    /// The writes that the informer has not delivered yet.
+    var pending = PendingWrites<NamespacedName, Object>()
+    /// Whether the API server has denied access to this kind of object.
+    var isForbidden = false
+
+    mutating func addToBacklog(_ subject: Object.Subject) {
+      if backlogged.insert(subject).inserted { backlog.append(subject) }
+    }
+
+    mutating func takeFromBacklog() -> Object.Subject? {
+      guard let subject = backlog.popFirst() else { return nil }
+      backlogged.remove(subject)
+      // Release the storage for thousands of subjects.
+      if backlog.isEmpty { (backlog, backlogged) = ([], []) }
+      return subject
+    }
   }
 
   /// The delay after another writer has changed or deleted the same object.
-  private static var collision: Duration { .milliseconds(500) }
-
+  private static var conflictDelay: Duration { .milliseconds(500) }
   /// The delay before a deleted object is created again. It limits the rate at which two nodes delete each other's
   /// objects.
   private static var recreationDelay: Duration { .seconds(5) }
-
   /// The interval for rechecking an object that may have to be deleted later.
-  private static var reflection: Duration { .seconds(30) }
+  private static var recheckInterval: Duration { .seconds(30) }
+  /// The delay for a subject that another worker is writing.
+  private static var busyDelay: Duration { .milliseconds(20) }
+  /// The interval at which a paused backlog checks whether it may continue.
+  private static var pollInterval: Duration { .milliseconds(100) }
 
-  private let statuses: NodeStatuses<Object>
-  private let source: any NodeStatusSource<Object>
-  private let client: APIClient
-  private let pod: OwnPod
-  private let firstPass: Gate
-  private let logger: Logger
-  private let writes = Writes()
-  private let workers: StatusWorkers<Object.Subject>
-  /// Whether the API server has denied access to this kind of object.
-  private let isUnavailable = Mutex(false)
+  private let cache: NodeStatusCache<Object>
+  private let reconciler: StatusReconciler
+  private let state = Mutex(State())
 
-  /// - Parameter firstPass: Opens once every Service has been reconciled. Announcements take priority over status
-  ///   objects because clients are waiting for them.
-  init(
-    _ statuses: NodeStatuses<Object>, source: any NodeStatusSource<Object>, after firstPass: Gate,
-    _ context: AdvertiserContext
-  ) {
-    self.statuses = statuses
-    self.source = source
-    self.firstPass = firstPass
-    client = context.client
-    pod = context.pod
-    logger = context.logger
-    workers = StatusWorkers(queue: source.statusQueue, changes: context.changes, time: context.time)
-    statuses.informer.expectEchoes(
-      of: { [writes] name in writes.pending.withLock { $0.written(name) } },
-      areMany: { [workers] in workers.hasBacklog })
-    let (node, queue) = (statuses.node, source.statusQueue)
-    statuses.informer.onChange { [writes] change in
-      let written = writes.pending.withLock { pending in
-        defer { pending.observe(change.key, change.new) }
-        return pending.written(change.key)?.metadata.resourceVersion
+  init(_ cache: NodeStatusCache<Object>, reconciler: StatusReconciler) {
+    self.cache = cache
+    self.reconciler = reconciler
+    cache.informer.expectEchoes(
+      of: { [self] name in state.withLock { $0.pending.written(name) } },
+      areMany: { [self] in !state.withLock(\.backlog.isEmpty) })
+    cache.informer.onChange { [self] change in
+      let written = state.withLock { state in
+        defer { state.pending.observe(change.key, change.new) }
+        return state.pending.written(change.key)?.metadata.resourceVersion
       }
       // Do not reconcile in response to our own write.
       guard written == nil || written != change.new?.metadata.resourceVersion,
         let subject = change.new?.subject ?? change.old?.subject
       else { return }
-      let isOwnLoss = change.new == nil && change.old?.speaks(for: node) == true
-      queue.add(subject, after: isOwnLoss ? Self.recreationDelay : .zero)
+      let isOwnLoss = change.new == nil && change.old?.speaks(for: cache.node) == true
+      schedule(subject, after: isOwnLoss ? Self.recreationDelay : .zero)
     }
   }
 
-  /// The informer of the objects, and the controllers that write them.
-  var services: [any ServiceLifecycle.Service] {
-    [statuses.informer]
-      + workers.services(
-        name: Object.resource.plural, logger: logger,
-        ready: { [self] in
-          try await firstPass.wait()
-          try await statuses.informer.waitForSync()
-        },
-        reconcile: { [self] in try await reconcile($0) })
+  // MARK: Scheduling
+
+  /// Starts writing. Call this after the initial sync: announcements take priority over status objects, because clients
+  /// are waiting for them.
+  func start(source: any NodeStatusSource<Object>) {
+    state.withLock { $0.source = source }
+    reconciler.queue.add(key(.start))
   }
 
-  /// Returns once all objects have been read, or turn out to be unreadable; throws `CancellationError`.
-  func waitUntilKnown() async throws {
-    try await statuses.informer.waitForSync()
-    if statuses.informer.unavailable != nil { source.noteRefusal() }
+  /// Schedules a subject whose status may have changed.
+  func schedule(_ subject: Object.Subject, after delay: Duration = .zero) {
+    if delay <= .zero, hold(subject) { return }
+    reconciler.queue.add(key(.subject(subject)), after: delay)
   }
 
-  func reconcile(_ subject: Object.Subject) async throws -> ReconcileResult {
-    guard !isUnavailable.withLock(\.self) else { return .done }
+  /// Holds a subject back if writing has not started, and returns whether it did.
+  private func hold(_ subject: Object.Subject) -> Bool {
+    state.withLock { $0.held?.insert(subject) != nil }
+  }
+
+  private func key(_ work: Work) -> StatusReconciler.Key {
+    StatusReconciler.Key(work: work) { try await self.perform(work) }
+  }
+
+  private func perform(_ work: Work) async throws -> ReconcileResult {
+    switch work {
+    case .start:
+      try await cancelWhenGracefulShutdown { try await self.cache.informer.waitForSync() }
+      let held = state.withLock { exchange(&$0.held, with: nil) } ?? []
+      if held.count > AnnouncementBurst.backlogThreshold {
+        addToBacklog(Array(held))
+      } else {
+        for subject in held { schedule(subject) }
+      }
+      return .done
+    case .subject(let subject):
+      if hold(subject) { return .done }
+      let queued = reconciler.queue.count
+      let isDiverting = state.withLock { state in
+        let limit =
+          state.isDiverting
+          ? StatusReconciler.allBacklogWorkers : AnnouncementBurst.backlogThreshold
+        state.isDiverting = queued > limit
+        return state.isDiverting
+      }
+      guard isDiverting else { return try await reconcileExclusively(subject) }
+      addToBacklog([subject])
+      return .done
+    case .backlog:
+      return try await writeFromBacklog()
+    }
+  }
+
+  private func addToBacklog(_ subjects: [Object.Subject]) {
+    state.withLock { state in
+      for subject in subjects { state.addToBacklog(subject) }
+    }
+    for worker in 0..<StatusReconciler.backlogWorkers {
+      reconciler.queue.add(key(.backlog(worker: worker)))
+    }
+  }
+
+  private func writeFromBacklog() async throws -> ReconcileResult {
+    while reconciler.tracker.pausesBacklogs {
+      try await reconciler.time.sleep(for: Self.pollInterval)
+    }
+    guard let subject = state.withLock({ $0.takeFromBacklog() }) else { return .done }
     do {
-      switch source.desired(subject) {
-      case .undecided: return .done
+      if case .requeue(let delay) = try await reconcileExclusively(subject) {
+        schedule(subject, after: delay)
+      }
+      return .requeue(after: .zero)
+    } catch {
+      state.withLock { $0.addToBacklog(subject) }
+      throw error
+    }
+  }
+
+  private func reconcileExclusively(_ subject: Object.Subject) async throws -> ReconcileResult {
+    guard state.withLock({ $0.active.insert(subject).inserted }) else {
+      return .requeue(after: Self.busyDelay)
+    }
+    defer { state.withLock { _ = $0.active.remove(subject) } }
+    return try await reconcile(subject)
+  }
+
+  // MARK: Writing
+
+  /// Writes or deletes the objects about one subject. Does nothing before ``start(source:)``.
+  func reconcile(_ subject: Object.Subject) async throws -> ReconcileResult {
+    guard let source = state.withLock({ $0.isForbidden ? nil : $0.source }) else { return .done }
+    do {
+      switch source.desiredStatus(of: subject) {
+      case .unknown: return .done
       case .absent:
-        for object in known(subject).own { try await delete(object) }
+        for object in objects(about: subject).own { try await delete(object) }
         return .done
-      case .contents(let status): return try await write(status, subject)
+      case .present(let status): return try await write(status, subject, source)
       }
     } catch let error as KubernetesError where error.isForbidden {
-      isUnavailable.withLock { $0 = true }
-      source.noteRefusal()
-      logger.warning(
+      state.withLock { $0.isForbidden = true }
+      source.didLoseAccess()
+      reconciler.logger.warning(
         "not permitted to write \(Object.resource.kind) resources; announcements are still logged",
         metadata: [LogKey.error: "\(error)"])
       return .done
@@ -149,10 +238,10 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   }
 
   private func write(
-    _ status: Object.Status, _ subject: Object.Subject
+    _ status: Object.Status, _ subject: Object.Subject, _ source: any NodeStatusSource<Object>
   ) async throws -> ReconcileResult {
-    let owner = try await owner(of: subject)
-    let (own, others) = known(subject)
+    let owner = try await owner(outlivesPod: source.outlivesPod(subject))
+    let (own, others) = objects(about: subject)
     // Kubernetes deletes the object of an earlier Pod with that Pod.
     let usable = own.filter { object in
       owner == nil || object.metadata.ownerReferences.contains { $0.uid == owner?.uid }
@@ -166,41 +255,44 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     }
     if object.status != status {
       object.status = status
-      guard let written = try await update(object) else { return .requeue(after: Self.collision) }
+      guard let written = try await update(object) else {
+        return .requeue(after: Self.conflictDelay)
+      }
       object = written
     }
     for other in own where other.metadata.uid != object.metadata.uid { try await delete(other) }
     var result = ReconcileResult.done
     for other in others {
-      switch source.fate(of: other, about: subject) {
-      case .stays: break
-      case .goes: try await delete(other)
-      case .waits: result = .requeue(after: Self.reflection)
+      switch source.disposition(of: other, about: subject) {
+      case .keep: break
+      case .delete: try await delete(other)
+      case .checkLater: result = .requeue(after: Self.recheckInterval)
       }
     }
     return result
   }
 
-  /// Returns the owner reference for a subject's object. The object is garbage-collected with its owner.
-  private func owner(of subject: Object.Subject) async throws -> OwnerReference? {
-    guard source.outlivesPod(subject), var controller = try await pod.controller()
-    else { return try await pod.reference() }
+  /// Returns the owner reference for an object. The object is garbage-collected with its owner.
+  private func owner(outlivesPod: Bool) async throws -> OwnerReference? {
+    guard outlivesPod, var controller = try await reconciler.pod.controller()
+    else { return try await reconciler.pod.reference() }
     (controller.controller, controller.blockOwnerDeletion) = (nil, nil)
     return controller
   }
 
   /// The latest known objects of this node about a subject, and those of other nodes.
-  private func known(_ subject: Object.Subject) -> (own: [Object], others: [Object]) {
-    writes.pending.withLock { pending in
-      let stored = statuses.objects(about: subject)
-      let shown = stored.filter { $0.speaks(for: statuses.node) }
+  private func objects(about subject: Object.Subject) -> (own: [Object], others: [Object]) {
+    state.withLock { state in
+      let pending = state.pending
+      let stored = cache.objects(about: subject)
+      let cached = stored.filter { $0.speaks(for: cache.node) }
       let own =
-        shown.compactMap { pending.current($0.namespacedName, shown: $0) }
+        cached.compactMap { pending.current($0.namespacedName, shown: $0) }
         + pending.written.filter { written in
           written.subject == subject
-            && !shown.contains { $0.namespacedName == written.namespacedName }
+            && !cached.contains { $0.namespacedName == written.namespacedName }
         }
-      return (own, stored.filter { !$0.speaks(for: statuses.node) })
+      return (own, stored.filter { !$0.speaks(for: cache.node) })
     }
   }
 
@@ -208,13 +300,13 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
 
   private func create(_ subject: Object.Subject, owner: OwnerReference?) async throws -> Object {
     let metadata = ObjectMeta(
-      generateName: Object.namePrefix(node: statuses.node), namespace: statuses.namespace,
-      labels: Object.labels(about: subject, node: statuses.node),
+      generateName: Object.namePrefix(node: cache.node), namespace: cache.namespace,
+      labels: Object.labels(about: subject, node: cache.node),
       ownerReferences: owner.map { [$0] } ?? [])
-    var object = try await client.create(Object(metadata: metadata, status: nil))
+    var object = try await reconciler.client.create(Object(metadata: metadata, status: nil))
     object.metadata.shareStorage(with: metadata)
     let key = object.namespacedName
-    writes.pending.withLock { $0.add(key, created: object, shown: statuses.informer.store[key]) }
+    state.withLock { $0.pending.add(key, created: object, shown: cache.informer.store[key]) }
     return object
   }
 
@@ -222,19 +314,20 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   /// the change.
   private func update(_ object: Object) async throws -> Object? {
     let key = object.namespacedName
-    writes.pending.withLock { $0.begin(key) }
+    state.withLock { $0.pending.begin(key) }
     do {
       // A status update of a custom resource ignores all other fields.
       let identity = ObjectMeta(
         name: key.name, namespace: key.namespace, uid: object.metadata.uid,
         resourceVersion: object.metadata.resourceVersion)
-      var written = try await client.updateStatus(Object(metadata: identity, status: object.status))
+      var written = try await reconciler.client.updateStatus(
+        Object(metadata: identity, status: object.status))
       written.metadata.shareStorage(with: object.metadata)
-      writes.pending.withLock { _ = $0.finish(key, written: written) }
+      state.withLock { _ = $0.pending.finish(key, written: written) }
       return written
     } catch {
-      writes.pending.withLock { _ = $0.fail(key) }
-      if let refusal = error as? KubernetesError, refusal.isNotFound || refusal.isConflict {
+      state.withLock { _ = $0.pending.fail(key) }
+      if let apiError = error as? KubernetesError, apiError.isNotFound || apiError.isConflict {
         return nil
       }
       throw error
@@ -243,14 +336,14 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
 
   private func delete(_ object: Object) async throws {
     let key = object.namespacedName
-    writes.pending.withLock { $0.begin(key) }
+    state.withLock { $0.pending.begin(key) }
     do {
-      try await client.delete(object)
-      writes.pending.withLock { $0.finish(key, deleted: object) }
+      try await reconciler.client.delete(object)
+      state.withLock { $0.pending.finish(key, deleted: object) }
     } catch {
-      writes.pending.withLock { _ = $0.fail(key) }
+      state.withLock { _ = $0.pending.fail(key) }
       // Another client has deleted or replaced it.
-      if let refusal = error as? KubernetesError, refusal.isNotFound || refusal.isConflict {
+      if let apiError = error as? KubernetesError, apiError.isNotFound || apiError.isConflict {
         return
       }
       throw error

@@ -23,7 +23,7 @@ import Timekeeping
 /// also used for speakers that gossip cannot reach because their address is in the other IP family.
 final class SpeakerGossip: ServiceLifecycle.Service {
   /// The source of members.
-  enum Knowledge: Sendable {
+  enum MembershipState: Sendable {
     /// Membership follows the readiness reported by the API server.
     case useReadiness
     /// The first join attempt has not finished. No decisions change until it has.
@@ -46,13 +46,13 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     /// The known gossip addresses of other nodes.
     var peers: [String: MemberAddress] = [:]
     /// Members that left gracefully and have not returned.
-    var politelyGone: Set<String> = []
+    var departedGracefully: Set<String> = []
     var announcedLinks = AnnouncedLinks()
   }
 
   private struct Handlers {
     var onChange: [@Sendable () -> Void] = []
-    var onDoubt: [@Sendable () -> Void] = []
+    var onPossibleSplitBrain: [@Sendable () -> Void] = []
   }
 
   private let options: GossipOptions?
@@ -68,7 +68,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   private let state: Mutex<State>
   private let handlers = Mutex(Handlers())
 
-  /// Throws ``MemberlistTuning/Invalid`` when the file with parameters cannot be used.
+  /// Throws ``MemberlistTuning/InvalidFileError`` when the file with parameters cannot be used.
   init(
     options: SpeakerOptions, informers: SpeakerInformers, metrics factory: any MetricsFactory,
     time: TimeSource, logger: Logger
@@ -100,11 +100,11 @@ final class SpeakerGossip: ServiceLifecycle.Service {
 
   /// Registers a handler that is called when other nodes may have considered this node dead and announced its
   /// addresses.
-  func onDoubt(_ handler: @escaping @Sendable () -> Void) {
-    handlers.withLock { $0.onDoubt.append(handler) }
+  func onPossibleSplitBrain(_ handler: @escaping @Sendable () -> Void) {
+    handlers.withLock { $0.onPossibleSplitBrain.append(handler) }
   }
 
-  var knowledge: Knowledge {
+  var membership: MembershipState {
     state.withLock { state in
       // Without permission to read Pods, this speaker cannot find the other speakers.
       guard options != nil, speakers?.all != nil else { return .useReadiness }
@@ -147,7 +147,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   /// Publishes this node's addresses on the links that it announces on, and probes silent nodes on those links.
   func setAnnouncedLinks(_ links: AnnouncedLinks) {
     state.withLock { $0.announcedLinks = links }
-    tell { $0.linkAddresses = links.addresses }
+    updateMetadata { $0.linkAddresses = links.addresses }
     updateLinkAddresses()
   }
 
@@ -171,15 +171,15 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   func departure(of node: String) -> Takeover.Departure {
     state.withLock { state in
       Takeover.Departure(
-        isPolite: state.politelyGone.contains(node), lastSign: state.view?.lastSigns[node])
+        isPolite: state.departedGracefully.contains(node), lastSign: state.view?.lastSigns[node])
     }
   }
 
-  /// Waits until the source of membership in ``knowledge`` is determined. Throws `CancellationError`.
+  /// Waits until the source of membership in ``membership`` is determined. Throws `CancellationError`.
   func waitUntilKnown() async throws { try await known.wait() }
 
   /// Changes the metadata of this speaker.
-  func tell(_ change: (inout SpeakerMetadata) -> Void) {
+  func updateMetadata(_ change: (inout SpeakerMetadata) -> Void) {
     let (node, metadata) = state.withLock { state in
       change(&state.metadata)
       return (state.node, state.metadata.encoded)
@@ -206,13 +206,13 @@ final class SpeakerGossip: ServiceLifecycle.Service {
       // the API server.
       try await cancelWhenGracefulShutdown { [informers, nodeName, time, logger] in
         try await informers.waitForSync()
-        try await ProxyStart(time: time, logger: logger).wait(
+        try await KubeProxyStartup(time: time, logger: logger).wait(
           otherNodes: informers.addressesOfSpeakerNodes(except: nodeName))
       }
     } catch is CancellationError {
       return
     }
-    guard let keys = try await firstKeys(source) else { return }
+    guard let keys = await waitForKeys(source) else { return }
     var configuration = MembershipConfiguration(
       name: nodeName, bindAddress: options.bindAddress, port: options.bindPort)
     configuration.parameters = parameters
@@ -224,7 +224,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
       )
     }
     let node = MembershipNode(configuration, metrics: metrics, logger: logger) { view, events in
-      self.note(view, events)
+      self.handle(view, events)
     }
     defer { state.withLock { $0.node = nil } }
     let metadata = state.withLock { state in
@@ -232,50 +232,36 @@ final class SpeakerGossip: ServiceLifecycle.Service {
       return state.metadata.encoded
     }
     node.setMetadata(metadata)
-    try await withThrowingTaskGroup(of: Void.self) { group in
-      group.addTask { try await node.run() }
+    try await withThrowingDiscardingTaskGroup { group in
+      // These two tasks throw only when they are canceled.
       group.addTask {
-        try await cancelWhenGracefulShutdown { try await self.followKeys(source, from: keys) }
+        try? await cancelWhenGracefulShutdown { try await self.watchKeys(source, from: keys) }
       }
-      group.addTask { try await cancelWhenGracefulShutdown { try await self.followPeers() } }
-      // An error in any task cancels all tasks.
-      while let result = await group.nextResult() {
-        do {
-          try result.get()
-        } catch is CancellationError {
-          continue
-        } catch {
-          group.cancelAll()
-          throw error
-        }
-      }
+      group.addTask { try? await cancelWhenGracefulShutdown { try await self.watchPeers() } }
+      do { try await node.run() } catch is CancellationError {}
     }
   }
 
   /// Waits for the keys, and returns nil if the process shuts down first. Membership follows readiness in the meantime,
   /// because gossip must not fall back to plaintext.
-  private func firstKeys(_ source: GossipKeys.Source) async throws -> [GossipKey]? {
+  private func waitForKeys(_ source: GossipKeys.Source) async -> [GossipKey]? {
     if let keys = GossipKeys.read(source) { return keys }
     logger.warning(
       "the memberlist key is missing; using Pod readiness to track speakers until the key is available",
       metadata: [LogKey.path: "\(options?.secretDirectory ?? "")"])
     state.withLock { $0.isJoining = false }
     known.open()
-    tellChange()
-    do {
-      return try await cancelWhenGracefulShutdown { [time] in
-        while true {
-          try await time.sleep(for: Self.keyInterval)
-          if let keys = GossipKeys.read(source) { return keys }
-        }
+    notifyChange()
+    return try? await cancelWhenGracefulShutdown { [time] in
+      while true {
+        try await time.sleep(for: Self.keyInterval)
+        if let keys = GossipKeys.read(source) { return keys }
       }
-    } catch is CancellationError {
-      return nil
     }
   }
 
-  /// Follows changes of the keys. A file that is missing for a moment changes nothing.
-  private func followKeys(_ source: GossipKeys.Source, from first: [GossipKey]) async throws {
+  /// Reloads the keys periodically. A file that is missing for a moment changes nothing.
+  private func watchKeys(_ source: GossipKeys.Source, from first: [GossipKey]) async throws {
     guard case .directory = source else { return }
     var keyring = GossipKeyring(first)
     while true {
@@ -292,7 +278,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
 
   // MARK: Peers
 
-  private func followPeers() async throws {
+  private func watchPeers() async throws {
     let (changes, change) = AsyncStream.makeStream(
       of: Void.self, bufferingPolicy: .bufferingNewest(1))
     speakers?.onChange { change.yield() }
@@ -324,19 +310,21 @@ final class SpeakerGossip: ServiceLifecycle.Service {
 
   // MARK: Events
 
-  private func note(_ view: MembershipView, _ events: [Memberlist.Event]) {
+  private func handle(_ view: MembershipView, _ events: [Memberlist.Event]) {
     guard view.isSettled else { return }
-    let isDoubtful = state.withLock { state in
+    let isSplitBrainPossible = state.withLock { state in
       state.view = view
-      return events.map { state.politelyGone.isDoubtful($0) }.contains(true)
+      return events.map { state.departedGracefully.record($0) }.contains(true)
     }
     updateLinkAddresses()
     known.open()
-    tellChange()
-    if isDoubtful { for handler in handlers.withLock(\.onDoubt) { handler() } }
+    notifyChange()
+    if isSplitBrainPossible {
+      for handler in handlers.withLock(\.onPossibleSplitBrain) { handler() }
+    }
   }
 
-  private func tellChange() {
+  private func notifyChange() {
     for handler in handlers.withLock(\.onChange) { handler() }
   }
 }
@@ -354,7 +342,7 @@ extension Set<String> {
 
   /// Tracks the members that left gracefully. Returns whether other nodes may have announced this node's addresses
   /// because they considered it dead or were partitioned from it.
-  fileprivate mutating func isDoubtful(_ event: Memberlist.Event) -> Bool {
+  fileprivate mutating func record(_ event: Memberlist.Event) -> Bool {
     switch event {
     case .refuted, .paused: return true
     case .joined(let member): return remove(member.name) == nil

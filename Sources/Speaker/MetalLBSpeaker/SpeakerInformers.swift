@@ -24,7 +24,7 @@ struct SpeakerInformers: Sendable {
 
   /// The LoadBalancer Services. It contains all Services if host rules are enabled or the API server is older than 1.31.
   let services: Informer<KubernetesAPI.Service>
-  /// Only ``ProxyMonitor/apiService``.
+  /// Only ``KubeProxyProber/apiService``.
   let apiService: Informer<KubernetesAPI.Service>
   /// At least the EndpointSlices of the LoadBalancer Services and of ``apiService``.
   let endpointSlices: Informer<EndpointSlice>
@@ -34,7 +34,8 @@ struct SpeakerInformers: Sendable {
   let configuration: ConfigurationInformers
   /// This speaker's own `ConfigurationState`.
   let states: Informer<ConfigurationState>
-  private let handledClass: String?
+  /// The class of Services to handle, or nil for Services without a class.
+  let handledClass: String?
   private let sliceFilter: EndpointSliceFilter
   private let isSliceFilterChosen = Gate()
 
@@ -50,7 +51,7 @@ struct SpeakerInformers: Sendable {
       client: client, indexes: [StoreIndex(name: Self.addressIndex) { $0.addressKeys }],
       listPolicy: streamed, time: time, logger: logger
     ) { [options, isSliceFilterChosen] service in
-      service.dropUnread(keepsPorts: options.hasHostRules)
+      service.dropUnusedFields(keepsPorts: options.hasHostRules)
       // With this many load balancers there is no filter, so the EndpointSlices need not wait for the rest of the list.
       if service.spec?.type == "LoadBalancer",
         counts.loadBalancers.add(1, ordering: .relaxed).newValue == EndpointSelection.nameLimit + 1
@@ -61,18 +62,18 @@ struct SpeakerInformers: Sendable {
     // Host rules also cover the external IPs of other Services.
     if !options.hasHostRules { services.setFilter(.fields("spec.type=LoadBalancer")) }
     apiService = Informer(
-      client: client, namespace: ProxyMonitor.apiService.namespace,
-      fieldSelector: "metadata.name=\(ProxyMonitor.apiService.name)", time: time, logger: logger)
+      client: client, namespace: KubeProxyProber.apiService.namespace,
+      fieldSelector: "metadata.name=\(KubeProxyProber.apiService.name)", time: time, logger: logger)
     endpointSlices = Informer(
       client: client,
       indexes: [StoreIndex(name: Self.serviceIndex) { $0.service.map { ["\($0)"] } ?? [] }],
       startsAfter: isSliceFilterChosen, listPolicy: streamed, time: time, logger: logger
-    ) { $0.dropUnread() }
+    ) { $0.dropUnusedFields() }
     sliceFilter = EndpointSliceFilter(
       services: services, slices: endpointSlices, isChosen: isSliceFilterChosen, client: client,
       time: time)
     nodes = Informer(client: client, listPolicy: compressed, time: time, logger: logger) {
-      $0.dropUnread()
+      $0.dropUnusedFields()
     }
     nodes.onChange { [store = nodes.store] _ in counts.nodes.store(store.count, ordering: .relaxed)
     }
@@ -124,31 +125,22 @@ private final class ObjectCounts: Sendable {
 }
 
 extension SpeakerInformers {
-  /// Calls the handler with each Service that changes, or whose endpoints do.
-  func onServiceChange(_ handler: @escaping @Sendable (NamespacedName) -> Void) {
-    services.onChange { [store = services.store, handledClass] change in
-      handler(change.key)
-      // Whether a Service of another class is announced depends on the other Services that have its address.
-      let (old, new) = (change.old?.addressKeys ?? [], change.new?.addressKeys ?? [])
-      guard old != new || change.old?.metadata.labels != change.new?.metadata.labels else { return }
-      for other in Set(old + new).flatMap({ store.values(index: Self.addressIndex, key: $0) })
-      where other.namespacedName != change.key && other.spec?.loadBalancerClass != handledClass {
-        handler(other.namespacedName)
-      }
+  func node(named name: String) -> Node? { nodes.store[NamespacedName(namespace: "", name: name)] }
+
+  /// Returns the Services whose announcement may depend on a change, starting with the changed Service.
+  func services(affectedBy change: Change<KubernetesAPI.Service>) -> [NamespacedName] {
+    // Whether a Service of another class is announced depends on the other Services that have its address.
+    let (old, new) = (change.old?.addressKeys ?? [], change.new?.addressKeys ?? [])
+    guard old != new || change.old?.metadata.labels != change.new?.metadata.labels else {
+      return [change.key]
     }
-    endpointSlices.onChange { change in
-      let (old, new) = (change.old?.service, change.new?.service)
-      if let old, old != new { handler(old) }
-      if let new { handler(new) }
-    }
+    let others = Set(old + new).flatMap { services.store.values(index: Self.addressIndex, key: $0) }
+      .filter { $0.namespacedName != change.key && $0.spec?.loadBalancerClass != handledClass }
+    return [change.key] + others.map(\.namespacedName)
   }
 
   /// Returns a snapshot of one Service.
-  ///
-  /// - Parameter loadBalancerClass: The class of Services to handle, or nil for Services without a class.
-  func situation(
-    of key: NamespacedName, in view: SpeakerView, _ loadBalancerClass: String?
-  ) -> ServiceSituation {
+  func situation(of key: NamespacedName, in view: SpeakerView) -> ServiceSituation {
     var facts = services.store[key].map { ServiceFacts($0) }
     if let present = view.configuredAddresses {
       facts?.correctConfiguredAddresses(of: view.node, to: present)
@@ -157,7 +149,7 @@ extension SpeakerInformers {
       key, facts,
       endpoints: UsableEndpoints(
         endpointSlices.store.values(index: Self.serviceIndex, key: "\(key)")),
-      configuration: view.configuration, loadBalancerClass: loadBalancerClass,
+      configuration: view.configuration, loadBalancerClass: handledClass,
       holders: {
         services.store.values(index: Self.addressIndex, key: "\($0)").map { ServiceFacts($0) }
       })
@@ -170,7 +162,7 @@ extension KubernetesAPI.Service {
     ingressIPs.compactMap { IPAddress($0)?.unmapped.description }
   }
 
-  fileprivate mutating func dropUnread(keepsPorts: Bool) {
+  fileprivate mutating func dropUnusedFields(keepsPorts: Bool) {
     var kept = Spec(type: spec?.type)
     if keepsPorts {
       kept.ports = spec?.ports
@@ -202,11 +194,11 @@ extension EndpointSlice {
     return NamespacedName(namespace: namespace, name: name)
   }
 
-  fileprivate mutating func dropUnread() {
+  fileprivate mutating func dropUnusedFields() {
     metadata.labels = metadata.labels.filter { $0.key == Self.serviceNameLabel }
     metadata.annotations = [:]
     metadata.ownerReferences = []
-    guard service != ProxyMonitor.apiService else { return }
+    guard service != KubeProxyProber.apiService else { return }
     ports = nil
     endpoints = endpoints?.map {
       Endpoint(addresses: [], conditions: $0.conditions, nodeName: $0.nodeName)
@@ -215,7 +207,7 @@ extension EndpointSlice {
 }
 
 extension Node {
-  fileprivate mutating func dropUnread() {
+  fileprivate mutating func dropUnusedFields() {
     metadata.annotations = [:]
     var keptSpec = Spec()
     keptSpec.unschedulable = spec?.unschedulable

@@ -3,16 +3,9 @@ import CoreMetrics
 import KubernetesAPI
 import Metrics
 import NetworkAddresses
-import Synchronization
 
 /// The metrics of the speaker, under upstream's names.
-final class SpeakerMetrics: Sendable {
-  private struct Series: Hashable {
-    var service: NamespacedName
-    var protocolName: String
-    var address: IPAddress
-  }
-
+struct SpeakerMetrics: Sendable {
   /// Counts the reconciliations of Services, the configuration and the cluster view.
   let updates: Counter
   /// Counts the configuration reconciliations that skipped some objects.
@@ -21,7 +14,6 @@ final class SpeakerMetrics: Sendable {
   private let isStale: Gauge
   private let factory: any MetricsFactory
   private let node: String
-  private let announced = Mutex<[Series: Gauge]>([:])
   /// The number of Services in each state.
   private let services: [(state: ServicePresence, gauge: Gauge)]
 
@@ -62,21 +54,16 @@ final class SpeakerMetrics: Sendable {
   func announce(
     _ service: NamespacedName, by protocolName: String, from old: [IPAddress], to new: [IPAddress]
   ) {
-    let series = { Series(service: service, protocolName: protocolName, address: $0) }
-    announced.withLock { gauges in
-      for address in old where !new.contains(address) {
-        gauges.removeValue(forKey: series(address))?.destroy()
-      }
-      for address in new where !old.contains(address) {
-        let gauge = Gauge(
-          label: "metallb_speaker_announced",
-          dimensions: [
-            ("service", "\(service)"), ("protocol", protocolName), ("node", node),
-            ("ip", "\(address)"),
-          ], factory: factory)
-        gauge.record(1)
-        gauges[series(address)] = gauge
-      }
+    // The factory returns the existing series if there is one with these dimensions.
+    func gauge(_ address: IPAddress) -> Gauge {
+      Gauge(
+        label: "metallb_speaker_announced",
+        dimensions: [
+          ("service", "\(service)"), ("protocol", protocolName), ("node", node),
+          ("ip", "\(address)"),
+        ], factory: factory)
     }
+    for address in old where !new.contains(address) { gauge(address).destroy() }
+    for address in new where !old.contains(address) { gauge(address).record(1) }
   }
 }

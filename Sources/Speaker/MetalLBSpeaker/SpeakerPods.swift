@@ -42,7 +42,7 @@ final class SpeakerPods: ServiceLifecycle.Service {
       client: client, namespace: namespace, labelSelector: labels, isOptional: true,
       listPolicy: listPolicy, time: time,
       logger: logger
-    ) { $0.dropUnread() }
+    ) { $0.dropUnusedFields() }
   }
 
   /// All speaker Pods, or nil if the speaker is not permitted to read them.
@@ -69,7 +69,7 @@ final class SpeakerPods: ServiceLifecycle.Service {
       group.addTask { try await self.informer.run() }
       group.addTask {
         do {
-          try await cancelWhenGracefulShutdown { try await self.listWhereForbidden() }
+          try await cancelWhenGracefulShutdown { try await self.pollIfWatchIsForbidden() }
         } catch is CancellationError {
           return
         }
@@ -78,7 +78,7 @@ final class SpeakerPods: ServiceLifecycle.Service {
     }
   }
 
-  private func listWhereForbidden() async throws {
+  private func pollIfWatchIsForbidden() async throws {
     try await informer.waitForSync()
     var failures = 0
     while true {
@@ -91,9 +91,9 @@ final class SpeakerPods: ServiceLifecycle.Service {
             Pod.self, namespace: namespace, options: ListOptions(labelSelector: labels)
           ).items
           failures = 0
-          note(pods)
+          update(pods)
         } catch let error as KubernetesError {
-          if error.isForbidden { note(nil) } else { failures += 1 }
+          if error.isForbidden { update(nil) } else { failures += 1 }
         }
       }
       var generator = SystemRandomNumberGenerator()
@@ -102,7 +102,7 @@ final class SpeakerPods: ServiceLifecycle.Service {
     }
   }
 
-  private func note(_ pods: [Pod]?) {
+  private func update(_ pods: [Pod]?) {
     state.withLock { ($0.listed, $0.isForbidden) = (pods, pods == nil) }
     known.open()
     for handler in state.withLock({ $0.handlers }) { handler() }
@@ -110,7 +110,7 @@ final class SpeakerPods: ServiceLifecycle.Service {
 }
 
 extension Pod {
-  fileprivate mutating func dropUnread() {
+  fileprivate mutating func dropUnusedFields() {
     metadata.annotations = [:]
     var kept = PodSpec()
     kept.nodeName = spec?.nodeName

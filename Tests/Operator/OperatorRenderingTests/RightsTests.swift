@@ -141,11 +141,11 @@ import Testing
     "speaker securitycontextconstraints.security.openshift.io": .source(
       "Operator/OperatorRendering/SpeakerDaemonSet.swift", "requiredAnnotation"),
     "speaker daemonsets.apps": .source(
-      "Speaker/MetalLBSpeaker/SpeakerEnding.swift", "DaemonSet.self"),
+      "Speaker/MetalLBSpeaker/ShutdownInspector.swift", "DaemonSet.self"),
     "speaker bgpsessionstates.frrk8s.metallb.io": .source(
-      "Speaker/MetalLBSpeaker/BGP/BGPAdvertiser.swift", "NodeStatusWriter<BGPSessionState>"),
+      "Speaker/MetalLBSpeaker/BGP/BGPReconciler.swift", "NodeStatusWriter<BGPSessionState>"),
     "speaker frrnodestates.frrk8s.metallb.io": .source(
-      "Speaker/MetalLBSpeaker/FRR/FRRK8sNode.swift", "Informer<FRRNodeState>"),
+      "Speaker/MetalLBSpeaker/FRR/FRRK8sInstance.swift", "Informer<FRRNodeState>"),
     "speaker bgpsessionstates/status.frrk8s.metallb.io": .source(
       "Speaker/MetalLBSpeaker/NodeStatusWriter.swift", "updateStatus"),
     "speaker namespaces": .upstream,
@@ -156,7 +156,7 @@ import Testing
     "speaker events": .source(
       "Speaker/MetalLBSpeaker/MetalLBSpeakerService.swift", "EventRecorder("),
     "speaker servicel2statuses.metallb.io": .source(
-      "Speaker/MetalLBSpeaker/Layer2/Layer2Advertiser.swift", "NodeStatusWriter<ServiceL2Status>"),
+      "Speaker/MetalLBSpeaker/Layer2/Layer2Reconciler.swift", "NodeStatusWriter<ServiceL2Status>"),
     "speaker servicel2statuses/status.metallb.io": .source(
       "Speaker/MetalLBSpeaker/NodeStatusWriter.swift", "updateStatus"),
   ].merging(reviews) { $1 }.merging(configuration) { $1 }

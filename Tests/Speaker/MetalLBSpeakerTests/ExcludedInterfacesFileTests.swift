@@ -12,7 +12,7 @@ import Testing
   func `Reads the list`(text: String, expected: [String]) throws {
     let file = try ExcludedInterfacesFile(yaml: text)
     #expect(file.patterns == expected)
-    #expect(file.doubt == nil)
+    #expect(file.warning == nil)
   }
 
   @Test(arguments: [
@@ -31,13 +31,13 @@ import Testing
     try Data(text.utf8).write(to: place)
     let file = try ExcludedInterfacesFile(path: place.path)
     #expect(file.patterns == [])
-    #expect(file.doubt != nil)
+    #expect(file.warning != nil)
   }
 
   @Test func `A missing file excludes nothing`() throws {
     let file = try ExcludedInterfacesFile(path: "/nonexistent/excludel2.yaml")
     #expect(file.patterns == [])
-    #expect(file.doubt == nil)
+    #expect(file.warning == nil)
   }
 
   @Test func `The error names the invalid file`() {

@@ -55,7 +55,7 @@ struct MemberlistTuningTests {
   ])
   func `The error names the bad field`(part: String, replacement: String, field: String) throws {
     let text = Self.complete.replacingOccurrences(of: part, with: replacement)
-    let error = #expect(throws: MemberlistTuning.Invalid.self) {
+    let error = #expect(throws: MemberlistTuning.InvalidFileError.self) {
       try MemberlistTuning.parameters(json: text, base: .lan)
     }
     #expect("\(try #require(error))".contains(field))
@@ -92,7 +92,7 @@ struct MemberlistTuningTests {
     try Data("[]".utf8).write(to: URL(filePath: path))
     defer { try? FileManager.default.removeItem(atPath: path) }
     let error = try #require(
-      #expect(throws: MemberlistTuning.Invalid.self) {
+      #expect(throws: MemberlistTuning.InvalidFileError.self) {
         try MemberlistTuning.parameters(options { $0.tuningPath = path })
       })
     #expect("\(error)".hasPrefix(path))
@@ -102,8 +102,8 @@ struct MemberlistTuningTests {
 struct GossipKeysTests {
   @Test func `Gossip is unencrypted when no key is configured`() throws {
     let options = GossipOptions(bindAddress: try #require(IPAddress("10.0.0.1")))
-    #expect(GossipKeys.Source(options) == .clear)
-    #expect(GossipKeys.read(.clear) == [])
+    #expect(GossipKeys.Source(options) == .unencrypted)
+    #expect(GossipKeys.read(.unencrypted) == [])
   }
 
   @Test func `The legacy environment variable contains the secret itself`() throws {
@@ -118,13 +118,13 @@ struct GossipKeysTests {
   }
 
   @Test func `A directory holds one encryption key and further decryption keys`() throws {
-    let folder = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
-    try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
-    defer { try? FileManager.default.removeItem(at: folder) }
+    let directory = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
+    try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
+    defer { try? FileManager.default.removeItem(at: directory) }
     func write(_ name: String, _ text: String) throws {
-      try Data(text.utf8).write(to: folder.appending(path: name))
+      try Data(text.utf8).write(to: directory.appending(path: name))
     }
-    let source = GossipKeys.Source.directory(folder.path)
+    let source = GossipKeys.Source.directory(directory.path)
     #expect(GossipKeys.read(source) == nil)
     try write("secretkey.1", "one")
     // Without an encryption key, the keys count as missing.

@@ -2,27 +2,27 @@ import Announcement
 import ClusterConfiguration
 import ControllerRuntime
 import KubernetesAPI
+import MetalLBAPI
 import NetworkAddresses
 import ServiceLifecycle
 import Synchronization
-
-@testable import MetalLBSpeaker
 import Timekeeping
 
-/// A fake advertiser that records the calls from the speaker core.
-final class RecordedAdvertiser: Advertiser {
+@testable import MetalLBSpeaker
+
+/// A fake advertiser that records the calls that it receives.
+final class RecordedAdvertiser: Sendable {
   enum Call: Hashable {
     case started
-    case followed(members: Set<String>)
+    case applied(members: Set<String>)
     /// The Service and the addresses to announce, or nil if it is ineligible.
     case reconciled(NamespacedName, [String]?)
-    case finishedFirstPass
-    case left(within: Duration)
-    case finished
+    case completedInitialSync
+    case beganShutdown(within: Duration)
+    case finishedShutdown
     case stopped
   }
 
-  let protocolName = "recorder"
   private let hangs: Bool
   private let calls = Mutex<[Call]>([])
   private let stream: AsyncStream<Call>
@@ -31,7 +31,7 @@ final class RecordedAdvertiser: Advertiser {
   let reviews: AsyncStream<NamespacedName>
   private let reviewing: AsyncStream<NamespacedName>.Continuation
 
-  /// - Parameter hangs: Whether reconciling the first Service blocks forever.
+  /// - Parameter hangs: Whether the advertiser blocks forever after its initial sync.
   init(hangs: Bool = false) {
     self.hangs = hangs
     (stream, continuation) = AsyncStream.makeStream()
@@ -42,7 +42,7 @@ final class RecordedAdvertiser: Advertiser {
   /// All calls except view updates, which may occur at any time because of other tests' nodes.
   var own: [Call] {
     all.filter {
-      if case .followed = $0 { false } else { true }
+      if case .applied = $0 { false } else { true }
     }
   }
 
@@ -51,7 +51,7 @@ final class RecordedAdvertiser: Advertiser {
     for await next in stream where next == call { return }
   }
 
-  private func note(_ call: Call) {
+  private func record(_ call: Call) {
     calls.withLock { $0.append(call) }
     continuation.yield(call)
   }
@@ -60,45 +60,67 @@ final class RecordedAdvertiser: Advertiser {
     let advertiser: RecordedAdvertiser
 
     func run() async throws {
-      advertiser.note(.started)
+      advertiser.record(.started)
       try? await gracefulShutdown()
-      advertiser.note(.stopped)
+      advertiser.record(.stopped)
     }
   }
 
-  var services: [any ServiceLifecycle.Service] { [Session(advertiser: self)] }
+  /// The part of the fake that belongs to a running speaker.
+  struct Instance: Advertiser {
+    let protocolName = "recorder"
+    let advertiser: RecordedAdvertiser
+    let queue: WorkQueue<NamespacedName>
+    let tracker: AnnouncementTracker
 
-  func waitUntilReady() async throws {}
+    static func key(for service: NamespacedName) -> NamespacedName { service }
 
-  func follow(_ view: SpeakerView) { note(.followed(members: view.cluster.members)) }
+    var services: [any ServiceLifecycle.Service] { [Session(advertiser: advertiser)] }
 
-  func reconcile(
-    _ service: ServiceSituation, in view: SpeakerView
-  ) async throws -> AdvertiserAnswer {
-    switch service.eligibility {
-    case .success(let eligible):
-      note(.reconciled(service.key, eligible.addresses.map(\.description)))
-      if hangs { try await Gate().wait() }
-      return .announced
-    case .failure(let reason):
-      note(.reconciled(service.key, nil))
-      return .withheld(reason: "\(reason)")
+    func waitUntilReady() async throws {
+      try await tracker.performInitialSync(of: self)
+      if advertiser.hangs { try await Gate().wait() }
     }
-  }
 
-  func review(_ service: ServiceSituation, in view: SpeakerView) { reviewing.yield(service.key) }
+    func reconcile(_ key: NamespacedName) -> ReconcileResult {
+      tracker.reconcile(key, with: self)
+      return .done
+    }
 
-  func finishFirstPass() { note(.finishedFirstPass) }
+    func apply(_ view: SpeakerView) { advertiser.record(.applied(members: view.cluster.members)) }
 
-  func warnings(
-    about configuration: ValidatedConfiguration, labels: [String: String]
-  ) -> [ConfigurationWarning] { [] }
+    func reconcile(_ service: ServiceSituation, in view: SpeakerView) -> AnnouncementResult {
+      switch service.eligibility {
+      case .success(let eligible):
+        advertiser.record(.reconciled(service.key, eligible.addresses.map(\.description)))
+        return .announced
+      case .failure(let reason):
+        advertiser.record(.reconciled(service.key, nil))
+        return .notAnnounced(.layer2(.ineligible(reason)))
+      }
+    }
 
-  func leave(within duration: Duration, because cause: SpeakerEnding.Cause) {
-    note(.left(within: duration))
-  }
+    func review(_ service: ServiceSituation, in view: SpeakerView) {
+      advertiser.reviewing.yield(service.key)
+    }
 
-  func finish(within duration: Duration, because cause: SpeakerEnding.Cause) async {
-    note(.finished)
+    func didCompleteInitialSync() { advertiser.record(.completedInitialSync) }
+
+    func warnings(
+      about configuration: ValidatedConfiguration, labels: [String: String]
+    ) -> [ConfigurationWarning] { [] }
+
+    func respond(
+      to query: SpeakerQuestion, about target: QueryTarget?, in view: SpeakerView,
+      into response: inout SpeakerAnswer
+    ) {}
+
+    func beginShutdown(within timeout: Duration, cause: ShutdownCause) {
+      advertiser.record(.beganShutdown(within: timeout))
+    }
+
+    func finishShutdown(within timeout: Duration, cause: ShutdownCause) {
+      advertiser.record(.finishedShutdown)
+    }
   }
 }

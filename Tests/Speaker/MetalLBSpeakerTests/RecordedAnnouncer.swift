@@ -6,8 +6,8 @@ import Timekeeping
 
 @testable import MetalLBSpeaker
 
-/// A fake announcer that records what should be announced instead of sending packets.
-final class RecordedAnnouncer: AddressAnnouncing {
+/// A fake backend that records what should be announced instead of sending packets.
+final class RecordedAnnouncer: Layer2Backend {
   struct State: Equatable {
     var announced: [IPAddress: NameSelection] = [:]
     /// How often each address was withdrawn.

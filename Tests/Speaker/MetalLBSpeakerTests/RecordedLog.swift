@@ -37,7 +37,7 @@ final class RecordedLog: Sendable {
 
     func log(event: LogEvent) {
       let all = metadata.merging(event.metadata ?? [:]) { $1 }
-      log.note(
+      log.append(
         Line(
           level: event.level, message: "\(event.message)", metadata: all.mapValues { "\($0)" }))
     }
@@ -64,7 +64,7 @@ final class RecordedLog: Sendable {
     return try #require(found, "no such line in \(lines)")
   }
 
-  private func note(_ line: Line) {
+  private func append(_ line: Line) {
     let waiters = state.withLock { state in
       state.lines.append(line)
       return state.waiters

@@ -1,4 +1,5 @@
 import Announcement
+import ControllerRuntime
 import KubernetesClient
 import Logging
 import NetworkAddresses
@@ -9,7 +10,7 @@ import Synchronization
 @testable import MetalLBSpeaker
 
 /// A speaker that runs concurrently with a test.
-struct RunningSpeaker<Announcer: AddressAnnouncing> {
+struct RunningSpeaker<Announcer: Layer2Backend> {
   let node: String
   let announcer: Announcer
   let registry: PrometheusRegistry
@@ -25,22 +26,22 @@ extension RunningSpeaker<RecordedAnnouncer> {
 
 /// Collects the readiness checks that have passed.
 final class ReadyChecks: Sendable {
-  private let told = Mutex<[MetalLBSpeakerService.Check]>([])
+  private let passed = Mutex<[MetalLBSpeakerService.Check]>([])
   private let stream: AsyncStream<MetalLBSpeakerService.Check>
   private let continuation: AsyncStream<MetalLBSpeakerService.Check>.Continuation
 
   init() { (stream, continuation) = AsyncStream.makeStream() }
 
-  var all: [MetalLBSpeakerService.Check] { told.withLock { $0 } }
+  var all: [MetalLBSpeakerService.Check] { passed.withLock { $0 } }
 
-  func tell(_ check: MetalLBSpeakerService.Check) {
-    told.withLock { $0.append(check) }
+  func record(_ check: MetalLBSpeakerService.Check) {
+    passed.withLock { $0.append(check) }
     continuation.yield(check)
   }
 
   /// Waits until the check passes. Supports a single caller.
   func wait(for check: MetalLBSpeakerService.Check) async {
-    for await told in stream where told == check { return }
+    for await passed in stream where passed == check { return }
   }
 }
 
@@ -67,12 +68,15 @@ extension Scene {
   /// Runs a Node's speaker with the given announcer while `body` runs, and then stops it gracefully.
   ///
   /// - Parameters:
+  ///   - bgp: The backend for native BGP. To use FRR, change `bgpType` in the options instead.
+  ///   - connections: Returns the simulated TCP connections of the node.
   ///   - others: Additional advertisers.
   ///   - askProxy: Returns the simulated kube-proxy report.
   ///   - runProbe: Returns the simulated result of a probe.
-  func withSpeaker<Announcer: AddressAnnouncing>(
-    on node: String, announcer: Announcer,
-    and others: [MetalLBSpeakerService.AdvertiserMaker] = [], client: APIClient? = nil,
+  func withSpeaker<Announcer: Layer2Backend>(
+    on node: String, announcer: Announcer, bgp: (any BGPBackend)? = nil,
+    connections: @escaping @Sendable () -> KernelConnections = { .present },
+    and others: [RecordedAdvertiser] = [], client: APIClient? = nil,
     logger: Logger = Logger(label: "speaker"),
     askProxy: @escaping @Sendable () async -> ProxyReport? = { nil },
     runProbe: @escaping TCPProbe.Runner = { _ in .notSent },
@@ -83,10 +87,17 @@ extension Scene {
     change(&options)
     let registry = PrometheusRegistry.described()
     let checks = ReadyChecks()
+    var backends = SpeakerBackends(layer2: announcer)
+    (backends.bgp, backends.connections) = (bgp, connections)
+    (backends.fetchKubeProxyReport, backends.runProbe) = (askProxy, runProbe)
+    backends.makeOtherAdvertisers = { manager, tracker in
+      others.map {
+        RecordedAdvertiser.Instance(advertiser: $0, queue: manager.makeQueue(), tracker: tracker)
+      }
+    }
     let service = MetalLBSpeakerService(
       options: options, client: client ?? self.client, metrics: registry,
-      advertisers: [{ Layer2Advertiser($0, announcer: announcer) }] + others, logger: logger,
-      onReady: { checks.tell($0) }, askProxy: askProxy, runProbe: runProbe)
+      backends: backends, logger: logger, onReady: { checks.record($0) })
     let group = ServiceGroup(
       configuration: ServiceGroupConfiguration(services: [service], logger: logger))
     try await withThrowingTaskGroup(of: Void.self) { tasks in

@@ -15,9 +15,9 @@ import Testing
   private func withRouters(
     _ advertisement: BGPAdvertisement.Spec? = BGPAdvertisement.Spec(),
     peer: BGPPeer.Spec = BGPPeer.Spec(myASN: 64_500, peerASN: 64_501, peerAddress: "192.0.2.1"),
-    nodes: Int = 1, routers: RecordedRouters = RecordedRouters(),
+    nodes: Int = 1, routers: FakeBGPBackend = FakeBGPBackend(),
     prepare: (Scene) async throws -> Void = { _ in },
-    _ body: (Scene, RunningSpeaker<RecordedAnnouncer>, RecordedRouters) async throws -> Void
+    _ body: (Scene, RunningSpeaker<RecordedAnnouncer>, FakeBGPBackend) async throws -> Void
   ) async throws {
     try await Scene.with(nodes: nodes, advertisement: nil) { scene in
       _ = try await scene.client.create(
@@ -30,7 +30,7 @@ import Testing
       try await prepare(scene)
       try await scene.withSpeaker(
         on: scene.nodes[0], announcer: RecordedAnnouncer(),
-        and: [{ BGPAdvertiser($0, speaker: routers) }]
+        bgp: routers
       ) { try await body(scene, $0, routers) }
     }
   }
@@ -79,7 +79,7 @@ import Testing
 
   @Test func `The nodeAssigned event is recorded only after a session is established`() async throws
   {
-    let routers = RecordedRouters()
+    let routers = FakeBGPBackend()
     routers.setSession("router", failure: .rejected)
     try await withRouters(routers: routers) { scene, _, _ in
       try await routers.eventually { $0.hasAllRoutes && !$0.peers.isEmpty && !$0.routes.isEmpty }
@@ -273,28 +273,28 @@ import Testing
   }
 
   @Test func `A restarting speaker leaves its routes in place`() async throws {
-    var ended: RecordedRouters?
+    var ended: FakeBGPBackend?
     try await withRouters { scene, _, routers in
       try await routers.eventually { $0.hasAllRoutes }
       ended = routers
     }
-    #expect(ended?.current.ending == .restart)
+    #expect(ended?.current.shutdown == .restart)
     #expect(ended?.current.routes.isEmpty == false)
   }
 
   @Test(arguments: [true, false])
   func `Sessions end permanently if the DaemonSet is gone`(isGone: Bool) async throws {
-    let routers = RecordedRouters()
+    let routers = FakeBGPBackend()
     try await Scene.with(nodes: 1, advertisement: nil) { scene in
       let node = scene.nodes[0]
       let daemonSet = try await scene.adoptSpeaker(on: node)
       try await scene.withSpeaker(
-        on: node, announcer: RecordedAnnouncer(), and: [{ BGPAdvertiser($0, speaker: routers) }]
+        on: node, announcer: RecordedAnnouncer(), bgp: routers
       ) { _ in
         try await routers.eventually { $0.hasAllRoutes }
         if isGone { try await scene.client.delete(daemonSet) }
       }
-      #expect(routers.current.ending == (isGone ? .goodbye : .restart))
+      #expect(routers.current.shutdown == (isGone ? .goodbye : .restart))
     }
   }
 
@@ -304,18 +304,18 @@ import Testing
   func `A cordoned node drains its routes if another node announces the Service`(
     nodes: Int
   ) async throws {
-    var ended: RecordedRouters?
+    var ended: FakeBGPBackend?
     try await withRouters(nodes: nodes, prepare: { try await $0.cordon($0.nodes[0]) }) {
       scene, _, routers in
       try await routers.eventually { $0.hasAllRoutes && !$0.routes.isEmpty }
       ended = routers
     }
-    #expect(ended?.current.ending == (nodes > 1 ? .drain : .restart))
+    #expect(ended?.current.shutdown == (nodes > 1 ? .drain : .restart))
     #expect(ended?.current.routes.isEmpty == false)
   }
 
   @Test func `Routes that only a cordoned node announces stay in place`() async throws {
-    var ended: RecordedRouters?
+    var ended: FakeBGPBackend?
     var services: [NamespacedName] = []
     try await withRouters(
       nodes: 2,
@@ -341,13 +341,13 @@ import Testing
       try await routers.eventually { $0.hasAllRoutes && $0.routes.count == 2 }
       ended = routers
     }
-    #expect(ended?.current.ending == .restart)
+    #expect(ended?.current.shutdown == .restart)
     #expect(ended.map { Array($0.current.routes.keys) } == [RouteSource(services[1])])
   }
 
   @Test(arguments: [true, false])
   func `An update of the speaker on a cordoned node is a restart`(isOld: Bool) async throws {
-    var ended: RecordedRouters?
+    var ended: FakeBGPBackend?
     try await withRouters(
       nodes: 2,
       prepare: { scene in
@@ -363,20 +363,20 @@ import Testing
       try await scene.client.delete(Pod.self, "speaker-\(speaker.node)", namespace: scene.namespace)
       ended = routers
     }
-    #expect(ended?.current.ending == (isOld ? .restart : .drain))
+    #expect(ended?.current.shutdown == (isOld ? .restart : .drain))
   }
 
   @Test(arguments: [true, false])
   func `A speaker that is stopped without the deletion of its Pod drains its routes`(
     isDeleted: Bool
   ) async throws {
-    let routers = RecordedRouters()
+    let routers = FakeBGPBackend()
     try await withRouters(nodes: 2, routers: routers) { scene, speaker, _ in
       try await routers.eventually { $0.hasAllRoutes && !$0.routes.isEmpty }
       guard isDeleted else { return }
       try await scene.client.delete(Pod.self, "speaker-\(speaker.node)", namespace: scene.namespace)
     }
-    #expect(routers.current.ending == (isDeleted ? .restart : .drain))
+    #expect(routers.current.shutdown == (isDeleted ? .restart : .drain))
   }
 
   // MARK: Declined aggregates

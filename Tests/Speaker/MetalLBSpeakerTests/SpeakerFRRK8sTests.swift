@@ -34,7 +34,6 @@ import Testing
   ) async throws {
     try await scene.withSpeaker(
       on: scene.nodes[0], announcer: RecordedAnnouncer(),
-      and: [{ BGPAdvertiser($0, speaker: FRRBackend($0, host: FRRK8sNode($0))) }],
       change: {
         $0.bgpType = .frrK8s
         change(&$0)
@@ -239,15 +238,15 @@ import Testing
 
   @Test func `A webhook denial counts as a rejection but an RBAC denial does not`() throws {
     func outcome(_ code: Int, _ message: String) throws -> FRRHandover.Outcome {
-      try FRRK8sNode.outcome(
+      try FRRK8sInstance.outcome(
         of: KubernetesError(APIStatus(message: message, code: code), request: "PUT"),
         namespace: "frr-k8s-system")
     }
-    let judgement =
+    let denial =
       "admission webhook \"frrconfigurationsvalidationwebhook.metallb.io\" denied the request: multiple hold times"
-    #expect(try outcome(403, judgement) == .refused(judgement))
+    #expect(try outcome(403, denial) == .refused(denial))
     guard case .unheard = try outcome(403, "cannot update resource \"frrconfigurations\"") else {
-      Issue.record("a missing right counts as a refusal")
+      Issue.record("an RBAC denial counts as a rejection")
       return
     }
     #expect(throws: KubernetesError.self) { try outcome(503, "") }

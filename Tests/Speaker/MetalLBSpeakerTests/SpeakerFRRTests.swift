@@ -54,12 +54,7 @@ struct SpeakerFRRTests {
   ) async throws {
     try await scene.withSpeaker(
       on: scene.nodes[0], announcer: RecordedAnnouncer(),
-      and: [
-        {
-          let host = FRRContainer($0.options, time: $0.time)
-          return BGPAdvertiser($0, speaker: FRRBackend($0, host: host))
-        }
-      ], logger: logger,
+      logger: logger,
       change: {
         $0.bgpType = .frr
         $0.frr.configurationFile = node.folder.appending(path: "frr.conf").path

@@ -213,8 +213,8 @@ import Testing
     options.gossip = try hosts.options(0)
     let service = MetalLBSpeakerService(
       options: options, client: scene.client, metrics: registry,
-      advertisers: [{ Layer2Advertiser($0, announcer: announcer) }],
-      logger: Logger(label: "speaker"), onReady: { checks.tell($0) })
+      backends: SpeakerBackends(layer2: announcer),
+      logger: Logger(label: "speaker"), onReady: { checks.record($0) })
     let running = Task { try await service.run() }
     try await body(
       RunningSpeaker(

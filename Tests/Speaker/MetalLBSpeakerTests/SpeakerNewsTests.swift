@@ -81,7 +81,7 @@ import Testing
       let label = NodeFacts.exclusionLabel
       try await scene.label(scene.nodes[0], [label: ""])
       try await scene.withSpeaker(on: scene.nodes[0]) { _ in
-        let event = try await scene.event(UnannouncedServices.reason)
+        let event = try await scene.event("notAnnounced")
         #expect(event.type == "Warning")
         #expect(event.message?.contains(scene.nodes[0]) == true)
         #expect(event.message?.contains(label) == true)

@@ -56,7 +56,7 @@ struct SpeakerPacketTests {
       try await client.ip("addr", "add", "203.0.113.254/24", "dev", "br0")
       try await Scene.with(nodes: 1) { scene in
         try await scene.withSpeaker(
-          on: scene.nodes[0], announcer: try announcer(in: node), and: [{ _ in advertiser }]
+          on: scene.nodes[0], announcer: try announcer(in: node), and: [advertiser]
         ) { _ in
           await advertiser.wait(for: .reconciled(scene.service, ["\(scene.address)"]))
           try await expectOwner(0, of: scene, from: client)

@@ -20,14 +20,14 @@ struct ExcludedInterfacesFile: Hashable {
 
   /// The regular expressions, not compiled yet.
   var patterns: [String] = []
-  /// The reason why the file contains no list, if it exists but has none.
-  var doubt: String?
+  /// Explains why no patterns were found, if the file exists but contains no list.
+  var warning: String?
 
   init(path: String) throws(Invalid) {
     guard FileManager.default.fileExists(atPath: path) else { return }
     do {
       let file = try Self(yaml: String(contentsOf: URL(filePath: path), encoding: .utf8))
-      (patterns, doubt) = (file.patterns, file.doubt)
+      (patterns, warning) = (file.patterns, file.warning)
     } catch let invalid as Invalid {
       throw Invalid(path: path, reason: invalid.reason)
     } catch {
@@ -38,14 +38,14 @@ struct ExcludedInterfacesFile: Hashable {
   init(yaml text: String) throws {
     let document = try JSONValue(yaml: text)
     if document.isNull {
-      doubt = "the file is empty"
+      warning = "the file is empty"
       return
     }
     guard let members = document.objectValue else {
       throw Invalid(path: "", reason: "expected a mapping with the key \(Self.key)")
     }
     guard let list = members[Self.key] else {
-      doubt = "the key \(Self.key) is missing"
+      warning = "the key \(Self.key) is missing"
       return
     }
     // An empty list in YAML is often written as a missing value.

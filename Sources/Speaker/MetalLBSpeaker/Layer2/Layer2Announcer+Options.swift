@@ -8,11 +8,11 @@ extension Layer2Announcer {
     options: SpeakerOptions, metrics: any MetricsFactory, logger: Logger
   ) throws {
     let excluded = try ExcludedInterfacesFile(path: options.excludedInterfacesPath)
-    if let doubt = excluded.doubt {
+    if let warning = excluded.warning {
       logger.warning(
         "no interfaces are excluded from announcements",
         metadata: [
-          LogKey.path: "\(options.excludedInterfacesPath)", LogKey.reason: "\(doubt)",
+          LogKey.path: "\(options.excludedInterfacesPath)", LogKey.reason: "\(warning)",
         ])
     }
     var configuration = Configuration()

@@ -1,0 +1,64 @@
+import Announcement
+import Layer2
+import ServiceLifecycle
+
+/// Starts the advertisers once the view is complete, and coordinates their shutdown.
+///
+/// On shutdown, every advertiser first stops making new announcements. The speaker then leaves the gossip cluster, and
+/// each advertiser keeps announcing until other nodes have taken over.
+struct AdvertiserLifecycle: ServiceLifecycle.Service {
+  /// How long the speaker keeps announcing during a graceful shutdown while other nodes take over.
+  private static let handoverTimeout = Duration.seconds(2)
+
+  let tracker: AnnouncementTracker
+  let clusterView: ClusterViewReconciler
+  let informers: SpeakerInformers
+  let gossip: SpeakerGossip
+  let shutdown: ShutdownInspector
+  let onReady: @Sendable (MetalLBSpeakerService.Check) -> Void
+
+  /// Runs until graceful shutdown or cancellation.
+  func run() async {
+    // Startup throws only if it is canceled.
+    await withDiscardingTaskGroup { group in
+      group.addTask { try? await cancelWhenGracefulShutdown { try await loadView() } }
+      group.addTask { try? await cancelWhenGracefulShutdown { try await waitForBackends() } }
+    }
+    try? await gracefulShutdown()
+    await shutDown()
+  }
+
+  private func loadView() async throws {
+    try await informers.waitForSync()
+    onReady(.caches)
+    try await gossip.waitUntilKnown()
+    await clusterView.load()
+    onReady(.configuration)
+    tracker.start()
+  }
+
+  private func waitForBackends() async throws {
+    for advertiser in tracker.advertisers { try await advertiser.waitUntilBackendIsReady() }
+    onReady(.sockets)
+    await clusterView.enableConfigurationCheck()
+  }
+
+  private func shutDown() async {
+    tracker.stop()
+    // The node may be shutting down, and finding the cause takes seconds if the API server is unreachable.
+    gossip.updateMetadata { $0.serving.isStopping = true }
+    let cause = await shutdown.cause(clusterView.store.current)
+    let timeout = clusterView.store.current?.hasOtherMembers == true ? Self.handoverTimeout : .zero
+    for advertiser in tracker.advertisers {
+      advertiser.beginShutdown(within: timeout, cause: cause)
+    }
+    // Clear the MAC addresses so that other speakers do not wait for this speaker to return.
+    if cause != .departure(.comesBack) { gossip.updateMetadata { $0.links = LinkAddresses() } }
+    await gossip.leave()
+    await withDiscardingTaskGroup { group in
+      for advertiser in tracker.advertisers {
+        group.addTask { await advertiser.finishShutdown(within: timeout, cause: cause) }
+      }
+    }
+  }
+}

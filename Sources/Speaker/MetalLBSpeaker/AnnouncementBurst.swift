@@ -1,0 +1,27 @@
+/// Tracks when this node starts or stops announcing Services, so that backlogs of status writes and events can yield to
+/// those changes.
+///
+/// Such changes come in bursts, for example during a rollout or a drain, and each must pass through the API server
+/// before it reaches the speaker.
+struct AnnouncementBurst: Sendable {
+  /// The number of pending writes above which they count as a backlog.
+  static let backlogThreshold = 32
+  /// How long backlogs pause after a change. During a rollout or a drain, Pods change at intervals of about a second or
+  /// less.
+  private static let pause = Duration.seconds(1)
+  /// While changes continue, backlogs alternate between pausing and running for this long, so they take at most twice
+  /// as long.
+  private static let timeSlice = Duration.seconds(10)
+
+  /// The first and last change of the current burst. A gap of one time slice ends a burst.
+  private var changes: (first: ContinuousClock.Instant, last: ContinuousClock.Instant)?
+
+  mutating func recordChange(now: ContinuousClock.Instant) {
+    changes = (changes.flatMap { now - $0.last < Self.timeSlice ? $0.first : nil } ?? now, now)
+  }
+
+  func pausesBacklogs(now: ContinuousClock.Instant) -> Bool {
+    guard let (first, last) = changes else { return false }
+    return now - last < Self.pause && Int((now - first) / Self.timeSlice).isMultiple(of: 2)
+  }
+}

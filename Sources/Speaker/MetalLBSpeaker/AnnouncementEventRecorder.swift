@@ -1,0 +1,93 @@
+import ControllerRuntime
+import KubernetesAPI
+import Logging
+import MetalLBAPI
+import NetworkAddresses
+
+/// Reports the Services that an advertiser announces from this node in metrics, events and logs, using the same wording
+/// for every advertiser.
+struct AnnouncementEventRecorder: Sendable {
+  /// The withdrawal reason for an address that is replaced by another address of the Service, either immediately or
+  /// once kube-proxy has rules for the new address.
+  static let addressChanged = "loadBalancerIPChanged"
+
+  let protocolName: String
+  let node: String
+  let metrics: SpeakerMetrics
+  let recorder: EventRecorder
+  let logger: Logger
+
+  /// Updates the metric of a Service's announced addresses.
+  func updateMetric(of service: NamespacedName, from old: [IPAddress], to new: [IPAddress]) {
+    metrics.announce(service, by: protocolName, from: old, to: new)
+  }
+
+  func recordAnnounced(
+    _ key: NamespacedName, _ addresses: [IPAddress], pool: String,
+    _ service: KubernetesAPI.Service?
+  ) {
+    logAnnounced(key, addresses, pool: pool)
+    recordNodeAssigned(on: service)
+  }
+
+  func logAnnounced(_ key: NamespacedName, _ addresses: [IPAddress], pool: String) {
+    logger.info(
+      "service announced",
+      metadata: [
+        LogKey.event: "serviceAnnounced", LogKey.service: "\(key)", LogKey.pool: "\(pool)",
+        LogKey.ips: "\(addresses)", LogKey.protocolName: "\(protocolName)",
+      ])
+  }
+
+  func recordNodeAssigned(on service: KubernetesAPI.Service?) {
+    record(
+      .normal, .nodeAssigned,
+      "announcing from \(AnnouncementEvent.source(node: node, protocolName: protocolName))",
+      on: service)
+  }
+
+  /// Reports status entries from other controllers that belong to no pool.
+  func recordIgnored(
+    _ entries: [String], of key: NamespacedName, _ service: KubernetesAPI.Service?
+  ) {
+    let list = entries.map { "\"\($0)\"" }.joined(separator: ", ")
+    logger.warning(
+      "not announcing ingress entries that are outside all pools",
+      metadata: [LogKey.service: "\(key)", LogKey.entries: "\(list)"])
+    record(
+      .warning, .foreignIngress,
+      "node \"\(node)\" is not announcing \(list) from status.loadBalancer.ingress: not in any pool",
+      on: service)
+  }
+
+  /// Logs a withdrawal.
+  ///
+  /// - Parameter addresses: The addresses that this node announced until now.
+  func logWithdrawal(_ key: NamespacedName, _ addresses: [IPAddress], reason: String) {
+    // A Service that was never announced here matters only for debugging.
+    logger.log(
+      level: addresses.isEmpty ? .debug : .info,
+      addresses.isEmpty ? "service not announced" : "service withdrawn",
+      metadata: [
+        LogKey.event: "serviceWithdrawn", LogKey.service: "\(key)", LogKey.reason: "\(reason)",
+        LogKey.ips: "\(addresses)", LogKey.protocolName: "\(protocolName)",
+      ])
+  }
+
+  /// Logs that other nodes take over the Service, which this node still announces for a moment.
+  func logHandover(_ key: NamespacedName, _ addresses: [IPAddress], reason: String) {
+    logger.info(
+      "handing over the Service to other nodes",
+      metadata: [
+        LogKey.event: "serviceLeaving", LogKey.service: "\(key)", LogKey.reason: "\(reason)",
+        LogKey.ips: "\(addresses)", LogKey.protocolName: "\(protocolName)",
+      ])
+  }
+
+  func record(
+    _ type: EventType, _ reason: EventReason, _ message: String, on service: KubernetesAPI.Service?
+  ) {
+    guard let service else { return }
+    recorder.record(type, reason: reason.rawValue, message, on: service)
+  }
+}

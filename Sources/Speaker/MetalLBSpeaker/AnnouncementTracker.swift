@@ -1,0 +1,177 @@
+import Announcement
+import ControllerRuntime
+import CoreMetrics
+import KubernetesAPI
+import Synchronization
+import Timekeeping
+
+/// Passes Services to the advertisers and tracks which of them this node announces.
+///
+/// This is the part of reconciling a Service that is the same for all protocols: mapping changes to Services, the
+/// initial sync, and waiting for kube-proxy's rules.
+final class AnnouncementTracker: Sendable {
+  private struct State {
+    var advertisers: [any Advertiser] = []
+    /// The advertisers whose initial sync has started. The others do not need changes to be queued.
+    var active: [any Advertiser] = []
+    /// The names of the protocols whose initial sync is complete.
+    var synced: Set<String> = []
+    /// The last results, keyed by protocol name.
+    var results: [String: [NamespacedName: AnnouncementResult]] = [:]
+    var burst = AnnouncementBurst()
+    var isStopped = false
+    var handlers: [@Sendable (NamespacedName) -> Void] = []
+  }
+
+  private let informers: SpeakerInformers
+  private let view: SpeakerViewStore
+  private let kubeProxy: KubeProxyProber
+  private let metrics: SpeakerMetrics
+  private let time: TimeSource
+  private let started = Gate()
+  private let synced = Gate()
+  private let state = Mutex(State())
+
+  init(
+    informers: SpeakerInformers, view: SpeakerViewStore, kubeProxy: KubeProxyProber,
+    metrics: SpeakerMetrics, time: TimeSource
+  ) {
+    self.informers = informers
+    self.view = view
+    self.kubeProxy = kubeProxy
+    self.metrics = metrics
+    self.time = time
+    // The first view covers all Services, so earlier changes are not queued.
+    informers.services.onChange { [self] change in
+      for advertiser in advertisers { advertiser.prepare(for: change) }
+      guard view.current != nil else { return }
+      informers.services(affectedBy: change).forEach(handleChange)
+    }
+    informers.endpointSlices.onChange { [self] change in
+      guard view.current != nil else { return }
+      let (old, new) = (change.old?.service, change.new?.service)
+      if let old, old != new { handleChange(of: old) }
+      if let new { handleChange(of: new) }
+    }
+  }
+
+  /// The advertisers of this speaker. Set them before the informers start.
+  var advertisers: [any Advertiser] {
+    get { state.withLock(\.advertisers) }
+    set { state.withLock { $0.advertisers = newValue } }
+  }
+
+  /// Lets the advertisers start their initial sync. The view must be complete.
+  func start() { started.open() }
+
+  /// Stops reconciling Services because the process is shutting down.
+  func stop() { state.withLock { $0.isStopped = true } }
+
+  // MARK: Results
+
+  /// Registers a handler that is called when a Service, its endpoints or an advertiser's result for it changes.
+  func onChange(_ handler: @escaping @Sendable (NamespacedName) -> Void) {
+    state.withLock { $0.handlers.append(handler) }
+  }
+
+  /// Returns a protocol's last result for a Service, or nil if the Service was deleted or has not been reconciled.
+  func result(of service: NamespacedName, protocolName: String) -> AnnouncementResult? {
+    state.withLock { $0.results[protocolName]?[service] }
+  }
+
+  /// Returns whether this node announces a Service over any protocol.
+  func isAnnounced(_ service: NamespacedName) -> Bool {
+    state.withLock { $0.results.values.contains { $0[service] == .announced } }
+  }
+
+  /// Whether every advertiser has reconciled every Service in the initial list.
+  var hasSynced: Bool { synced.isOpen }
+
+  /// Returns once ``hasSynced`` is true. Throws `CancellationError`.
+  func waitForInitialSync() async throws { try await synced.wait() }
+
+  /// Whether Services are waiting to be reconciled.
+  var isBusy: Bool {
+    let (active, synced) = state.withLock { ($0.active, $0.synced) }
+    return active.count > synced.count || active.contains { $0.hasQueuedKeys }
+  }
+
+  /// Whether backlogs of status writes and events must wait for announcements. See ``AnnouncementBurst``.
+  var pausesBacklogs: Bool { state.withLock(\.burst).pausesBacklogs(now: time.now) }
+
+  // MARK: Queuing
+
+  /// Queues a Service for all advertisers.
+  func enqueue(_ service: NamespacedName) {
+    for advertiser in state.withLock(\.active) { advertiser.enqueue(service) }
+  }
+
+  /// Passes a new view to all advertisers and queues all Services.
+  func apply(_ view: SpeakerView) {
+    for advertiser in advertisers {
+      advertiser.apply(view)
+      guard state.withLock(\.active).contains(where: { $0.protocolName == advertiser.protocolName })
+      else { continue }
+      for service in informers.services.store.keys { advertiser.enqueue(service) }
+    }
+  }
+
+  private func handleChange(of service: NamespacedName) {
+    enqueue(service)
+    view.scheduleReview(of: service)
+    for handler in state.withLock(\.handlers) { handler(service) }
+  }
+
+  // MARK: Reconciling
+
+  /// Waits for the view and the advertiser's backend, and then reconciles every Service in the initial list.
+  func performInitialSync(of advertiser: some Advertiser) async throws {
+    try await started.wait()
+    try await advertiser.waitUntilBackendIsReady()
+    state.withLock { $0.active.append(advertiser) }
+    for service in informers.services.store.keys {
+      try Task.checkCancellation()
+      reconcile(service, with: advertiser, isInitial: true)
+    }
+    try Task.checkCancellation()
+    // After `stop()`, Services were skipped, so the set of announced Services is incomplete.
+    guard !state.withLock(\.isStopped) else { return }
+    advertiser.didCompleteInitialSync()
+    let name = advertiser.protocolName
+    let isLast = state.withLock { state in
+      state.synced.insert(name)
+      return state.synced.count == state.advertisers.count
+    }
+    if isLast { synced.open() }
+  }
+
+  /// Reconciles a Service for one advertiser. Does nothing after ``stop()``.
+  func reconcile(_ service: NamespacedName, with advertiser: some Advertiser) {
+    reconcile(service, with: advertiser, isInitial: false)
+  }
+
+  /// - Parameter isInitial: Whether the Service is part of the initial list.
+  private func reconcile(
+    _ service: NamespacedName, with advertiser: some Advertiser, isInitial: Bool
+  ) {
+    guard !state.withLock(\.isStopped), let view = view.current else { return }
+    metrics.updates.increment()
+    var situation = informers.situation(of: service, in: view)
+    situation.unserved = kubeProxy.addressesWithoutRules(of: situation, isInitial: isInitial)
+    let result = advertiser.reconcile(situation, in: view)
+    let (name, new) = (advertiser.protocolName, situation.facts == nil ? nil : result)
+    let handlers = state.withLock { state in
+      let old = exchange(&state.results[name, default: [:]][service], with: new)
+      if !isInitial, (old == .announced) != (result == .announced) {
+        state.burst.recordChange(now: time.now)
+      }
+      return new == old ? [] : state.handlers
+    }
+    for handler in handlers { handler(service) }
+  }
+}
+
+extension Advertiser {
+  fileprivate var hasQueuedKeys: Bool { queue.count > 0 }
+  fileprivate func enqueue(_ service: NamespacedName) { queue.add(Self.key(for: service)) }
+}

@@ -1,0 +1,53 @@
+import Announcement
+import KubernetesAPI
+
+/// Selects the Services for which the backend is asked which peers have their routes. Checking thousands of Services
+/// after every change would delay the sessions too much.
+struct AdvertisedPeersSchedule {
+  /// The time within which a change is expected to reach a peer. The next full check covers slower peers.
+  private static let deliveryTimeout = Duration.seconds(5)
+
+  /// Whether a peer has been sent all pending changes since the last check. This happens after every batch of UPDATE
+  /// messages.
+  var hasPeerCaughtUp = false
+  /// The Services that have changed since the last check.
+  private var changed: Set<NamespacedName> = []
+  /// The time of each change that may not have reached all peers yet.
+  private var undelivered: [NamespacedName: ContinuousClock.Instant] = [:]
+  /// The time at which to check all Services.
+  private var fullCheck: ContinuousClock.Instant?
+
+  /// Records that the routes of a Service may have changed.
+  mutating func recordChange(of service: NamespacedName, now: ContinuousClock.Instant) {
+    changed.insert(service)
+    undelivered[service] = now
+  }
+
+  /// Records that a session has changed state, which affects all Services.
+  mutating func recordSessionChange(now: ContinuousClock.Instant) { fullCheck = now }
+
+  /// Records that the routes of some Services have reached every peer.
+  mutating func recordDelivery(of services: [NamespacedName]) {
+    for service in services { undelivered[service] = nil }
+  }
+
+  /// Schedules a check of all Services unless one is already scheduled, and returns its time.
+  mutating func scheduleFullCheck(now: ContinuousClock.Instant) -> ContinuousClock.Instant {
+    let time = fullCheck ?? now + BGPReach.timeout
+    fullCheck = time
+    return time
+  }
+
+  /// Returns the Services to check now, or nil for all Services.
+  mutating func takeDueServices(now: ContinuousClock.Instant) -> Set<NamespacedName>? {
+    defer { (changed, hasPeerCaughtUp) = ([], false) }
+    if hasPeerCaughtUp {
+      undelivered = undelivered.filter { now - $0.value < Self.deliveryTimeout }
+    }
+    if let time = fullCheck, time <= now {
+      fullCheck = nil
+      return nil
+    }
+    return hasPeerCaughtUp ? changed.union(undelivered.keys) : changed
+  }
+}

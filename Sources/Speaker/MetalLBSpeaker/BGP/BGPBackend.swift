@@ -1,0 +1,52 @@
+import BGP
+import BGPTransport
+import ClusterConfiguration
+import NetworkAddresses
+import ServiceLifecycle
+
+/// The implementation that runs this node's BGP sessions: the native `BGPDaemon`, or FRR through ``FRRReconciler``.
+///
+/// Synchronous methods only record the change. They never block or call back, so callers may hold a lock.
+protocol BGPBackend: Sendable {
+  /// The services that must run while the backend is in use.
+  var services: [any ServiceLifecycle.Service] { get }
+  /// The peer events. Supports a single consumer.
+  var reports: AsyncStream<PeerReport> { get }
+  /// The current status of all peers.
+  var peers: [PeerStatus] { get }
+  /// Replaces all peers of this node.
+  ///
+  /// - Parameter identifier: The node's BGP identifier, used for peers that do not configure one.
+  func setPeers(_ peers: [ConfiguredPeer], identifier: IPv4Address)
+  /// Sets which addresses belong to this node and which may move, for the choice of next hops.
+  func setAddressMobility(_ mobility: AddressMobility)
+  /// Replaces all routes of a Service.
+  func setRoutes(_ announcements: [RouteAnnouncement], of source: RouteSource)
+  /// Reports that the path to a peer has failed or recovered.
+  func bfdChanged(peer: String, to change: PathChange)
+  /// Signals that the routes of every Service have been set.
+  func completeInitialRoutes()
+  /// Returns, for each Service, the peers to which at least one of its routes is advertised.
+  func peers(announcing sources: [RouteSource]) async -> [RouteSource: Set<String>]
+  /// Returns the routes advertised to each peer, keyed by peer name.
+  func announcedRoutes() async -> [String: [AnnouncedRoute]]
+  /// Closes all sessions, and returns when they have closed or the timeout expires.
+  func end(_ shutdown: BGPShutdown, within duration: Duration) async
+  /// The parts of a valid configuration that are not applied on this node.
+  var problems: [ConfigurationProblem] { get }
+  /// Whether frr-k8s writes the `BGPSessionState` objects of this node.
+  var writesSessionStates: Bool { get }
+}
+
+extension BGPBackend {
+  var problems: [ConfigurationProblem] { [] }
+  var writesSessionStates: Bool { false }
+}
+
+extension BGPDaemon: BGPBackend {
+  var services: [any ServiceLifecycle.Service] { [self] }
+
+  func setPeers(_ peers: [ConfiguredPeer], identifier: IPv4Address) {
+    setPeers(peers.map { PeerSettings($0, identifier: identifier) })
+  }
+}

@@ -1,0 +1,114 @@
+import Announcement
+import BGP
+import ClusterConfiguration
+import ControllerRuntime
+import KubernetesAPI
+import MetalLBAPI
+import NetworkAddresses
+
+/// Writes the logs, Kubernetes events and metrics for BGP announcements and sessions.
+struct BGPEventRecorder: Sendable {
+  let base: AnnouncementEventRecorder
+  let services: Store<KubernetesAPI.Service>
+
+  /// Records a change of the announcement of a Service.
+  func record(_ change: BGPAnnouncements.Change, of name: NamespacedName) {
+    let (old, new) = (change.previousAddresses, change.addresses)
+    base.updateMetric(of: name, from: old, to: new)
+    switch change.outcome {
+    case .announced(let announcement):
+      if !announcement.ignoredEntries.isEmpty,
+        announcement.ignoredEntries != change.before?.announcement?.ignoredEntries
+      {
+        base.recordIgnored(announcement.ignoredEntries, of: name, services[name])
+      }
+      let removed = old.filter { !new.contains($0) }
+      if !removed.isEmpty {
+        base.logWithdrawal(name, removed, reason: AnnouncementEventRecorder.addressChanged)
+      }
+      if old != new { base.logAnnounced(name, new, pool: announcement.pool) }
+    case .leaving(_, let reason, _):
+      if case .announced = change.before { base.logHandover(name, new, reason: "\(reason)") }
+    case .withheld(.notServedYet) where !old.isEmpty:
+      base.logWithdrawal(name, old, reason: AnnouncementEventRecorder.addressChanged)
+    case .withheld(let reason):
+      base.logWithdrawal(name, old, reason: "\(reason)")
+      if reason.row.weight == .fault { recordFailure(reason.row.sentence, of: name) }
+    }
+  }
+
+  func recordNodeAssigned(of name: NamespacedName) { base.recordNodeAssigned(on: services[name]) }
+
+  /// Records why this node cannot announce a Service.
+  func recordFailure(_ message: String, of name: NamespacedName) {
+    base.record(
+      .warning, .announceFailed,
+      "cannot announce from node \"\(base.node)\" with protocol \"bgp\": \(message)",
+      on: services[name])
+  }
+
+  /// Records the aggregates that were replaced by host routes.
+  ///
+  /// - Parameter isFirstAnnouncer: Returns whether this node records the events on behalf of all announcing nodes.
+  func recordDeclinedAggregates(
+    in change: BGPAnnouncements.Change, of name: NamespacedName, isFirstAnnouncer: () -> Bool
+  ) {
+    let declined = change.outcome.announcement?.declinedAggregates ?? []
+    guard !declined.isEmpty, declined != change.before?.announcement?.declinedAggregates,
+      isFirstAnnouncer()
+    else { return }
+    for aggregate in declined {
+      switch aggregate.reason {
+      case .localPolicy:
+        base.record(.warning, .notAggregated, aggregate.explanation, on: services[name])
+      case .holdsNodes:
+        record(.warning, .notAggregated, aggregate.explanation, on: aggregate.advertisement)
+      }
+    }
+  }
+
+  /// Records an event of a session on its BGPPeer.
+  func record(_ event: PeerReport.Event, of peer: ConfiguredPeer) {
+    func emit(_ type: EventType, _ reason: EventReason, _ text: String) {
+      record(type, reason, "node \"\(base.node)\" \(text)", on: peer.source)
+    }
+    let router = peer.metricLabel
+    switch event {
+    case .established: emit(.normal, .sessionUp, "established a BGP session with \(router)")
+    case .lost(let failure):
+      emit(.warning, .sessionDown, "lost its BGP session with \(router): \(failure)")
+    case .failed(let failure):
+      emit(.warning, .sessionFailed, "cannot establish a BGP session with \(router): \(failure)")
+    case .noNextHop(let family):
+      emit(
+        .warning, .noNextHop,
+        "cannot advertise \(family) addresses to \(router): \(family.missingNextHopMessage)")
+    // The configuration check reports `cannotAccept`.
+    case .synchronized, .cannotAccept: break
+    }
+  }
+
+  private func record(
+    _ type: EventType, _ reason: EventReason, _ message: String, on object: ConfigurationObject
+  ) {
+    base.recorder.record(type, reason: reason.rawValue, message, on: object.reference)
+  }
+}
+
+extension AddressFamily {
+  /// A message that explains why routes of this family are not advertised and how to fix it.
+  var missingNextHopMessage: String {
+    "the node has no \(self) address to use as the next hop: add an \(self) address to the interface that connects to the router"
+  }
+}
+
+extension ConfiguredPeer {
+  /// The value of the `peer` metric label: `ADDRESS:PORT`, or the name of an interface.
+  fileprivate var metricLabel: String {
+    switch endpoint {
+    case .address(.v4(let address)): "\(address):\(port)"
+    case .address(.v6(let address)): "[\(address)]:\(port)"
+    case .interface(let name): name
+    }
+  }
+}

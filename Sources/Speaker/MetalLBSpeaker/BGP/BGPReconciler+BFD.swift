@@ -1,0 +1,111 @@
+import BFD
+import BFDTransport
+import BGP
+import ClusterConfiguration
+import ControllerRuntime
+import NetworkAddresses
+import Synchronization
+
+/// Monitors the paths to peers that have a BFD profile, and notifies the backend when a path fails.
+///
+/// BGP and BFD both start immediately and never wait for each other, because some routers start BFD only after the BGP
+/// session is up, and others do the opposite.
+extension BGPReconciler {
+  /// Runs the BFD daemon and handles its events until it stops.
+  func runBFD(_ bfd: BFDDaemon) async throws {
+    try await withThrowingDiscardingTaskGroup { group in
+      group.addTask { try await bfd.run() }
+      group.addTask { for await _ in bfd.problemChanges { self.handleBFDChange() } }
+      for await transition in bfd.reports {
+        // Bypass the queue, because a path failure must close the BGP session immediately.
+        if let change = PathChange(transition.event) {
+          for session in state.withLock({ $0.bfdSessions })
+          where session.settings.key == transition.key {
+            backend.bfdChanged(peer: session.peer, to: change)
+          }
+        }
+        handleBFDChange()
+      }
+    }
+  }
+
+  private func handleBFDChange() {
+    queue.add(.sessions, priority: Priority.sessionsAndStatus)
+    viewStore.scheduleConfigurationCheck()
+  }
+
+  /// Updates the BFD sessions to match the peers. An unnumbered peer is added once BGP has discovered its address.
+  func updateBFDSessions() {
+    guard let bfd else { return }
+    let addresses = Dictionary(backend.peers.map { ($0.name, $0.address) }) { first, _ in first }
+    state.withLock { state in
+      let old = state.bfdSessions.map(\.settings)
+      state.bfdSessions = state.peers.compactMap { peer in
+        // A renamed peer has no status yet, but its BFD session must stay up.
+        let previous = old.first {
+          $0.key.interface.map(ConfiguredPeer.Endpoint.interface) == peer.endpoint
+        }
+        return SessionSettings(peer, address: addresses[peer.name] ?? previous?.key.peer)
+          .map { (peer.name, $0) }
+      }
+      let new = state.bfdSessions.map(\.settings)
+      // Hold the lock so that the last call has the latest sessions.
+      if new != old { bfd.setSessions(new) }
+    }
+  }
+
+  /// Returns the state of the path to a peer, or nil if the BFD daemon does not monitor it.
+  ///
+  /// `problem` is the local reason why the path cannot be monitored.
+  func bfdStatus(of peer: String) -> (isUp: Bool, problem: String?, isPortTaken: Bool)? {
+    guard let session = state.withLock({ $0.bfdSessions }).first(where: { $0.peer == peer })
+    else { return nil }
+    let status = bfd?.states.first { $0.key == session.settings.key }
+    return (status?.state == .up, status?.problem, status?.takenPort != nil)
+  }
+}
+
+extension PathChange {
+  /// Returns nil if the event implies nothing about the path.
+  fileprivate init?(_ event: SessionTransition.Event) {
+    switch event {
+    case .up: self = .up
+    case .down(.detectionTimeExpired), .down(.echoFailed), .down(.neighborSignaledDown):
+      self = .down
+    case .down(.neighborRestarted): self = .restarted
+    // The peer disabled BFD, which is not a path failure (RFC 5882 §4.2).
+    case .down(.neighborAdministrativelyDown): return nil
+    }
+  }
+}
+
+extension SessionSettings {
+  /// Returns nil if the peer has no BFD profile or its address is not known yet.
+  ///
+  /// - Parameter address: The discovered address of an unnumbered peer.
+  init?(_ peer: ConfiguredPeer, address: IPAddress?) {
+    guard let profile = peer.bfdProfile else { return nil }
+    var interface: String?
+    let target: IPAddress
+    switch peer.endpoint {
+    case .address(let address): target = address
+    case .interface(let name):
+      guard let address else { return nil }
+      (target, interface) = (address, name)
+    }
+    self.init(
+      SessionKey(
+        peer: target, local: peer.sourceAddress, interface: interface,
+        vrf: peer.vrf.isEmpty ? nil : peer.vrf),
+      kind: peer.ebgpMultiHop ? .multihop : .singleHop)
+    if let interval = profile.receiveInterval { receiveInterval = .milliseconds(Int(interval)) }
+    if let interval = profile.transmitInterval { transmitInterval = .milliseconds(Int(interval)) }
+    if let interval = profile.echoInterval { echoInterval = .milliseconds(Int(interval)) }
+    if let multiplier = profile.detectMultiplier {
+      detectMultiplier = UInt8(clamping: multiplier)
+    }
+    isEchoing = profile.echoMode
+    isPassive = profile.passiveMode
+    minimumTimeToLive = profile.minimumTTL.map { UInt8(clamping: $0) }
+  }
+}

@@ -1,0 +1,93 @@
+import Announcement
+import BFD
+import BGP
+import ClusterConfiguration
+import ControllerRuntime
+import MetalLBAPI
+import NetworkAddresses
+import Synchronization
+
+/// Passes the BGPPeers that select this node to the backend, and handles the events of their sessions.
+extension BGPReconciler {
+  /// The peers that select this node, sorted by name.
+  var peers: [ConfiguredPeer] { state.withLock { $0.peers } }
+
+  func updatePeers(from view: SpeakerView) {
+    // If the Node does not exist, no Service is announced, but sessions with peers that select all nodes remain.
+    let labels = view.cluster.nodes[view.node]?.labels ?? [:]
+    let peers = view.configuration.peers.filter { $0.selectsNode(labels: labels) }
+    let addresses = view.addresses[view.node] ?? []
+    backend.setAddressMobility(
+      AddressMobility(own: Set(addresses), pools: view.configuration.pools.flatMap(\.ranges)))
+    let previous = state.withLock { state in
+      defer { passPeersToBackend(state) }
+      state.identifier = state.identifier ?? RouterIdentifier.of(view.node, addresses: addresses)
+      return exchange(&state.peers, with: peers)
+    }
+    for subject in Set(previous.map(\.subject)).subtracting(peers.map(\.subject)) {
+      sessionStateWriter?.schedule(subject)
+    }
+    // Bypass the queue, because BFD must not wait for the initial sync of all Services.
+    reconcileSessions()
+  }
+
+  /// Starts the sessions. Call this once no other process has sessions for this node.
+  func startSessions() {
+    state.withLock { state in
+      state.canStartSessions = true
+      passPeersToBackend(state)
+    }
+  }
+
+  /// Call this with the lock held, so that the last call has the latest peers.
+  private func passPeersToBackend(_ state: State) {
+    guard state.canStartSessions, let identifier = state.identifier else { return }
+    backend.setPeers(state.peers, identifier: identifier)
+  }
+
+  func handle(_ report: PeerReport) {
+    if let peer = peers.first(where: { $0.name == report.peer }) {
+      events.record(report.event, of: peer)
+    }
+    queue.add(.sessions, priority: Priority.sessionsAndStatus)
+    switch report.event {
+    case .established, .lost, .failed, .noNextHop:
+      scheduleAdvertisedPeers { $0.recordSessionChange(now: $1) }
+    case .synchronized: scheduleAdvertisedPeers { schedule, _ in schedule.hasPeerCaughtUp = true }
+    case .cannotAccept: viewStore.scheduleConfigurationCheck()
+    }
+  }
+
+  /// Updates the BFD sessions and the `BGPSessionState` objects of all peers.
+  func reconcileSessions() {
+    updateBFDSessions()
+    for peer in peers { sessionStateWriter?.schedule(peer.subject) }
+  }
+
+  func warnings(
+    about configuration: ValidatedConfiguration, labels: [String: String]
+  ) -> [ConfigurationWarning] {
+    let problems = Dictionary(backend.peers.map { ($0.name, $0.listeningProblem) }) { $1 }
+    let peers = configuration.peers.filter { $0.selectsNode(labels: labels) }
+    var warnings: [ConfigurationWarning] = []
+    for peer in peers {
+      func warn(_ text: String) {
+        warnings.append(
+          ConfigurationWarning(
+            object: peer.source, reason: .portTaken, "on node \(options.nodeName), \(text)"))
+      }
+      if case let problem?? = problems[peer.name] {
+        warn(
+          "\(problem), so the speaker cannot accept connections from the router: stop that process and restart the speaker, or remove spec.extensions.acceptConnections"
+        )
+      }
+      // Other BFD problems, such as an interface that is down, are transient.
+      if let bfd = bfdStatus(of: peer.name), bfd.isPortTaken, let problem = bfd.problem {
+        warn(
+          "\(problem), so BFD is not monitoring the path to the router: stop that process, or remove spec.bfdProfile"
+        )
+      }
+    }
+    return warnings + peers.compactMap(\.emptyPasswordWarning)
+  }
+}

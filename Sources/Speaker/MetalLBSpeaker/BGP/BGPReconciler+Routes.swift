@@ -1,0 +1,72 @@
+import Announcement
+import BGP
+import ClusterConfiguration
+import ControllerRuntime
+import KubernetesAPI
+import LinuxNetwork
+import NetworkAddresses
+import Synchronization
+import Timekeeping
+
+/// Passes the routes of each Service to the backend. `BGPAnnouncements` decides which routes a Service has.
+extension BGPReconciler {
+  func reconcile(_ service: ServiceSituation, in view: SpeakerView) -> AnnouncementResult {
+    let (name, now) = (service.key, time.now)
+    let decision = state.withLock { state -> (BGPAnnouncements.Change, BGPRules)? in
+      guard !state.isShuttingDown else { return nil }
+      let change = state.announcements.reconcile(service, cluster: view.cluster, now: now)
+      // Hold the lock so that no route is announced after shutdown has started.
+      if change.isRouteChange { backend.setRoutes(change.routes, of: RouteSource(name)) }
+      if change.addresses.isEmpty {
+        state.pendingEvents.remove(name)
+      } else if case .announced = change.outcome, change.addresses != change.previousAddresses {
+        state.pendingEvents.insert(name)
+      }
+      return (change, state.announcements.rules)
+    }
+    guard let (change, rules) = decision else { return .notAnnounced(.shuttingDown) }
+    if change.before != change.outcome {
+      events.record(change, of: name)
+      events.recordDeclinedAggregates(in: change, of: name) {
+        rules.isFirstAnnouncer(of: service, cluster: view.cluster)
+      }
+    }
+    scheduleAdvertisedPeers { $0.recordChange(of: name, now: $1) }
+    switch change.outcome {
+    case .announced: return .announced
+    case .leaving(_, let reason, let deadline):
+      queue.add(.service(name), after: deadline - now, priority: Priority.drainTimer)
+      return .notAnnounced(.bgp(reason))
+    case .withheld(let reason): return .notAnnounced(.bgp(reason))
+    }
+  }
+
+  /// Rereads the networks on this node's links, which are needed only if the configuration has aggregates.
+  func updateLinkNetworks(from view: SpeakerView) {
+    guard view.configuration.hasAggregates else { return }
+    let (addresses, networks) = (view.addresses[view.node] ?? [], Self.readLinkNetworks())
+    // A node address that is missing for a moment must not change routes.
+    guard addresses.contains(where: { address in networks.contains { $0.contains(address) } })
+    else { return }
+    state.withLock { $0.announcements.rules.networks = networks }
+  }
+
+  /// Returns the networks on this node's links, or an empty array if they cannot be read.
+  static func readLinkNetworks() -> [CIDRBlock] {
+    ((try? NetworkInterface.all()) ?? []).flatMap(\.addresses)
+      .compactMap { CIDRBlock($0.address, prefixLength: $0.prefixLength) }
+  }
+}
+
+extension BGPAnnouncements.Change {
+  var addresses: [IPAddress] { outcome.announcement?.addresses ?? [] }
+  var previousAddresses: [IPAddress] { before?.announcement?.addresses ?? [] }
+}
+
+extension RouteSource {
+  init(_ service: NamespacedName) {
+    self.init(namespace: service.namespace, name: service.name)
+  }
+
+  var service: NamespacedName { NamespacedName(namespace: namespace, name: name) }
+}

@@ -1,0 +1,122 @@
+import Announcement
+import BGP
+import ControllerRuntime
+import KubernetesAPI
+import KubernetesClient
+import Logging
+import MetalLBAPI
+import Synchronization
+import Timekeeping
+
+/// Computes this node's `ServiceBGPStatus` objects, which list the peers that have actually been sent the routes of
+/// each Service.
+extension BGPReconciler {
+  /// The debounce interval for changes of many Services.
+  private static let debounceInterval = Duration.milliseconds(100)
+
+  /// Records a change, and schedules ``reconcileAdvertisedPeers()``.
+  ///
+  /// - Parameter record: Updates the schedule. The second argument is the current time.
+  func scheduleAdvertisedPeers(
+    _ record: (inout AdvertisedPeersSchedule, ContinuousClock.Instant) -> Void
+  ) {
+    let now = time.now
+    state.withLock { record(&$0.advertisedPeersSchedule, now) }
+    queue.add(.advertisedPeers, after: Self.debounceInterval, priority: Priority.sessionsAndStatus)
+  }
+
+  /// Reads from the backend which peers have the routes of the Services that are due, and records the `nodeAssigned`
+  /// events that were waiting for a peer.
+  ///
+  /// This waits only for the event loop of the backend, which every route has to pass anyway.
+  func reconcileAdvertisedPeers() async {
+    let start = time.now
+    let (due, announced) = state.withLock { state in
+      let due = state.advertisedPeersSchedule.takeDueServices(now: start)
+      return (
+        due,
+        due?.filter { state.isAnnounced($0) == true }.map(\.self) ?? state.announcements.announced
+      )
+    }
+    let found = await backend.peers(announcing: announced.map { RouteSource($0) })
+    let receivers = Dictionary(
+      uniqueKeysWithValues: announced.map { ($0, found[RouteSource($0), default: []]) })
+    let (sessions, now) = (backend.peers, time.now)
+    let (assigned, changed, next) = state.withLock { state in
+      state.advertisedPeers.note(
+        established: Set(sessions.filter { $0.state == .established }.map(\.name)),
+        among: Set(sessions.map(\.name)), now: now)
+      let changed = state.advertisedPeers.update(receivers, of: due, now: now)
+      state.advertisedPeersSchedule.recordDelivery(
+        of: changed.filter { receivers[$0]?.count == sessions.count })
+      let assigned = receivers.filter { !$0.value.isEmpty }.keys
+        .compactMap { state.pendingEvents.remove($0) }
+      // A slow router may receive a route only after this check.
+      let needsFullCheck = due != nil || state.advertisedPeers.isWaiting(now: now)
+      let next = needsFullCheck ? state.advertisedPeersSchedule.scheduleFullCheck(now: now) : nil
+      return (assigned, changed, next)
+    }
+    for service in assigned { events.recordNodeAssigned(of: service) }
+    for service in changed { serviceStatusWriter.schedule(service) }
+    guard let next else { return }
+    queue.add(
+      .advertisedPeers, after: max(.milliseconds(1), next - now),
+      priority: Priority.sessionsAndStatus)
+  }
+
+  struct ServiceStatusSource: NodeStatusSource {
+    let reconciler: BGPReconciler
+
+    func desiredStatus(of service: NamespacedName)
+      -> NodeStatusWriter<ServiceBGPStatus>.DesiredStatus
+    {
+      let (isShuttingDown, isAnnounced, peers) = reconciler.state.withLock {
+        ($0.isShuttingDown, $0.isAnnounced(service), $0.advertisedPeers[service])
+      }
+      guard !isShuttingDown else { return .unknown }
+      guard let isAnnounced else {
+        return reconciler.informers.services.store[service] == nil ? .absent : .unknown
+      }
+      guard isAnnounced, peers?.isEmpty != true else { return .absent }
+      guard let peers else { return .unknown }
+      return .present(
+        ServiceBGPStatus.Status(
+          node: reconciler.options.nodeName, serviceName: service.name,
+          serviceNamespace: service.namespace, peers: peers.sorted()))
+    }
+
+    func mayCreate() async throws -> Bool {
+      let now = reconciler.time.now
+      if reconciler.state.withLock({ $0.statusLimit.needsCount(now: now) }) {
+        let count = try await countObjects()
+        reconciler.state.withLock { $0.statusLimit.setCount(count, now: now) }
+      }
+      let (wasReached, isAllowed) = reconciler.state.withLock {
+        ($0.statusLimit.isReached, $0.statusLimit.reserve())
+      }
+      if !isAllowed, !wasReached {
+        reconciler.events.base.logger.warning(
+          "the cluster has too many ServiceBGPStatus resources; this speaker will not create more",
+          metadata: [LogKey.count: "\(ServiceBGPStatusLimit.maximum)"])
+      }
+      return isAllowed
+    }
+
+    /// Counts the objects by listing one and reading `remainingItemCount`.
+    private func countObjects() async throws -> Int {
+      var request = APIRequest(
+        .get, ServiceBGPStatus.resource.path(namespace: reconciler.options.namespace))
+      request.addQuery("limit", "1")
+      let page = try await reconciler.client.send(request)
+      return (page["items"]?.arrayValue?.count ?? 0)
+        + Int(page["metadata"]?["remainingItemCount"]?.integerValue ?? 0)
+    }
+  }
+}
+
+extension BGPReconciler.State {
+  /// Returns whether this node announces a Service, or nil if there is no decision or shutdown has started.
+  fileprivate func isAnnounced(_ service: NamespacedName) -> Bool? {
+    isShuttingDown ? nil : announcements[service].map { $0.announcement != nil }
+  }
+}

@@ -1,0 +1,146 @@
+import Announcement
+import BGP
+import BGPMessages
+import ClusterConfiguration
+import KubernetesAPI
+import MetalLBAPI
+import NetworkAddresses
+import Synchronization
+import Timekeeping
+
+/// Describes this node's sessions in `BGPSessionState` objects and in responses to queries.
+extension BGPReconciler {
+  struct SessionStateSource: NodeStatusSource {
+    let reconciler: BGPReconciler
+
+    func desiredStatus(of subject: BGPSessionSubject)
+      -> NodeStatusWriter<BGPSessionState>.DesiredStatus
+    {
+      guard let peer = reconciler.peers.first(where: { $0.subject == subject }) else {
+        return .absent
+      }
+      guard let status = reconciler.backend.peers.first(where: { $0.name == peer.name }) else {
+        return .unknown
+      }
+      let session = reconciler.describe(status)
+      var contents = BGPSessionState.Status()
+      contents.node = reconciler.options.nodeName
+      contents.peer = peer.endpointName
+      contents.vrf = peer.vrf.isEmpty ? nil : peer.vrf
+      contents.bgpStatus = status.state.isConnecting ? .active : session.state
+      contents.bfdStatus = session.bfd.map { $0 == .up ? .up : .down } ?? .notApplicable
+      var extensions = BGPSessionState.Extensions(session)
+      extensions.refusedSince = status.failingSince == nil ? nil : session.since
+      extensions.lastError =
+        status.withheldFamilies.first?.missingNextHopMessage
+        ?? status.explainingFailure.map { "\($0)" }
+      contents.extensions = extensions
+      return .present(contents)
+    }
+  }
+
+  func respond(
+    to query: SpeakerQuestion, about target: QueryTarget?, in view: SpeakerView,
+    into response: inout SpeakerAnswer
+  ) async {
+    guard query.wants(.peers) else { return }
+    let routes = await backend.announcedRoutes()
+    response.peers = backend.peers.map { describe($0, routes: routes[$0.name] ?? []) }
+  }
+
+  /// Returns the complete user-visible state of a session. The status object contains a subset. To add a field, see
+  /// `SessionDetail`.
+  private func describe(_ status: PeerStatus, routes: [AnnouncedRoute] = [])
+    -> SpeakerAnswer.Session
+  {
+    var session = SpeakerAnswer.Session(
+      peer: status.name, state: .init(rawValue: status.state.rawValue))
+    let (now, wallTime, bfd) = (time.now, time.wall, bfdStatus(of: status.name))
+    state.withLock { state in
+      session.since = state.sessionHistory.since(status, now: now, wallTime: wallTime)
+      guard let peer = state.peers.first(where: { $0.name == status.name }) else { return }
+      session.pendingSettings = state.sessionHistory.pendingSettings(status, of: peer)
+    }
+    session.sent = routes.count
+    session.details = SessionDetail.values(of: status)
+    session.bfd = (bfd?.isUp ?? status.isPathUp).map { $0 ? .up : .down }
+    session.bfdError = bfd?.problem
+    session.error =
+      status.state == .established
+      ? status.withheldFamilies.first.map { .init(message: $0.missingNextHopMessage) }
+      : SpeakerAnswer.SessionError(status)
+    session.routes = routes.isEmpty ? nil : routes.map { SpeakerAnswer.Route($0) }
+    return session
+  }
+}
+
+extension SpeakerAnswer.Route {
+  init(_ route: AnnouncedRoute) {
+    self.init(
+      prefix: route.prefix.description, nextHop: route.nextHop.map { "\($0)" } ?? "")
+    localPref = route.localPref
+    communities =
+      route.communities.isEmpty ? nil : route.communities.map { "\($0)" }
+    services =
+      route.sources.isEmpty ? nil : route.sources.map { "\($0.namespace)/\($0.name)" }
+  }
+}
+
+extension SpeakerAnswer.SessionError {
+  /// Returns nil if the session has no failure to report.
+  init?(_ status: PeerStatus) {
+    guard let failure = status.explainingFailure else { return nil }
+    switch failure {
+    case .notification(let message): self.init(message)
+    case .reported(let text): self.init(message: text)
+    case .notConnected(.refused): self.init(message: Self.refused)
+    case .notConnected(.timedOut): self.init(message: Self.noReply)
+    case .notConnected, .rejected, .rejectedSince, .noOpen, .noAnswer, .connectionLost,
+      .invalidMessage, .unexpectedAS, .sameIdentifier, .holdTimerExpired, .sendHoldTimerExpired,
+      .bfdDown, .replacedByPeer, .settingsChanged, .ended:
+      self.init(message: "\(failure)")
+    }
+  }
+
+  private init(_ notification: NotificationMessage) {
+    let text: String
+    switch (notification.code, notification.subcode) {
+    // RFC 4486 §4: the data contains the AFI, the SAFI and the prefix limit.
+    case (6, 1) where notification.data.count >= 7:
+      let limit = notification.data[3..<7].reduce(0) { $0 << 8 | UInt32($1) }
+      text = "\(limit)"
+    case (6, 2), (6, 4): text = notification.text ?? ""
+    default: text = "\(notification)"
+    }
+    self.init(
+      code: Int(notification.code), subcode: Int(notification.subcode), message: text)
+  }
+}
+
+extension SessionState {
+  /// Whether a connection attempt is in progress. These states can change every second, so they are reported as one
+  /// state to avoid writes to the API server.
+  fileprivate var isConnecting: Bool {
+    switch self {
+    case .connect, .active, .openSent, .openConfirm: true
+    case .idle, .established: false
+    }
+  }
+}
+
+extension ConfiguredPeer {
+  var subject: BGPSessionSubject {
+    switch endpoint {
+    case .address(let address): BGPSessionSubject(address, vrf: vrf)
+    case .interface(let name): BGPSessionSubject(peer: name, vrf: vrf)
+    }
+  }
+
+  /// The address, or the interface of an unnumbered session.
+  var endpointName: String {
+    switch endpoint {
+    case .address(let address): "\(address)"
+    case .interface(let name): name
+    }
+  }
+}

@@ -1,0 +1,74 @@
+import Announcement
+import BFDTransport
+import BGP
+import ControllerRuntime
+import KubernetesAPI
+import MetalLBAPI
+import Synchronization
+import Timekeeping
+
+/// Drains the routes and closes the sessions when the speaker shuts down.
+extension BGPReconciler {
+  /// The timeout for closing all sessions, including the time that routers need to shift traffic to other nodes.
+  private static let closeTimeout = Duration.seconds(3)
+  /// The part of `closeTimeout` in which routers shift traffic to other nodes.
+  private static let drainTime = Duration.milliseconds(2500)
+
+  /// Stops making new announcements. Existing routes remain until the sessions close.
+  func beginShutdown(within timeout: Duration, cause: ShutdownCause) {
+    let view = viewStore.current
+    state.withLock { ($0.isShuttingDown, $0.finalView) = (true, view) }
+  }
+
+  func finishShutdown(within timeout: Duration, cause: ShutdownCause) async {
+    let shutdown: BGPShutdown =
+      switch cause {
+      case .uninstalled: .goodbye
+      case .departure(.goesAway): .drain
+      case .departure(.comesBack): await mayBeRebooting() ? await drainSharedRoutes() : .restart
+      case .departure(.leaves): await drainSharedRoutes()
+      }
+    await backend.end(shutdown, within: Self.closeTimeout)
+    // BFD stops last. Otherwise, some routers drop the routes that they retain for graceful restart.
+    await bfd?.end(.adminDown)
+    let announcements = state.withLock { $0.announcements }
+    for service in announcements.announced {
+      events.base.updateMetric(
+        of: service, from: announcements[service]?.announcement?.addresses ?? [], to: [])
+    }
+  }
+
+  /// Returns whether the native speaker is being stopped although its Pod is not being deleted.
+  ///
+  /// That is the only sign of a reboot of a node that was not cordoned, and graceful restart would make routers send
+  /// traffic to the node for the whole restart time. A failed liveness probe looks the same, in which case the routes
+  /// are withdrawn until the speaker is back, as with upstream's native backend. FRR outlives the speaker process.
+  private func mayBeRebooting() async -> Bool {
+    guard options.bgpType == .native else { return false }
+    let result = try? await time.limit(.seconds(1)) { [pod] in
+      try await pod.existsAndIsNotTerminating()
+    }
+    return result == true
+  }
+
+  /// Withdraws the routes that other nodes also announce, and returns how to close the sessions so that the other
+  /// routes remain.
+  private func drainSharedRoutes() async -> BGPShutdown {
+    let (view, announcements) = state.withLock { ($0.finalView, $0.announcements) }
+    guard let view else { return .restart }
+    let announced = announcements.announced
+    let shared = announced.filter {
+      announcements.rules.isAnnouncedElsewhere(
+        informers.situation(of: $0, in: view), cluster: view.cluster)
+    }
+    guard !shared.isEmpty else { return .restart }
+    guard shared.count < announced.count else { return .drain }
+    for service in shared {
+      backend.setRoutes(
+        announcements[service]?.announcement?.draining.routes ?? [], of: RouteSource(service))
+    }
+    try? await time.sleep(for: Self.drainTime)
+    for service in shared { backend.setRoutes([], of: RouteSource(service)) }
+    return .restart
+  }
+}

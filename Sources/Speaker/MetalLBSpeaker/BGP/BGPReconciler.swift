@@ -1,0 +1,170 @@
+import Announcement
+import BFD
+import BFDTransport
+import ClusterConfiguration
+import ControllerRuntime
+import KubernetesAPI
+import KubernetesClient
+import MetalLBAPI
+import NetworkAddresses
+import ServiceLifecycle
+import Synchronization
+import Timekeeping
+
+/// Announces the addresses of Services to routers over BGP.
+///
+/// ```
+/// BGPPeer ─▶ updatePeers ──────▶ BGPBackend.setPeers ──┬─▶ BGPDaemon ─▶ BGPEngine ─▶ OPEN, UPDATE
+/// Service ─▶ reconcile(_:in:) ─▶ BGPBackend.setRoutes ─┘   or FRRReconciler ─▶ FRR
+///
+/// BGPBackend.reports ─┬─▶ BGPEventRecorder ─▶ events
+///                     ├─▶ Key.sessions ─────▶ BFDDaemon, BGPSessionState
+///                     └─▶ Key.advertisedPeers ─▶ ServiceBGPStatus
+/// ```
+///
+/// No method waits for a router. The backend holds the routes that are pending for a slow router.
+final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
+  enum Key: Hashable, Sendable {
+    /// A Service has changed, or its drain time has expired.
+    case service(NamespacedName)
+    /// A BGP or BFD session has changed state.
+    case sessions
+    /// The peers that have received the routes of some Services may have changed.
+    case advertisedPeers
+  }
+
+  /// The queue priorities that let keys pass a backlog of changed Services, which have priority 0.
+  enum Priority {
+    static let drainTimer = 1
+    static let sessionsAndStatus = 2
+  }
+
+  struct State {
+    /// The peers that select this node, sorted by name.
+    var peers: [ConfiguredPeer] = []
+    /// The BGP identifier. It is chosen only once, because changing it would reset every session.
+    var identifier: IPv4Address?
+    /// Whether ``FRRK8sTakeover`` has finished.
+    var canStartSessions = false
+    var bfdSessions: [(peer: String, settings: SessionSettings)] = []
+    var sessionHistory = BGPSessionHistory()
+
+    var announcements: BGPAnnouncements
+    /// The Services whose `nodeAssigned` event is delayed until a peer has been sent one of their routes.
+    var pendingEvents: Set<NamespacedName> = []
+    var advertisedPeers: BGPReach
+    var advertisedPeersSchedule = AdvertisedPeersSchedule()
+    var statusLimit = ServiceBGPStatusLimit()
+
+    var isShuttingDown = false
+    /// The last view in which this node is a member. Set when shutdown begins.
+    var finalView: SpeakerView?
+  }
+
+  let protocolName = "bgp"
+  let queue: WorkQueue<Key>
+  let state: Mutex<State>
+  let backend: any BGPBackend
+  /// Nil if the backend runs BFD itself.
+  let bfd: BFDDaemon?
+  let options: SpeakerOptions
+  let client: APIClient
+  let informers: SpeakerInformers
+  let viewStore: SpeakerViewStore
+  let tracker: AnnouncementTracker
+  let events: BGPEventRecorder
+  let pod: OwnPod
+  let time: TimeSource
+  let serviceStatusWriter: NodeStatusWriter<ServiceBGPStatus>
+  /// Nil if the backend writes these objects.
+  let sessionStateWriter: NodeStatusWriter<BGPSessionState>?
+  private let statusInformers: [any ServiceLifecycle.Service]
+  private let takeover: FRRK8sTakeover
+  private let hasPeers = Gate()
+
+  /// - Parameter connections: Returns this node's TCP connections.
+  init(
+    manager: Manager, backend: any BGPBackend, bfd: BFDDaemon?, options: SpeakerOptions,
+    client: APIClient, informers: SpeakerInformers, view: SpeakerViewStore,
+    tracker: AnnouncementTracker, statuses: StatusReconciler, events: AnnouncementEventRecorder,
+    pod: OwnPod, connections: @escaping @Sendable () -> KernelConnections
+  ) {
+    self.backend = backend
+    self.bfd = bfd
+    self.options = options
+    self.client = client
+    self.informers = informers
+    self.tracker = tracker
+    self.events = BGPEventRecorder(base: events, services: informers.services.store)
+    self.pod = pod
+    viewStore = view
+    time = manager.time
+    queue = manager.makeQueue()
+    takeover = FRRK8sTakeover(
+      options: options, client: client, time: time, logger: manager.logger, connections: connections
+    )
+
+    let serviceCache = NodeStatusCache<ServiceBGPStatus>(
+      of: .ownNode, options: options, client: client, time: time, logger: manager.logger)
+    serviceStatusWriter = statuses.makeWriter(for: serviceCache)
+    if backend.writesSessionStates {
+      (sessionStateWriter, statusInformers) = (nil, [serviceCache.informer])
+    } else {
+      let sessionCache = NodeStatusCache<BGPSessionState>(
+        of: .ownNode, options: options, client: client, time: time, logger: manager.logger)
+      sessionStateWriter = statuses.makeWriter(for: sessionCache)
+      statusInformers = [sessionCache.informer, serviceCache.informer]
+    }
+
+    var rules = BGPRules(
+      node: options.nodeName, ignoresExclusionLabel: options.ignoresExclusionLabel)
+    rules.networks = Self.readLinkNetworks()
+    state = Mutex(
+      State(
+        announcements: BGPAnnouncements(rules: rules), advertisedPeers: BGPReach(start: time.now)))
+  }
+
+  var services: [any ServiceLifecycle.Service] { backend.services + [self] + statusInformers }
+  var problems: [ConfigurationProblem] { backend.problems }
+
+  static func key(for service: NamespacedName) -> Key { .service(service) }
+
+  func reconcile(_ key: Key) async -> ReconcileResult {
+    switch key {
+    case .service(let name): tracker.reconcile(name, with: self)
+    case .sessions: reconcileSessions()
+    case .advertisedPeers: await reconcileAdvertisedPeers()
+    }
+    return .done
+  }
+
+  func apply(_ view: SpeakerView) {
+    updatePeers(from: view)
+    hasPeers.open()
+    updateLinkNetworks(from: view)
+  }
+
+  func didCompleteInitialSync() {
+    backend.completeInitialRoutes()
+    serviceStatusWriter.start(source: ServiceStatusSource(reconciler: self))
+    sessionStateWriter?.start(source: SessionStateSource(reconciler: self))
+  }
+
+  /// Starts the sessions and handles the events of the backend and of BFD until graceful shutdown.
+  func run() async throws {
+    try await withThrowingDiscardingTaskGroup { group in
+      if let bfd { group.addTask { try await self.runBFD(bfd) } }
+      group.addTask { [self] in
+        // The takeover throws only if it is canceled.
+        try? await cancelWhenGracefulShutdown { [self] in
+          try await takeover.perform {
+            try await hasPeers.wait()
+            return peers
+          }
+          startSessions()
+        }
+      }
+      for await report in backend.reports.cancelOnGracefulShutdown() { handle(report) }
+    }
+  }
+}

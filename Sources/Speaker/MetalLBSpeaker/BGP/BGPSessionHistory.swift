@@ -1,0 +1,41 @@
+import Announcement
+import BGP
+import ClusterConfiguration
+import KubernetesAPI
+import NetworkAddresses
+
+/// The facts about each peer's session that cannot be derived from its current status.
+struct BGPSessionHistory {
+  private typealias Instant = ContinuousClock.Instant
+
+  private var timestamps: [String: (instant: Instant, timestamp: Timestamp)] = [:]
+  private var passwords: [String: (establishedAt: Instant, password: BGPPassword?)] = [:]
+
+  /// Returns the wall-clock time at which a session entered its state or started to fail. The result is cached so that
+  /// repeated conversions do not change the status object.
+  ///
+  /// - Parameter wallTime: The wall-clock time at `now`.
+  mutating func since(_ status: PeerStatus, now: ContinuousClock.Instant, wallTime: Timestamp)
+    -> Timestamp
+  {
+    let instant = status.failingSince ?? status.since
+    if let cached = timestamps[status.name], cached.instant == instant { return cached.timestamp }
+    let timestamp = wallTime.advanced(by: instant - now).inWholeSeconds
+    timestamps[status.name] = (instant, timestamp)
+    return timestamp
+  }
+
+  /// Returns `["password"]` while a session still uses an older password, and nil otherwise. The first call must be
+  /// made when the session is established.
+  ///
+  /// A session keeps its password when the Secret changes, because the router may be updated at a different time.
+  mutating func pendingSettings(_ status: PeerStatus, of peer: ConfiguredPeer) -> [String]? {
+    let isEstablished = status.state == .established
+    guard isEstablished, let initial = passwords[peer.name], initial.establishedAt == status.since
+    else {
+      passwords[peer.name] = isEstablished ? (status.since, peer.password) : nil
+      return nil
+    }
+    return initial.password == peer.password ? nil : ["password"]
+  }
+}

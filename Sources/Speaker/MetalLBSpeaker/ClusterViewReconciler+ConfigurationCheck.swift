@@ -1,0 +1,73 @@
+import ClusterConfiguration
+import ConfigurationWatch
+import ControllerRuntime
+import KubernetesAPI
+import Logging
+import Timekeeping
+
+extension ClusterViewReconciler {
+  /// The inputs and the state of ``Key/configurationCheck``.
+  struct ConfigurationCheck {
+    /// Returns the warnings of components other than advertisers, which log them separately.
+    let otherWarnings: @Sendable () -> [ConfigurationWarning]
+    /// Receives every assessment of the configuration, including this node's findings.
+    let stateWriter: ConfigurationStateWriter
+    var isEnabled = false
+    var delayedWarnings = DelayedWarnings()
+    /// The last reported problems of advertisers.
+    var problems: [ConfigurationProblem] = []
+  }
+
+  /// Starts checking the configuration. Call this once the advertisers have read this node's interfaces.
+  func enableConfigurationCheck() {
+    check.isEnabled = true
+    store.scheduleConfigurationCheck()
+  }
+
+  /// Reports the parts of the configuration that this node cannot satisfy in the speaker's `ConfigurationState`.
+  ///
+  /// It also emits an event if the node has none of an advertisement's interfaces, if another process uses the port
+  /// that a peer needs, or if a peer's password Secret is empty. A single missing interface is not an error, because
+  /// nodes differ. The controller reports other likely mistakes once for all nodes.
+  func checkConfiguration() {
+    guard check.isEnabled, var assessment = configuration.current else { return }
+    let advertisers = tracker.advertisers
+    let warnings =
+      informers.node(named: options.nodeName).map { node in
+        advertisers.flatMap {
+          $0.warnings(about: assessment.configuration, labels: node.metadata.labels)
+        }
+      } ?? []
+    let problems = advertisers.flatMap { $0.problems }
+    assessment.warnings = warnings + check.otherWarnings()
+    assessment.problems += problems
+    check.stateWriter.report(assessment)
+    for problem in problems where !check.problems.contains(problem) { record(problem) }
+    check.problems = problems
+    for warning in check.delayedWarnings.due(warnings, now: time.now) { record(warning) }
+    if check.delayedWarnings.isWaiting {
+      queue.add(.configurationCheck, after: DelayedWarnings.delay)
+    }
+  }
+
+  private func record(_ warning: ConfigurationWarning) {
+    let message: Logger.Message =
+      switch warning.reason {
+      case .portTaken: "another process is using a port required by a BGPPeer"
+      case .emptyPassword: "the password Secret of a BGPPeer is empty"
+      default: "an advertisement lists interfaces that this node cannot announce on"
+      }
+    logger.warning(message, metadata: [LogKey.problem: "\(warning)"])
+    guard [.noInterface, .portTaken, .emptyPassword].contains(warning.reason) else { return }
+    recorder.record(
+      .warning, reason: warning.reason.rawValue, "\(warning)", on: warning.object.reference)
+  }
+
+  private func record(_ problem: ConfigurationProblem) {
+    logger.error(
+      "part of the configuration was not applied", metadata: [LogKey.problem: "\(problem)"])
+    recorder.record(
+      .warning, reason: problem.fault.reason.rawValue, "node \"\(options.nodeName)\": \(problem)",
+      on: problem.object.reference)
+  }
+}

@@ -1,0 +1,68 @@
+import Announcement
+import ControllerRuntime
+import KubernetesAPI
+import Logging
+import MetalLBAPI
+import Timekeeping
+
+extension ClusterViewReconciler {
+  /// The state of ``Key/review(_:)``.
+  struct ServiceReviews {
+    fileprivate var elections = ElectionMemory()
+    fileprivate var presences: [NamespacedName: ServicePresence] = [:]
+    fileprivate var counts: [ServicePresence: Int] = [:]
+    /// The Services that no node announces, with the time at which each is reported next.
+    fileprivate var unannounced:
+      [NamespacedName: (obstacle: AnnouncementObstacle, due: ContinuousClock.Instant)] = [:]
+  }
+
+  /// How long a Service must stay unannounced before it is reported, because related objects are rarely created at the
+  /// same time.
+  private static let reportDelay = Duration.seconds(5)
+  /// The interval at which the report is repeated, because events expire after an hour.
+  private static let reportInterval = Duration.seconds(2700)
+
+  /// Does the low-priority work for a Service shortly after a change. It counts the cluster's Services by state,
+  /// reports those that no node announces, and lets advertisers check the Services of other nodes.
+  func review(_ service: NamespacedName) {
+    guard let view = store.current else { return }
+    let situation = informers.situation(of: service, in: view)
+    let obstacle = AnnouncementObstacle(
+      situation, cluster: view.cluster, ignoresExclusionLabel: options.ignoresExclusionLabel,
+      memory: &reviews.elections)
+    let presence = situation.presence(with: obstacle)
+    let old = exchange(&reviews.presences[service], with: presence)
+    if old != presence {
+      if let old { reviews.counts[old, default: 0] -= 1 }
+      if let presence { reviews.counts[presence, default: 0] += 1 }
+      metrics.countServices(reviews.counts)
+    }
+    for advertiser in tracker.advertisers { advertiser.review(situation, in: view) }
+    // The first member in alphabetical order reports for the whole cluster.
+    if let obstacle, view.cluster.members.min() == view.node, !tracker.isAnnounced(service) {
+      reportWhenDue(obstacle, of: service)
+    } else {
+      reviews.unannounced[service] = nil
+    }
+  }
+
+  /// Reports why no node announces a Service if the report is due, and schedules the next review.
+  private func reportWhenDue(_ obstacle: AnnouncementObstacle, of key: NamespacedName) {
+    let now = time.now
+    let known = reviews.unannounced[key].flatMap { $0.obstacle == obstacle ? $0.due : nil }
+    var due = known ?? now + Self.reportDelay
+    if due <= now {
+      due = now + Self.reportInterval
+      if let service = informers.services.store[key] {
+        logger.warning(
+          "no node is announcing the Service",
+          metadata: [LogKey.service: "\(key)", LogKey.reason: "\(obstacle)"])
+        recorder.record(
+          .warning, reason: EventReason.notAnnounced.rawValue,
+          "no node is announcing the Service: \(obstacle)", on: service)
+      }
+    }
+    reviews.unannounced[key] = (obstacle, due)
+    store.scheduleReview(of: key, after: due - now)
+  }
+}

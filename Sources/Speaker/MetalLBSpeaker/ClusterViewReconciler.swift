@@ -1,0 +1,270 @@
+import Announcement
+import ClusterConfiguration
+import ConfigurationWatch
+import ControllerRuntime
+import CoreMetrics
+import KubernetesAPI
+import KubernetesClient
+import Layer2Transport
+import Logging
+import MetalLBAPI
+import NetworkAddresses
+import Timekeeping
+
+/// Keeps the ``SpeakerView`` up to date with the informers and gossip, and reports what cannot be announced.
+///
+/// When a source changes, the affected part of the view is rebuilt. If the view has changed, every Service is reconciled
+/// again. While the API server is unreachable, the informers' caches and all announcements stay unchanged.
+///
+/// Failover depends on this reconciler, so none of its keys performs I/O.
+actor ClusterViewReconciler: Reconciler {
+  enum Key: Hashable, Sendable {
+    /// Rebuilds the configuration.
+    case configuration
+    /// Rebuilds the nodes and members.
+    case cluster
+    /// Reports the parts of the configuration that this node cannot satisfy.
+    case configurationCheck
+    /// Counts a Service, and reports it if no node announces it.
+    case review(NamespacedName)
+  }
+
+  nonisolated let store: SpeakerViewStore
+  nonisolated let informers: SpeakerInformers
+  let options: SpeakerOptions
+  let tracker: AnnouncementTracker
+  let configuration: ConfigurationFollower
+  let recorder: EventRecorder
+  let metrics: SpeakerMetrics
+  let time: TimeSource
+  let logger: Logger
+  var check: ConfigurationCheck
+  var reviews = ServiceReviews()
+  private nonisolated let gossip: SpeakerGossip
+  private var cluster: ClusterView?
+  private var memory = PeerMemory()
+  /// Nil until the first join attempt has finished.
+  private var startup: StartupWait?
+  private var addresses: [String: [IPAddress]] = [:]
+  private var nodesWithoutSpeaker: Set<String> = []
+  private var configuredAddresses: Set<IPAddress>?
+
+  init(
+    manager: Manager, options: SpeakerOptions, store: SpeakerViewStore,
+    informers: SpeakerInformers, gossip: SpeakerGossip, tracker: AnnouncementTracker,
+    check: ConfigurationCheck, recorder: EventRecorder, metrics: SpeakerMetrics
+  ) {
+    self.options = options
+    self.store = store
+    self.informers = informers
+    self.gossip = gossip
+    self.tracker = tracker
+    self.check = check
+    self.recorder = recorder
+    self.metrics = metrics
+    time = manager.time
+    logger = manager.logger
+    configuration = ConfigurationFollower(
+      informers.configuration, nodes: { informers.nodes.store.values.map(\.metadata.labels) },
+      bgpType: options.bgpType.rawValue, time: manager.time)
+  }
+
+  nonisolated var queue: WorkQueue<Key> { store.queue }
+
+  nonisolated var watches: [Watch<Key>] {
+    [
+      // The kubelet updates its Node all the time, so most changes do not matter.
+      Watch(informers.nodes) {
+        $0.old.map(NodeState.init) != $0.new.map(NodeState.init) ? .cluster : nil
+      },
+      // Labels decide whether two objects select the same node.
+      Watch(informers.nodes) {
+        $0.old?.metadata.labels != $0.new?.metadata.labels ? .configuration : nil
+      },
+      Watch(waitForSync: informers.waitForSync) { [informers, gossip] enqueue in
+        informers.configuration.onChange { enqueue(.configuration) }
+        informers.speakers?.onChange { enqueue(.cluster) }
+        gossip.onChange { enqueue(.cluster) }
+      },
+    ]
+  }
+
+  /// Builds the whole view. The informers must be in sync.
+  func load() {
+    _ = reconcile(.configuration)
+    _ = reconcile(.cluster)
+  }
+
+  func reconcile(_ key: Key) -> ReconcileResult {
+    switch key {
+    case .configuration: publishView(hasChanged: loadConfiguration())
+    case .cluster: publishView(hasChanged: loadCluster())
+    case .configurationCheck: checkConfiguration()
+    case .review(let service): review(service)
+    }
+    return .done
+  }
+
+  private func publishView(hasChanged: Bool) {
+    metrics.updates.increment()
+    guard hasChanged, let configuration = configuration.current?.configuration, let cluster
+    else { return }
+    let view = SpeakerView(
+      node: options.nodeName, configuration: configuration, cluster: cluster, memory: memory,
+      addresses: addresses, nodesWithoutSpeaker: nodesWithoutSpeaker,
+      configuredAddresses: configuredAddresses)
+    store.publish(view)
+    tracker.apply(view)
+    for service in informers.services.store.keys { store.scheduleReview(of: service) }
+  }
+
+  /// Returns whether the configuration has changed.
+  private func loadConfiguration() -> Bool {
+    let labels = informers.node(named: options.nodeName)?.metadata.labels
+    let step = configuration.step(for: .speaker(nodeLabels: labels ?? [:]))
+    let assessment = step.assessment
+    metrics.configured(isStale: !assessment.isValid)
+    store.scheduleConfigurationCheck()
+    // The controller reports these problems in events, once for all nodes.
+    for problem in step.problems {
+      // The documentation of MetalLB mentions this text.
+      logger.error(
+        "failed to parse the configuration", metadata: [LogKey.problem: "\(problem)"])
+      // The controller does not read passwords, so the speaker reports problems with Secrets.
+      guard [.secretNotFound, .invalidSecret].contains(problem.fault.reason) else { continue }
+      recorder.record(
+        .warning, reason: problem.fault.reason.rawValue, "\(problem)", on: problem.object.reference)
+    }
+    if step.isNew {
+      // The view of the cluster depends on the configuration.
+      queue.add(.cluster)
+      logger.info(
+        "configuration applied",
+        metadata: [LogKey.pools: "\(assessment.configuration.pools.map(\.name))"])
+    }
+    if step.isWaiting { queue.add(.configuration, after: DelayedProblems.delay) }
+    return step.isNew
+  }
+
+  /// Returns whether the parts of the view other than the configuration have changed.
+  private func loadCluster() -> Bool {
+    let nodes = informers.nodes.store.values
+    let speakers = informers.speakers?.all
+    let (old, oldMemory, oldAddresses) = (cluster, memory, addresses)
+    let now = time.now
+    guard var view = makeClusterView(nodes: nodes, speakers: speakers, now: now) else {
+      return false
+    }
+    view.nodeAddresses = NodeAddresses(nodes)
+    // Without `ownership: Balanced`, tenures have no effect and must not trigger a new view.
+    if configuration.current?.configuration.balancesOwners != true { view.tenures = [:] }
+    cluster = view
+    addresses = Dictionary(
+      nodes.map { node in
+        let addresses = node.status?.addresses ?? []
+        return (node.metadata.name, addresses.compactMap { IPAddress($0.address) })
+      }
+    ) { first, _ in first }
+    gossip.watchNodes(view.extensions.contains(.nodeQuestions))
+    for deadline in [startup?.end, store.withLostSpeakers { $0.next(after: now) }] {
+      if let deadline, now < deadline { queue.add(.cluster, after: deadline - now) }
+    }
+    logChange(from: old, to: view)
+    return applyKernelAddresses(speakers: speakers) || old != view || oldMemory != memory
+      || oldAddresses != addresses
+  }
+
+  /// Combines the Nodes with the members. Returns nil while this speaker is joining the gossip cluster.
+  ///
+  /// - Parameter speakers: All speaker Pods, or nil to assume that every Node has one.
+  private func makeClusterView(
+    nodes: [Node], speakers: [Pod]?, now: ContinuousClock.Instant
+  ) -> ClusterView? {
+    let facts = Dictionary(nodes.map { ($0.metadata.name, NodeFacts($0)) }) { first, _ in first }
+    let ready = SpeakerMembership.members(nodes: nodes, speakers: speakers)
+    switch gossip.membership {
+    case .joining: return nil
+    case .useReadiness: return ClusterView(nodes: facts, members: ready)
+    case .members(var metadata, let absentees, let outOfReach, let partitioned):
+      // Treat unreachable speakers like upstream speakers, which have no metadata.
+      for name in ready where outOfReach.contains(name) && metadata[name] == nil {
+        metadata[name] = []
+      }
+      // A kernel that responds does not prove that the speaker runs or that the node still reaches the API server.
+      for name in partitioned.subtracting(ready) { metadata[name] = nil }
+      // Without the Pods, the running speakers are unknown.
+      let running = speakers == nil ? [] : ready
+      memory.note(metadata, nodes: Set(facts.keys), running: running, absentees: absentees)
+      let cutOff = store.withLostSpeakers { lost in
+        lost.note(running: running, members: metadata.keys, now: now)
+        return lost.proven(now: now)
+      }
+      let startup = self.startup ?? StartupWait(nodes: nodes, speakers: speakers ?? [], now: now)
+      self.startup = startup
+      let node = options.nodeName
+      let restarting = startup.restarting(
+        among: gossip.earlierDepartures, members: metadata, now: now)
+      metadata = startup.members(metadata, own: node, now: now).merging(restarting) { $1 }
+      var view = ClusterView(
+        nodes: facts, metadata: metadata, memory: memory,
+        absentees: absentees.union(restarting.keys), suspects: gossip.suspects)
+      view.cutOff = cutOff.subtracting([node])
+      view.partitioned = partitioned.intersection(view.members)
+      return view
+    }
+  }
+
+  /// Updates the parts of the view that depend on this node's kernel. Returns whether they have changed.
+  private func applyKernelAddresses(speakers: [Pod]?) -> Bool {
+    let old = (nodesWithoutSpeaker, configuredAddresses)
+    let kernel = store.kernelAddresses
+    configuredAddresses = kernel?.configured
+    nodesWithoutSpeaker = []
+    // If this kernel replies for every Service, the kernels of other nodes probably do, too.
+    if let speakers, kernel?.repliesForServices != true {
+      nodesWithoutSpeaker = Set(addresses.keys.filter { !memory.contains($0) })
+        .subtracting(cluster?.members ?? [])
+        .subtracting(speakers.filter(\.isReady).compactMap { $0.spec?.nodeName })
+    }
+    return old != (nodesWithoutSpeaker, configuredAddresses)
+  }
+
+  private func logChange(from old: ClusterView?, to view: ClusterView) {
+    let node = options.nodeName
+    if view.nodes[node] == nil, old == nil || old?.nodes[node] != nil {
+      logger.warning(
+        "no Node resource matches this speaker's node name; not announcing any addresses",
+        metadata: [LogKey.node: "\(node)"])
+    }
+    let before = old?.members ?? []
+    if old == nil || before != view.members {
+      logger.info(
+        "speaker membership changed",
+        metadata: [
+          LogKey.count: "\(view.members.count)",
+          LogKey.joined: "\(view.members.subtracting(before).sorted())",
+          LogKey.left: "\(before.subtracting(view.members).sorted())",
+        ])
+    }
+  }
+}
+
+extension ValidatedConfiguration {
+  /// Whether any advertisement sets `ownership: Balanced`.
+  fileprivate var balancesOwners: Bool {
+    pools.contains { $0.l2Advertisements.contains(where: \.isBalanced) }
+  }
+}
+
+/// The parts of a Node that change the view.
+private struct NodeState: Equatable {
+  var facts: NodeFacts
+  var isReady: Bool
+  var addresses: [NodeAddress]?
+
+  init(_ node: Node) {
+    facts = NodeFacts(node)
+    isReady = node.isReady
+    addresses = node.status?.addresses
+  }
+}

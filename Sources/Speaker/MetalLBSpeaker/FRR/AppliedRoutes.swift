@@ -1,0 +1,31 @@
+import BGP
+
+/// Tracks the routes that FRR announces. FRR may reject a configuration some time after it was written, in which case
+/// it keeps the previous one.
+struct AppliedRoutes: Sendable {
+  typealias Routes = [RouteSource: [RouteAnnouncement]]
+
+  private(set) var routes: Routes = [:]
+  /// The last routes that FRR did not reject before their deadline.
+  private var confirmed: Routes = [:]
+  /// The time at which ``routes`` count as accepted.
+  private var deadline: ContinuousClock.Instant?
+
+  mutating func apply(_ new: Routes, now: ContinuousClock.Instant, rejectionWindow: Duration) {
+    guard new != routes else { return }
+    confirmIfDue(now)
+    routes = new
+    deadline = now + rejectionWindow
+  }
+
+  /// Reverts to the last accepted routes after a rejection.
+  mutating func rollBack(now: ContinuousClock.Instant) {
+    confirmIfDue(now)
+    routes = confirmed
+    deadline = nil
+  }
+
+  private mutating func confirmIfDue(_ now: ContinuousClock.Instant) {
+    if let deadline, deadline <= now { confirmed = routes }
+  }
+}

@@ -1,0 +1,32 @@
+import ClusterConfiguration
+import ControllerRuntime
+import FRR
+import FRRControl
+import ServiceLifecycle
+
+/// The FRR instance on this node, which is either ``FRRSidecar`` or ``FRRK8sInstance``.
+protocol FRRInstance: Sendable {
+  typealias Outcome = FRRHandover.Outcome
+
+  var mode: IntegratedConfiguration.Keeper { get }
+  /// The minimum interval between two configurations. Changes in between are batched.
+  var minimumInterval: Duration { get }
+  /// How long after being accepted a configuration may still be rejected.
+  var rejectionWindow: Duration { get }
+  /// The object to report problems against if no other object caused them.
+  var problemObject: ConfigurationObject { get }
+  /// The interval at which to call ``readSessions()``, or nil if ``watches`` report all changes of sessions.
+  var sessionPollInterval: Duration? { get }
+  /// The informers behind ``watches``.
+  var services: [any ServiceLifecycle.Service] { get }
+  var watches: [Watch<FRRReconciler.Key>] { get }
+
+  /// Returns the state of the sessions, or nil if it is unknown.
+  func readSessions() async throws -> [FRRSessionState]?
+
+  /// Applies a configuration. Returns once the outcome is known.
+  func apply(_ configuration: IntegratedConfiguration) async throws -> Outcome
+
+  /// Removes the configuration of this node from FRR, because MetalLB is being uninstalled.
+  func removeConfiguration() async throws
+}

@@ -1,0 +1,175 @@
+import Announcement
+import ClusterConfiguration
+import ControllerRuntime
+import FRR
+import FRRControl
+import KubernetesAPI
+import KubernetesClient
+import Logging
+import MetalLBAPI
+import ServiceLifecycle
+import Synchronization
+import Timekeeping
+
+/// The frr-k8s instance on this node, which is configured through `FRRConfiguration` objects. The speaker writes one of
+/// these objects.
+///
+/// ```
+/// IntegratedConfiguration ──▶ FRRConfiguration metallb-NODE ──▶ frr-k8s ──▶ FRR
+///                     outcome ◀── FRRNodeState ◀───────────────────┤
+///                    sessions ◀── BGPSessionState ◀────────────────┘
+/// ```
+///
+/// frr-k8s merges all objects for a node and rejects all of them if one is invalid. A rejection may therefore be caused
+/// by an object that the speaker did not write.
+final class FRRK8sInstance: FRRInstance {
+  private struct State {
+    /// The last spec as it was sent and as the API server stored it. The server adds defaults and prunes fields that
+    /// are not in its schema.
+    var written: (sent: FRRConfiguration.Spec, stored: FRRConfiguration.Spec?)?
+    var choice = FRRK8sChoice()
+  }
+
+  let mode = IntegratedConfiguration.Keeper.frrK8s
+  /// frr-k8s batches changes for 3 seconds, so writing more often would have no effect.
+  let minimumInterval = Duration.seconds(1)
+  /// frr-k8s takes up to 3 seconds to read an object, and up to 3 more seconds to report an error.
+  let rejectionWindow = Duration.seconds(6)
+  let sessionPollInterval: Duration? = nil
+  let problemObject: ConfigurationObject
+  private let name: NamespacedName
+  private let node: String
+  private let passwords: FRRK8sPasswords
+  private let client: APIClient
+  private let nodes: Store<Node>
+  private let configurations: Informer<FRRConfiguration>
+  private let nodeStates: Informer<FRRNodeState>
+  private let sessionStates: Informer<BGPSessionState>
+  private let state = Mutex(State())
+  private let time: TimeSource
+
+  init(
+    _ options: SpeakerOptions, client: APIClient, nodes: Store<Node>, time: TimeSource,
+    logger: Logger
+  ) {
+    let namespace = options.frrK8sNamespace ?? options.namespace
+    node = options.nodeName
+    name = NamespacedName(namespace: namespace, name: "metallb-\(node)")
+    let hasSecrets = namespace == options.namespace || options.frr.passesSecretsThrough
+    passwords = hasSecrets ? .secrets(namespace: namespace) : .written
+    problemObject = ConfigurationObject(
+      reference: ObjectReference(
+        apiVersion: FRRConfiguration.resource.apiVersion, kind: FRRConfiguration.resource.kind,
+        namespace: namespace, name: name.name))
+    self.client = client
+    self.time = time
+    self.nodes = nodes
+    configurations = Informer(
+      client: client, namespace: namespace, fieldSelector: "metadata.name=\(name.name)",
+      isOptional: true, time: time, logger: logger)
+    nodeStates = Informer(
+      client: client, fieldSelector: "metadata.name=\(node)", isOptional: true, time: time,
+      logger: logger)
+    let labels = BGPSessionState.labels(node: node).map { "\($0)=\($1)" }
+    sessionStates = Informer(
+      client: client, namespace: namespace, labelSelector: labels.joined(separator: ","),
+      isOptional: true, time: time, logger: logger)
+  }
+
+  var services: [any ServiceLifecycle.Service] { [configurations, nodeStates, sessionStates] }
+
+  var watches: [Watch<FRRReconciler.Key>] {
+    [
+      Watch(configurations) { $0.old?.spec != $0.new?.spec ? .resync : nil },
+      // The status also contains the running configuration, which changes all the time.
+      Watch(nodeStates) { $0.old?.lastError != $0.new?.lastError ? .resync : nil },
+      Watch(sessionStates, waitsForSync: false) { _ in .sessions },
+    ]
+  }
+
+  func readSessions() async throws -> [FRRSessionState]? {
+    // Before the informer has synced, the list of sessions may be incomplete.
+    try await cancelWhenGracefulShutdown { [sessionStates] in try await sessionStates.waitForSync()
+    }
+    guard sessionStates.unavailable == nil else { return nil }
+    return sessionStates.store.values.compactMap { FRRSessionState($0) }
+  }
+
+  func apply(_ configuration: IntegratedConfiguration) async throws -> Outcome {
+    let labels = nodes[NamespacedName(namespace: "", name: node)]?.metadata.labels
+    let spec = configuration.frrK8sSpec(
+      hostname: labels?["kubernetes.io/hostname"] ?? node, passwords: passwords)
+    let live = configurations.store[name]
+    let current = live.flatMap { currentSpec(of: $0) }
+    // The error may still refer to the previous content, in which case another update will follow.
+    let (error, now) = (nodeStates.store.values.first?.lastError, time.now)
+    let choice = state.withLock {
+      $0.choice.choose(spec, held: current, complaint: error, now: now)
+    }
+    do {
+      if current != choice.spec { try await write(choice.spec, over: live) }
+    } catch let error as KubernetesError {
+      return try Self.outcome(of: error, namespace: name.namespace)
+    }
+    return choice.complaint.map { .refused("frr-k8s reported: \($0)") } ?? .applied
+  }
+
+  func removeConfiguration() async throws {
+    do {
+      try await client.delete(FRRConfiguration.self, name.name, namespace: name.namespace)
+    } catch let error as KubernetesError where error.isNotFound {
+      return
+    }
+  }
+
+  /// Returns the spec as it was sent if the live object is the stored form of it, and the live spec otherwise.
+  private func currentSpec(of live: FRRConfiguration) -> FRRConfiguration.Spec? {
+    state.withLock { $0.written.flatMap { $0.stored == live.spec ? $0.sent : nil } } ?? live.spec
+  }
+
+  /// Creates the object, or updates an existing object with the same name.
+  private func write(_ spec: FRRConfiguration.Spec, over live: FRRConfiguration?) async throws {
+    // The operator finds the object by this label.
+    let labels = [StatusLabel.node: StatusLabel.value(ofNode: node)]
+    let stored: FRRConfiguration
+    if var object = live {
+      object.spec = spec
+      object.metadata.labels.merge(labels) { $1 }
+      stored = try await client.update(object)
+    } else {
+      stored = try await client.create(
+        FRRConfiguration(
+          metadata: ObjectMeta(name: name.name, namespace: name.namespace, labels: labels),
+          spec: spec))
+    }
+    state.withLock { $0.written = (spec, stored.spec) }
+  }
+
+  /// Converts a failed write to an outcome. The last accepted object remains in place.
+  static func outcome(of error: KubernetesError, namespace: String) throws -> Outcome {
+    switch error.failure {
+    case .forbidden, .invalid, .badRequest:
+      let isRejection = error.failure != .forbidden || error.message.contains("admission webhook")
+      return isRejection ? .refused(error.message) : .unheard("\(error)")
+    case .notFound: return .unheard("frr-k8s was not found in namespace \(namespace): \(error)")
+    // The informer will deliver the newer version.
+    case .conflict, .alreadyExists: return .unheard("\(error)")
+    case .unauthorized, .methodNotAllowed, .gone, .tooManyRequests, .serverError, .timeout,
+      .connection, .malformedResponse, .credentials, .invalidRequest, .writeRefused:
+      throw error
+    }
+  }
+}
+
+extension FRRNodeState {
+  /// The error that frr-k8s reports for this node's objects, or nil if it accepted them.
+  fileprivate var lastError: String? {
+    if let conversion = status?.lastConversionResult, !conversion.isEmpty, conversion != "success" {
+      return conversion.replacing("failed: ", with: "")
+    }
+    if let reload = status?.lastReloadResult, !reload.isEmpty, reload != "success" {
+      return FRRComplaint(output: reload).description
+    }
+    return nil
+  }
+}

@@ -1,0 +1,138 @@
+import BGP
+import ClusterConfiguration
+import ConfigurationWatch
+import ControllerRuntime
+import FRR
+import FRRControl
+import KubernetesAPI
+import Logging
+import Synchronization
+import Timekeeping
+
+/// Applies the configuration to FRR and reports the outcome.
+extension FRRReconciler {
+  /// The retry interval for a rejected configuration. The rejection may have been caused by another object.
+  private static let rejectionRetryInterval = Duration.seconds(30)
+  /// How long FRR may take to start before its failure to respond is reported.
+  private static let startupTimeout = Duration.seconds(30)
+  /// The retry interval when FRR does not respond.
+  private static let startupRetryInterval = Duration.seconds(1)
+  /// The retry interval after `startupTimeout`. It is longer because each attempt starts a process.
+  private static let outageRetryInterval = Duration.seconds(10)
+  /// The maximum number of Services that receive an event with the same message.
+  private static let eventLimit = 20
+
+  func reconcileConfiguration() async throws -> ReconcileResult {
+    let snapshot = state.withLock { $0 }
+    let isShuttingDown = snapshot.shutdown != nil
+    guard isShuttingDown || snapshot.peers != nil && snapshot.hasAllRoutes, !hasShutDown.isOpen
+    else { return .done }
+    let delay = snapshot.lastAttempt.map { $0 + frr.minimumInterval - time.now } ?? .zero
+    if delay > .zero, !isShuttingDown { return .requeue(after: delay) }
+    if snapshot.shutdown == .goodbye {
+      try await frr.removeConfiguration()
+      hasShutDown.open()
+      return .done
+    }
+
+    let (peers, extras) = (snapshot.peers ?? [], informers.frrExtras)
+    let routes = isShuttingDown ? [:] : snapshot.routes
+    let configuration = IntegratedConfiguration(
+      hostname: options.nodeName, logLevel: options.frr.logLevel, peers: peers,
+      identifier: snapshot.identifier, announcements: routes.values.flatMap { $0 }, extras: extras,
+      keeper: frr.mode)
+    let isNew = configuration != snapshot.applied
+    let outcome = isNew ? try await frr.apply(configuration) : .applied
+    let now = time.now
+    state.withLock { $0.lastAttempt = now }
+
+    var error: String?
+    let result: ReconcileResult
+    switch outcome {
+    case .applied:
+      state.withLock { [window = frr.rejectionWindow] state in
+        (state.applied, state.unresponsiveSince, state.reportedError) = (configuration, nil, nil)
+        state.appliedRoutes.apply(routes, now: now, rejectionWindow: window)
+      }
+      // frr-k8s validates a configuration later, so its result is not known yet.
+      if isNew, frr.mode == .frr { logReload(peers: peers, serviceCount: routes.count) }
+      if snapshot.appliedRoutes.routes != routes, let peer = peers.first {
+        reportContinuation.yield(PeerReport(peer: peer.name, event: .synchronized))
+      }
+      if isShuttingDown { hasShutDown.open() }
+      result = .done
+    case .refused(let message):
+      state.withLock { state in
+        state.appliedRoutes.rollBack(now: now)
+        state.unresponsiveSince = nil
+      }
+      error = "FRR rejected the configuration and is keeping the previous one: \(message)"
+      result = .requeue(after: Self.rejectionRetryInterval)
+    case .unheard(let message):
+      let since = snapshot.unresponsiveSince ?? now
+      state.withLock { $0.unresponsiveSince = since }
+      let isOutage = now - since >= Self.startupTimeout
+      if isOutage { error = "cannot configure FRR: \(message)" }
+      result = .requeue(after: isOutage ? Self.outageRetryInterval : Self.startupRetryInterval)
+    }
+    if let error { recordEvents(error, desired: routes) }
+    updateProblems(
+      configuration.problems, error: error, hasExtras: extras.contains { !$0.isWhitespace })
+    return result
+  }
+
+  private func logReload(peers: [ConfiguredPeer], serviceCount: Int) {
+    events.base.logger.info(
+      "FRR reloaded the configuration successfully",
+      metadata: [
+        LogKey.event: "frrReloaded", LogKey.peers: "\(peers.map(\.name))",
+        LogKey.services: "\(serviceCount)",
+        // Upstream's speaker marks the result of a reload with this value.
+        LogKey.operation: "reload-validate",
+      ])
+  }
+
+  /// Records an error on the Services whose routes are not up to date in FRR, once per Service.
+  private func recordEvents(_ error: String, desired routes: AppliedRoutes.Routes) {
+    let (applied, previous) = state.withLock { ($0.appliedRoutes.routes, $0.reportedError) }
+    let reported = previous.flatMap { $0.message == error ? $0.services : nil } ?? []
+    let affected = routes.keys.filter { routes[$0] != applied[$0] && !reported.contains($0) }
+      .sorted { $0.service < $1.service }.prefix(Self.eventLimit - reported.count)
+    state.withLock { $0.reportedError = (error, reported.union(affected)) }
+    for source in affected { events.recordFailure(error, of: source.service) }
+  }
+
+  /// Publishes the parts of the configuration that are not applied.
+  ///
+  /// - Parameter unsupported: The parts that FRR's configuration cannot express.
+  private func updateProblems(
+    _ unsupported: [ConfigurationProblem], error: String?, hasExtras: Bool
+  ) {
+    let extras = ConfigurationObject(
+      reference: ObjectReference(
+        apiVersion: "v1", kind: "ConfigMap", namespace: options.namespace,
+        name: ConfigurationInformers.frrExtrasName))
+    var problems = unsupported
+    if let error {
+      // The extras are the only part of the configuration that a user writes directly.
+      problems.append(
+        ConfigurationProblem(
+          object: frr.mode == .frr && hasExtras ? extras : frr.problemObject,
+          fault: ConfigurationFault(.refusedByFRR, field: "", error),
+          consequence: .lastValidVersion, concernsPools: false))
+    }
+    if frr.mode == .frrK8s, hasExtras {
+      problems.append(
+        ConfigurationProblem(
+          object: extras,
+          fault: ConfigurationFault(
+            .refusedByFRR, field: "data.extras",
+            "extra FRR configuration is not supported with frr-k8s: move it to spec.raw of your own FRRConfiguration"
+          ),
+          consequence: .excluded, concernsPools: false))
+    }
+    if state.withLock({ exchange(&$0.problems, with: problems) }) != problems {
+      viewStore.scheduleConfigurationCheck()
+    }
+  }
+}

@@ -1,0 +1,186 @@
+import BGP
+import ClusterConfiguration
+import ConfigurationWatch
+import ControllerRuntime
+import FRR
+import KubernetesAPI
+import Logging
+import NetworkAddresses
+import ServiceLifecycle
+import Synchronization
+import Timekeeping
+
+/// A BGP backend that collects peers and routes and applies them to FRR as one configuration.
+///
+/// ```
+/// setPeers, setRoutes, extras ─▶ Key.configuration ─▶ IntegratedConfiguration ─▶ FRRInstance ─▶ FRR ─▶ routers
+///              reports, peers ◀─ FRRSessionBook ◀─ Key.sessions ◀─────────────────────┘
+/// ```
+///
+/// FRR keeps its configuration while no speaker is running. A new speaker therefore waits until its first configuration
+/// is complete before applying it, so that sessions stay up.
+final class FRRReconciler: Reconciler, BGPBackend {
+  enum Key: Hashable, Sendable {
+    /// The desired configuration may have changed, or a retry is due.
+    case configuration
+    /// FRR may have lost the last configuration, or may have accepted or rejected it since.
+    case resync
+    /// The sessions may have changed.
+    case sessions
+  }
+
+  struct State {
+    /// Nil until the peers have been set. A configuration without them would make FRR close its sessions.
+    var peers: [ConfiguredPeer]?
+    var identifier: IPv4Address?
+    var routes: AppliedRoutes.Routes = [:]
+    var hasAllRoutes = false
+    var shutdown: BGPShutdown?
+
+    /// The last configuration that FRR accepted. Nil when FRR may have lost it.
+    var applied: IntegratedConfiguration?
+    var appliedRoutes = AppliedRoutes()
+    /// The time of the last attempt to apply a configuration.
+    var lastAttempt: ContinuousClock.Instant?
+    var unresponsiveSince: ContinuousClock.Instant?
+    var problems: [ConfigurationProblem] = []
+    /// The last error, and the Services that have received an event about it.
+    var reportedError: (message: String, services: Set<RouteSource>)?
+
+    /// The sessions as FRR reports them, or nil if they are unknown.
+    var sessions: [FRRSessionState]?
+    var sessionBook = FRRSessionBook()
+
+    var establishedPeers: [ConfiguredPeer] {
+      let names = Set(sessionBook.peers.filter { $0.state == .established }.map(\.name))
+      return (peers ?? []).filter { names.contains($0.name) }
+    }
+  }
+
+  let queue: WorkQueue<Key>
+  /// The second worker keeps the sessions up to date during a reload, which can take many seconds.
+  let concurrency = ReconcileConcurrency(workers: 2)
+  let state = Mutex(State())
+  let reports: AsyncStream<PeerReport>
+  let reportContinuation: AsyncStream<PeerReport>.Continuation
+  let frr: any FRRInstance
+  let options: SpeakerOptions
+  let informers: ConfigurationInformers
+  let viewStore: SpeakerViewStore
+  let events: BGPEventRecorder
+  let time: TimeSource
+  /// Opens when FRR has applied the final configuration at shutdown.
+  let hasShutDown = Gate()
+
+  init(
+    manager: Manager, frr: any FRRInstance, options: SpeakerOptions, informers: SpeakerInformers,
+    view: SpeakerViewStore, events: AnnouncementEventRecorder
+  ) {
+    self.frr = frr
+    self.options = options
+    self.informers = informers.configuration
+    self.events = BGPEventRecorder(base: events, services: informers.services.store)
+    viewStore = view
+    time = manager.time
+    (reports, reportContinuation) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1024))
+    queue = manager.makeQueue()
+    queue.add(.sessions)
+  }
+
+  var watches: [Watch<Key>] {
+    frr.watches + [Watch { [informers] enqueue in informers.onChange { enqueue(.configuration) } }]
+  }
+
+  func reconcile(_ key: Key) async throws -> ReconcileResult {
+    switch key {
+    case .configuration: return try await reconcileConfiguration()
+    case .resync:
+      update { $0.applied = nil }
+      return .done
+    case .sessions:
+      let sessions = try await frr.readSessions()
+      if state.withLock({ exchange(&$0.sessions, with: sessions) }) != sessions {
+        reportSessionChanges()
+      }
+      return frr.sessionPollInterval.map { .requeue(after: $0) } ?? .done
+    }
+  }
+
+  /// Changes the state and schedules a new configuration.
+  private func update(_ change: (inout State) -> Void) {
+    state.withLock { change(&$0) }
+    queue.add(.configuration)
+  }
+
+  private func reportSessionChanges() {
+    let (now, sinceEpoch) = (time.now, time.sinceEpoch)
+    let reports = state.withLock {
+      $0.sessionBook.update($0.sessions ?? [], of: $0.peers ?? [], now: now, sinceEpoch: sinceEpoch)
+    }
+    for report in reports { reportContinuation.yield(report) }
+  }
+
+  // MARK: BGPBackend
+
+  var services: [any ServiceLifecycle.Service] { frr.services }
+  var writesSessionStates: Bool { frr.mode == .frrK8s }
+  var peers: [PeerStatus] { state.withLock { $0.sessionBook.peers } }
+  var problems: [ConfigurationProblem] { state.withLock { $0.problems } }
+
+  func setPeers(_ peers: [ConfiguredPeer], identifier: IPv4Address) {
+    // Another object may also set an identifier, and frr-k8s rejects all objects if two identifiers differ.
+    let identifier = frr.mode == .frr ? identifier : nil
+    update { ($0.peers, $0.identifier) = (peers, identifier) }
+    reportSessionChanges()
+  }
+
+  func setRoutes(_ announcements: [RouteAnnouncement], of source: RouteSource) {
+    update { $0.routes[source] = announcements.isEmpty ? nil : announcements }
+  }
+
+  func completeInitialRoutes() { update { $0.hasAllRoutes = true } }
+
+  /// Does nothing, because FRR chooses next hops itself.
+  func setAddressMobility(_ mobility: AddressMobility) {}
+
+  /// Does nothing, because FRR runs BFD itself.
+  func bfdChanged(peer: String, to change: PathChange) {}
+
+  /// Returns the configured routes without next hops, which FRR chooses.
+  func announcedRoutes() -> [String: [AnnouncedRoute]] {
+    let (peers, applied) = state.withLock { ($0.establishedPeers, $0.appliedRoutes.routes) }
+    let sources = applied.sorted { $0.key < $1.key }
+    var result: [String: [AnnouncedRoute]] = [:]
+    for peer in peers {
+      var routes: [CIDRBlock: AnnouncedRoute] = [:]
+      for (source, announcements) in sources {
+        for route in announcements where peer.frrHears(route) {
+          let first = AnnouncedRoute(
+            prefix: route.prefix, nextHop: nil, localPref: route.attributes.localPref,
+            communities: route.attributes.communities)
+          routes[route.prefix, default: first].sources.append(source)
+        }
+      }
+      result[peer.name] = routes.values.sorted { $0.prefix < $1.prefix }
+    }
+    return result
+  }
+
+  func peers(announcing sources: [RouteSource]) -> [RouteSource: Set<String>] {
+    // While the session states are unknown, include every peer that should have the routes.
+    let (peers, applied) = state.withLock {
+      ($0.sessions == nil ? $0.peers ?? [] : $0.establishedPeers, $0.appliedRoutes.routes)
+    }
+    return sources.reduce(into: [:]) { result, source in
+      let routes = applied[source] ?? []
+      result[source] = Set(peers.filter { routes.contains(where: $0.frrHears) }.map(\.name))
+    }
+  }
+
+  func end(_ shutdown: BGPShutdown, within duration: Duration) async {
+    // On a restart, FRR keeps announcing and the next speaker takes over its configuration.
+    guard shutdown != .restart else { return }
+    update { $0.shutdown = shutdown }
+    _ = try? await time.limit(duration) { [hasShutDown] in try await hasShutDown.wait() }
+  }
+}

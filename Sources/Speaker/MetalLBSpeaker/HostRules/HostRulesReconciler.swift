@@ -1,0 +1,168 @@
+import Announcement
+import ClusterConfiguration
+import ControllerRuntime
+import HostRules
+import KubernetesAPI
+import LinuxNetwork
+import Logging
+import MetalLBAPI
+import ServiceLifecycle
+import Synchronization
+import Timekeeping
+
+/// Reconciles this node's nftables tables with the Services that the nodes announce.
+///
+/// Twice a second, it also checks that the tables still exist and renews their elements. The kernel can send change
+/// notifications, but they would include everything that kube-proxy writes.
+final class HostRulesReconciler: Reconciler {
+  enum Key: Hashable, Sendable {
+    /// Polls kube-proxy for its mode, which can change when kube-proxy restarts.
+    case proxyMode
+    /// Updates the ``HostTable``.
+    case hostTable
+  }
+
+  /// Whether the rules are compatible with the node's service proxy.
+  enum ProxySupport: Hashable {
+    /// kube-proxy may still be starting.
+    case unknown
+    case supported
+    case unsupported(HostRulesObstacle)
+  }
+
+  struct State {
+    var proxy = ProxySupport.unknown
+    var host = HostTableState()
+  }
+
+  static let retryInterval = Duration.seconds(10)
+  private static let proxyModeInterval = Duration.seconds(10)
+  /// How long to wait for the first response from kube-proxy, which starts at the same time as the speaker after a
+  /// boot.
+  private static let proxyModeTimeout = Duration.seconds(30)
+
+  let queue: WorkQueue<Key>
+  let options: SpeakerOptions
+  let informers: SpeakerInformers
+  let view: SpeakerViewStore
+  let tracker: AnnouncementTracker
+  let time: TimeSource
+  let logger: Logger
+  let state = Mutex(State())
+  private let recorder: EventRecorder
+  private let shutdown: ShutdownInspector
+  private let startTime: ContinuousClock.Instant
+
+  init(
+    manager: Manager, options: SpeakerOptions, informers: SpeakerInformers, view: SpeakerViewStore,
+    tracker: AnnouncementTracker, recorder: EventRecorder, shutdown: ShutdownInspector
+  ) {
+    queue = manager.makeQueue()
+    time = manager.time
+    logger = manager.logger
+    self.options = options
+    self.informers = informers
+    self.view = view
+    self.tracker = tracker
+    self.recorder = recorder
+    self.shutdown = shutdown
+    startTime = time.now
+    tracker.onChange { [self] in updateHostRules(of: $0) }
+  }
+
+  /// One worker per key, so that a slow request does not delay the rules.
+  var concurrency: ReconcileConcurrency { ReconcileConcurrency(workers: 2) }
+
+  func waitUntilReady() async throws {
+    try await informers.waitForSync()
+    queue.add(.proxyMode)
+  }
+
+  func reconcile(_ key: Key) async throws -> ReconcileResult {
+    switch key {
+    case .proxyMode: await reconcileProxyMode()
+    case .hostTable: try await reconcileHostTable()
+    }
+  }
+
+  /// If kube-proxy stops responding, the last known mode stays in effect.
+  private func reconcileProxyMode() async -> ReconcileResult {
+    let previous = state.withLock(\.proxy)
+    let support: ProxySupport
+    switch await KubeProxy().mode() {
+    case "nftables", "iptables": support = .supported
+    case "ipvs": support = .unsupported(.ipvs)
+    case nil where previous != .unknown: support = previous
+    case nil where time.now - startTime < Self.proxyModeTimeout: return .requeue(after: .seconds(1))
+    default: support = .unsupported(.unknownProxy)
+    }
+    state.withLock { $0.proxy = support }
+    if support != previous { queue.add(.hostTable) }
+    return .requeue(after: Self.proxyModeInterval)
+  }
+
+  /// Runs nftables requests on a thread that may block, because a transaction can have tens of thousands of elements.
+  func onNetfilterThread<Value: Sendable>(
+    _ body: @escaping @Sendable () throws -> Value
+  ) async throws -> Value {
+    try await NetworkThread.run(name: "nftables", body)
+  }
+
+  // MARK: Reporting
+
+  /// Warnings about the features that are unavailable on this node.
+  var warnings: [ConfigurationWarning] {
+    guard let obstacle = state.withLock(\.host.obstacle) else { return [] }
+    let object = ObjectReference(apiVersion: "metallb.io/v1beta1", kind: "MetalLB", name: "metallb")
+    return [
+      ConfigurationWarning(
+        object: ConfigurationObject(reference: object, entry: "spec.extensions.hostRules"),
+        reason: .noHostRules, "\(obstacle)")
+    ]
+  }
+
+  /// Reports that another process has deleted rules.
+  ///
+  /// - Parameter table: The family and name of the table, such as `inet metallb`.
+  func recordRemoval(of table: String) {
+    logger.warning("another process removed the host rules; restoring them")
+    guard let node = informers.node(named: options.nodeName) else { return }
+    recorder.record(
+      .warning, reason: EventReason.hostRulesRemoved.rawValue,
+      "another process on node \"\(options.nodeName)\" removed rules from the nftables table \"\(table)\"; the speaker restored them",
+      on: node)
+  }
+
+  // MARK: Shutdown
+
+  /// Removes the tables when the process exits. Add it to the manager before the reconciler, so that it stops afterward.
+  ///
+  /// A table stays in place for the next speaker, unless this speaker is shutting down permanently or its successor has
+  /// the feature disabled.
+  struct Cleanup: ServiceLifecycle.Service {
+    let reconciler: HostRulesReconciler
+
+    func run() async throws {
+      try await gracefulShutdown()
+      await reconciler.removeUnneededTables()
+    }
+  }
+
+  private func removeUnneededTables() async {
+    guard state.withLock(\.host.mayExist) else { return }
+    let isRestart = await shutdown.cause(view.current) == .departure(.comesBack)
+    if isRestart, await shutdown.successorHas(variable: SpeakerOptions.hostRulesVariable) { return }
+    await removeHostTable()
+  }
+}
+
+extension KubeProxy {
+  /// Returns `nftables`, `iptables` or `ipvs`, or nil if no kube-proxy responds.
+  func mode() async -> String? {
+    for page in pages {
+      let page = page.replacing("/metrics", with: "/proxyMode")
+      if let body = await Self.get(page) { return String(decoding: body, as: UTF8.self) }
+    }
+    return nil
+  }
+}

@@ -1,0 +1,176 @@
+import Announcement
+import ControllerRuntime
+import KubernetesAPI
+import MetalLBAPI
+import NetworkAddresses
+import Synchronization
+import Timekeeping
+
+/// Checks whether kube-proxy works on this node, and whether it has programmed the rules for new addresses.
+///
+/// This is the I/O layer around ``ProxyHealth`` and ``ProxyWaits``. ``NodeStateReconciler`` runs the checks.
+final class KubeProxyProber: Sendable {
+  /// The Service whose endpoints are the API servers.
+  static let apiService = NamespacedName(namespace: "default", name: "kubernetes")
+  private static let liveness = TCPProbe(
+    address: .v4(IPv4Address(rawValue: 0x7f00_0001)), port: KubeProxyStartup.port, path: "/healthz")
+  /// The polling interval while addresses are waiting for rules.
+  private static let pollInterval = Duration.milliseconds(50)
+
+  private struct State {
+    var waits: ProxyWaits
+    var health = ProxyHealth()
+    /// The result of the last complete health check.
+    var failure: KubeProxyFailure?
+  }
+
+  private let node: String
+  private let queue: WorkQueue<NodeStateReconciler.Key>
+  private let informers: SpeakerInformers
+  private let fetchReport: @Sendable () async -> ProxyReport?
+  private let runProbe: TCPProbe.Runner
+  private let time: TimeSource
+  /// Opens with the first health check. Earlier changes of Services, such as the initial list, are irrelevant.
+  private let isChecking = Gate()
+  private let state: Mutex<State>
+
+  /// - Parameter fetchReport: Returns kube-proxy's sync state, or nil if kube-proxy does not respond.
+  init(
+    node: String, queue: WorkQueue<NodeStateReconciler.Key>, informers: SpeakerInformers,
+    time: TimeSource, fetchReport: @escaping @Sendable () async -> ProxyReport?,
+    runProbe: @escaping TCPProbe.Runner
+  ) {
+    self.node = node
+    self.queue = queue
+    self.informers = informers
+    self.time = time
+    self.fetchReport = fetchReport
+    self.runProbe = runProbe
+    state = Mutex(State(waits: ProxyWaits(node: node)))
+    queue.add(.kubeProxyHealth)
+    informers.services.onChange { [self] change in
+      guard isChecking.isOpen, let new = change.new, new.status != nil,
+        new.spec != change.old?.spec || new.status != change.old?.status
+      else { return }
+      state.withLock { $0.health.recordChange(of: change.key) }
+    }
+    informers.endpointSlices.onChange { [self] in recordChange(from: $0.old, to: $0.new) }
+  }
+
+  // MARK: Rules for new addresses
+
+  /// Returns the addresses of a Service for which this node has no rules yet.
+  ///
+  /// - Parameter isInitial: Whether the Service existed before this process started.
+  func addressesWithoutRules(of service: ServiceSituation, isInitial: Bool) -> Set<IPAddress> {
+    let (now, wall) = (time.now, time.sinceEpoch)
+    let addresses = state.withLock {
+      $0.waits.addresses(of: service, isOld: isInitial, now: now, time: wall)
+    }
+    if !addresses.isEmpty { queue.add(.kubeProxyRules) }
+    return addresses
+  }
+
+  /// Polls kube-proxy if addresses are waiting for rules, and returns the Services that may now be announced.
+  func pollRules() async -> [NamespacedName] {
+    guard !state.withLock(\.waits.isEmpty) else { return [] }
+    let report = await fetchReport()
+    let (now, wall) = (time.now, time.sinceEpoch)
+    let (ready, isDone) = state.withLock {
+      ($0.waits.take(report, now: now, time: wall), $0.waits.isEmpty)
+    }
+    if !isDone { queue.add(.kubeProxyRules, after: Self.pollInterval) }
+    return ready
+  }
+
+  // MARK: Health
+
+  /// How kube-proxy has failed on this node, or nil if it works.
+  var failure: KubeProxyFailure? { state.withLock(\.failure) }
+
+  private func recordChange(from old: EndpointSlice?, to new: EndpointSlice?) {
+    guard let key = (new ?? old)?.service else { return }
+    if key == Self.apiService {
+      let now = time.now
+      // The initial list is not a change.
+      if old != nil { state.withLock { $0.health.recordAPIServerChange(now: now) } }
+      return
+    }
+    guard isChecking.isOpen, let service = informers.services.store[key], service.status != nil
+    else { return }
+    if service.spec?.externalTrafficPolicy == "Local" {
+      let local = [old, new].map { ($0?.endpoints ?? []).filter { $0.nodeName == node } }
+      guard local[0] != local[1] else { return }
+    }
+    state.withLock { $0.health.recordChange(of: key) }
+  }
+
+  /// Probes kube-proxy once. Returns whether ``failure`` has changed, and the delay until the next check.
+  ///
+  /// - Parameter isAnnounced: Returns whether this node announces a Service over any protocol.
+  func checkHealth(
+    isAnnounced: (NamespacedName) -> Bool
+  ) async -> (hasChanged: Bool, interval: Duration) {
+    isChecking.open()
+    await checkRules()
+    await checkLiveness(isAnnounced: isAnnounced)
+    return state.withLock { state in
+      let old = exchange(&state.failure, with: state.health.failure)
+      return (old != state.failure, state.health.interval)
+    }
+  }
+
+  private func checkRules() async {
+    guard let probe = informers.apiService.store[Self.apiService]?.clusterIPProbe else { return }
+    let result = await runProbe(probe)
+    var direct: [ProbeResult] = []
+    if result != .success, state.withLock({ $0.health.needsDirectProbes }) {
+      let slices = informers.endpointSlices.store.values(
+        index: SpeakerInformers.serviceIndex, key: "\(Self.apiService)")
+      direct = await slices.flatMap(\.endpointProbes).results(runProbe)
+    }
+    let now = time.now
+    state.withLock { $0.health.recordClusterIP(result, direct: direct, now: now) }
+  }
+
+  private func checkLiveness(isAnnounced: (NamespacedName) -> Bool) async {
+    let result = await runProbe(Self.liveness)
+    let now = time.now
+    let services = state.withLock { state in
+      state.health.recordLiveness(result, now: now)
+      return state.health.servicesToProbe
+    }
+    for service in services where isAnnounced(service) {
+      guard let probe = probe(of: service) else { continue }
+      let result = await runProbe(probe)
+      return state.withLock { $0.health.recordProbe(result, of: service) }
+    }
+  }
+
+  /// Returns a probe that succeeds if a Service works on this node, for example because another implementation has
+  /// replaced kube-proxy.
+  private func probe(of key: NamespacedName) -> TCPProbe? {
+    guard let service = informers.services.store[key] else { return nil }
+    guard let port = ServiceFacts(service).ports.healthCheck else { return service.clusterIPProbe }
+    // The cluster IP ignores the `Local` policy, so it would also reach the Pods of other nodes.
+    return informers.node(named: node).flatMap { NodeFacts($0).addresses.first }
+      .map { TCPProbe(address: $0, port: port, path: "/healthz") }
+  }
+}
+
+extension KubernetesAPI.Service {
+  fileprivate var clusterIPProbe: TCPProbe? {
+    guard let address = spec?.clusterIP.flatMap({ IPAddress($0) }),
+      let port = ServiceFacts(self).ports.tcp
+    else { return nil }
+    return TCPProbe(address: address, port: port)
+  }
+}
+
+extension EndpointSlice {
+  fileprivate var endpointProbes: [TCPProbe] {
+    guard let port = ports?.first?.port.flatMap({ UInt16(exactly: $0) }) else { return [] }
+    return (endpoints ?? []).flatMap(\.addresses).compactMap { IPAddress($0) }
+      .map { TCPProbe(address: $0, port: port) }
+  }
+}

@@ -1,0 +1,73 @@
+import Announcement
+import ControllerRuntime
+import FoundationEssentials
+import KubernetesAPI
+import Logging
+import NetworkAddresses
+import Timekeeping
+
+/// Waits for kube-proxy to start on this node after a boot.
+///
+/// The speaker and kube-proxy start at the same time, and the node drops client packets until kube-proxy's rules exist.
+/// A speaker takes over addresses when it joins, so a node that rejoins too early would lose every request until
+/// kube-proxy is ready.
+///
+/// The wait applies during the first 5 minutes after a boot, and only if kube-proxy responds on another node with a ready
+/// speaker. That response shows both that the cluster uses kube-proxy and that another node can serve in the meantime.
+/// The wait times out after 8 seconds. Once the port is open, kube-proxy gets 2 more seconds to write its rules.
+struct KubeProxyStartup: Sendable {
+  /// The port of kube-proxy's health server (`--healthz-bind-address`), which is also open when K3s embeds kube-proxy
+  /// in another process.
+  static let port: UInt16 = 10256
+  static let bootTime = Duration.seconds(300)
+  static let timeout = Duration.seconds(8)
+  static let rulesDelay = Duration.seconds(2)
+  private static let interval = Duration.milliseconds(200)
+  /// The number of other nodes to probe.
+  private static let sampleSize = 3
+
+  var time: TimeSource
+  var logger: Logger
+  /// The time since the boot; nil when unknown.
+  var uptime: Duration? = .sinceBoot
+  var connections: @Sendable () -> KernelConnections = { .present }
+  var runProbe: TCPProbe.Runner = { await $0.run() }
+
+  private var isRunning: Bool { connections().listeningPorts.contains(Self.port) }
+
+  /// Returns when the speaker may join.
+  ///
+  /// - Parameter otherNodes: The addresses of the other nodes that have a ready speaker.
+  func wait(otherNodes: [IPAddress]) async throws {
+    guard let uptime, uptime < Self.bootTime, !isRunning else { return }
+    let probes = otherNodes.prefix(Self.sampleSize).map { TCPProbe(address: $0, port: Self.port) }
+    guard await probes.results(runProbe).contains(.success) else { return }
+    logger.info("the node booted recently; waiting for kube-proxy")
+    let end = time.now + Self.timeout
+    while !isRunning {
+      guard time.now < end else { return }
+      try await time.sleep(for: Self.interval)
+    }
+    try await time.sleep(for: Self.rulesDelay)
+  }
+}
+
+extension SpeakerInformers {
+  /// Returns one address of each ready node that has a ready speaker.
+  func addressesOfSpeakerNodes(except own: String) -> [IPAddress] {
+    let all = nodes.store.values
+    let names = SpeakerMembership.members(nodes: all, speakers: speakers?.all).subtracting([own])
+    return all.filter { names.contains($0.metadata.name) }
+      .compactMap { NodeFacts($0).addresses.first }
+  }
+}
+
+extension Duration {
+  /// `/proc/uptime` begins with the seconds since the boot.
+  fileprivate static var sinceBoot: Duration? {
+    guard let text = try? String(contentsOfFile: "/proc/uptime", encoding: .utf8),
+      let seconds = text.split(separator: ".").first.flatMap({ Int($0) })
+    else { return nil }
+    return .seconds(seconds)
+  }
+}

@@ -1,0 +1,30 @@
+import Layer2
+import Layer2Transport
+import NetworkAddresses
+
+/// Delays the publication of this node's interfaces while the interface that carries gossip has no carrier.
+///
+/// The kernel would queue such an update and deliver it when the carrier returns, and other nodes would then take over
+/// the addresses of a node that has recovered.
+struct CarrierLossDebouncer {
+  /// The longest delay. It matters only if gossip finds another path, because other nodes otherwise detect the silence.
+  private static let maximumDelay = Duration.seconds(4)
+
+  /// When the interface that carries gossip lost its carrier.
+  private var lossTime: ContinuousClock.Instant?
+
+  /// Returns the time after which to call this method again, or nil if the interfaces can be published now.
+  mutating func delay(
+    for interfaces: [InterfaceStatus], gossipAddress: IPAddress?,
+    kernel: @autoclosure () -> KernelAddresses, now: ContinuousClock.Instant
+  ) -> Duration? {
+    let isDown = interfaces.compactMap(\.responderInterface).contains { interface in
+      guard !interface.hasCarrier, let gossipAddress else { return false }
+      if case .v4(let address) = gossipAddress { return interface.ipv4Address == address }
+      return kernel().networks[interface.name, default: []].contains { $0.contains(gossipAddress) }
+    }
+    lossTime = isDown ? lossTime ?? now : nil
+    guard let lossTime, now - lossTime < Self.maximumDelay else { return nil }
+    return Self.maximumDelay - (now - lossTime)
+  }
+}

@@ -1,0 +1,101 @@
+import Announcement
+import Layer2
+import Layer2Transport
+import NetworkAddresses
+
+/// The interface through which ``Layer2Reconciler`` controls the ARP and NDP responder. Synchronous methods do not block.
+protocol Layer2Backend: Sendable {
+  /// Yields the interfaces once they have been read and after each change. Supports a single consumer.
+  var interfaceChanges: AsyncStream<[InterfaceStatus]> { get }
+  /// The current interfaces, or an empty array if they have not been read yet.
+  var interfaces: [InterfaceStatus] { get }
+  /// The addresses assigned to this node, as read from the kernel. A change also triggers ``interfaceChanges``.
+  var kernelAddresses: KernelAddresses { get }
+  /// Address events caused by received frames or timers. Supports a single consumer.
+  var reports: AsyncStream<AddressReport> { get }
+  /// Answers ARP or NDP requests for the address, and sends gratuitous frames where it was not announced before.
+  func announce(_ address: IPAddress, interfaces: NameSelection, options: AnnouncementOptions)
+  /// Stops answering for the address. When this returns, no further answer is sent.
+  func withdraw(_ address: IPAddress)
+  /// Keeps answering until the next owner announces the address or the timeout expires.
+  func handOver(_ address: IPAddress, within duration: Duration)
+  /// Stops answering for the address and periodically reports its owner.
+  func watch(_ address: IPAddress, interfaces: NameSelection)
+  /// Repeats the gratuitous frames of an announced address.
+  func defend(_ address: IPAddress)
+  /// Answers on behalf of a node whose speaker is temporarily down, using that node's MAC addresses.
+  func assist(_ address: IPAddress, interfaces: NameSelection, as owner: LinkAddresses)
+  /// Stops assisting when the owner announces the address or the timeout expires.
+  func endAssistance(_ address: IPAddress, within duration: Duration)
+  /// Sets the other nodes, which may legitimately answer for the same addresses.
+  func setPeers(_ peers: Peers)
+  /// Finds the hosts that answer for addresses on the links, and checks whether their ports accept connections.
+  func inquire(_ question: LinkQuestion) async -> LinkTestimony
+  /// Returns the number of frames sent for the addresses since startup.
+  func sentFrames(about addresses: [IPAddress]) -> SentFrameCount
+  /// Returns the frames recorded around the last move of the addresses to this node.
+  func recordedFrames(about addresses: [IPAddress]) -> [LinkFrame]
+  /// Announces until it is cancelled or stopped.
+  func run() async throws
+  /// Makes ``run()`` return.
+  func stop()
+}
+
+extension Layer2Announcer: Layer2Backend {}
+
+extension Layer2Backend {
+  /// Performs the commands in order.
+  func perform(_ commands: [Layer2Ownership.Command]) {
+    for command in commands {
+      switch command {
+      case .announce(let address, let interfaces, let options):
+        announce(address, interfaces: interfaces, options: options)
+      case .withdraw(let address): withdraw(address)
+      case .handOver(let address, let duration): handOver(address, within: duration)
+      case .watch(let address, let interfaces): watch(address, interfaces: interfaces)
+      case .defend(let address): defend(address)
+      case .assist(let address, let interfaces, let owner):
+        assist(address, interfaces: interfaces, as: owner)
+      case .endAssistance(let address, let duration):
+        endAssistance(address, within: duration)
+      }
+    }
+  }
+
+  /// Returns the names of the interfaces that have carrier and support the family of at least one of the addresses.
+  func usableInterfaces(for addresses: [IPAddress]) -> Set<String> {
+    let families = Set(addresses.map(\.family))
+    let usable = interfaces.compactMap(\.responderInterface)
+      .filter { $0.hasCarrier && !$0.families.isDisjoint(with: families) }
+    return Set(usable.map(\.name))
+  }
+}
+
+extension LocalInterfaces {
+  init(_ statuses: [InterfaceStatus]) {
+    let abilities = statuses.map { status -> (String, Ability) in
+      switch status.usability {
+      case .usable(let interface): (status.name, .answers(interface.families))
+      case .unusable(let reason): (status.name, .unusable(reason, master: status.master))
+      }
+    }
+    self.init(Dictionary(abilities) { first, _ in first })
+    requiringName = Set(statuses.filter { $0.responderInterface?.requiresName == true }.map(\.name))
+  }
+}
+
+extension SpeakerMetadata {
+  /// Sets this node's MAC addresses and the interfaces that have carrier.
+  mutating func setInterfaces(_ statuses: [InterfaceStatus]) {
+    let usable = statuses.compactMap(\.responderInterface)
+    interfaces = Dictionary(usable.filter(\.hasCarrier).map { ($0.name, $0.families) }) {
+      first, _ in first
+    }
+    hardwareAddresses = Set(usable.map(\.hardwareAddress).filter { !$0.isVirtualRouter })
+    links = LinkAddresses(
+      Dictionary(
+        usable.filter { $0.hasCarrier && $0.hardwareAddress != .zero }
+          .map { ($0.name, $0.hardwareAddress) }
+      ) { first, _ in first })
+  }
+}

@@ -1,0 +1,240 @@
+import Announcement
+import ControllerRuntime
+import CoreMetrics
+import KubernetesAPI
+import Layer2
+import Layer2Transport
+import Logging
+import MetalLBAPI
+import Metrics
+import NetworkAddresses
+
+/// Reports layer 2 announcements, withdrawals and problems in logs, Kubernetes events and metrics.
+struct Layer2EventRecorder: Sendable {
+  /// Reports what is common to all protocols.
+  let base: AnnouncementEventRecorder
+  private let services: Store<KubernetesAPI.Service>
+  private let factory: any MetricsFactory
+  private let failoverTimer: Metrics.Timer
+
+  init(_ base: AnnouncementEventRecorder, informers: SpeakerInformers, metrics: any MetricsFactory)
+  {
+    self.base = base
+    services = informers.services.store
+    factory = metrics
+    failoverTimer = Metrics.Timer(label: "metallb_layer2_failover_seconds", factory: metrics)
+  }
+
+  private var node: String { base.node }
+
+  private func increment(_ label: String, _ dimensions: [(String, String)]) {
+    Counter(label: label, dimensions: dimensions, factory: factory).increment()
+  }
+
+  // MARK: Services
+
+  /// Reports a decision about a Service.
+  func record(_ change: Layer2Ownership.Change, of key: NamespacedName) {
+    if change.hasChanged { recordTransition(change, of: key, services[key]) }
+    if change.repliesWereLost {
+      base.logger.warning(
+        "replies sent on behalf of a restarting speaker are not being delivered, possibly because of dynamic ARP inspection; for the next 10 minutes, addresses will move when a speaker restarts. If your switches inspect ARP, set onRestart to 'Move' in the L2Advertisement",
+        metadata: [LogKey.service: "\(key)"])
+    }
+  }
+
+  private func recordTransition(
+    _ change: Layer2Ownership.Change, of key: NamespacedName, _ service: KubernetesAPI.Service?
+  ) {
+    base.updateMetric(of: key, from: change.previousAddresses, to: change.addresses)
+    switch change.outcome {
+    case .announced(let announcement):
+      if let shortage = announcement.shortage, shortage != change.previous?.announcement?.shortage {
+        record(shortage, on: service)
+      }
+      let ignored = announcement.ignoredEntries
+      if !ignored.isEmpty, ignored != change.previous?.announcement?.ignoredEntries {
+        base.recordIgnored(ignored, of: key, service)
+      }
+      let lost = change.previousAddresses.filter { !announcement.addresses.contains($0) }
+      if !lost.isEmpty {
+        let shortage = announcement.shortage.flatMap { shortage in
+          shortage.addresses.contains { lost.contains($0) } ? shortage : nil
+        }
+        base.logWithdrawal(
+          key, lost, reason: shortage?.row.word ?? AnnouncementEventRecorder.addressChanged)
+      }
+      guard change.previousAddresses != change.addresses, !change.addresses.isEmpty else { return }
+      base.recordAnnounced(key, change.addresses, pool: announcement.pool, service)
+    case .interfacesMissing(let shortage):
+      base.logWithdrawal(key, change.previousAddresses, reason: shortage.row.word)
+      record(shortage, on: service)
+    case .withheld(.notServedYet) where !change.previousAddresses.isEmpty:
+      base.logWithdrawal(
+        key, change.previousAddresses, reason: AnnouncementEventRecorder.addressChanged)
+    case .withheld(let reason):
+      let row = reason.row
+      base.logWithdrawal(key, change.previousAddresses, reason: row.word)
+      if case .sharedIPWithServiceSelector(leader: node) = reason {
+        base.logger.warning(
+          "not announcing a shared address",
+          metadata: [LogKey.service: "\(key)", LogKey.reason: "\(row.sentence)"])
+        base.record(
+          .warning, .announceFailed, "cannot announce from \(eventSource): \(row.sentence)",
+          on: service)
+      } else if !change.previousAddresses.isEmpty, reason.owner == nil {
+        base.record(
+          row.weight == .wanted ? .normal : .warning, .serviceWithdrawn,
+          "no longer announced from node \"\(node)\": \(row.sentence)", on: service)
+      }
+    case .yielded:
+      base.logWithdrawal(
+        key, change.previousAddresses, reason: Layer2Ownership.Outcome.splitBrain)
+    }
+  }
+
+  /// Reports that this node has stopped announcing a Service in favor of a node that is missing from gossip.
+  func recordYield(of key: NamespacedName, to leader: String) {
+    base.record(
+      .warning, .splitBrain,
+      "node \"\(node)\" stopped announcing: node \"\(leader)\", which was considered dead, is announcing the same addresses and takes precedence",
+      on: services[key])
+  }
+
+  /// Counts a move of a Service to this node.
+  func count(_ move: Takeover) {
+    for address in move.addresses {
+      increment(
+        "metallb_layer2_takeovers_total", [("ip", "\(address)"), ("cause", move.cause.lowercase)])
+    }
+    if let gap = move.gap { failoverTimer.record(duration: gap) }
+  }
+
+  private var eventSource: String {
+    AnnouncementEvent.source(node: node, protocolName: base.protocolName)
+  }
+
+  private func record(_ shortage: InterfaceShortage, on service: KubernetesAPI.Service?) {
+    let addresses = shortage.addresses.map(\.description).joined(separator: ", ")
+    base.record(
+      .warning, .announceFailed,
+      "cannot announce \(addresses) from \(eventSource): \(shortage)",
+      on: service)
+  }
+
+  // MARK: Links
+
+  /// Counts a claim by another host, or logs the completion of a handover.
+  func record(_ report: AddressReport) {
+    switch report {
+    case .claimed(let claim):
+      increment(
+        "metallb_layer2_conflicts_total",
+        [("ip", "\(claim.address)"), ("claimant", claim.peer == nil ? "other" : "node")])
+    case .handedOver(let address, let owner):
+      base.logger.debug(
+        "address handed over",
+        metadata: [
+          LogKey.event: "handedOver", LogKey.ips: "\(address)",
+          LogKey.mac: "\(owner?.description ?? "none")",
+        ])
+    case .announcedAfterProbing: break
+    }
+  }
+
+  /// Reports a conflict on the Services that use the address.
+  func record(_ event: Layer2Ownership.ConflictEvent, on keys: [NamespacedName]) {
+    let (claim, reason, message) =
+      switch event {
+      case .addressInUse(let claim):
+        (
+          claim, EventReason.addressInUse,
+          "node \"\(node)\" is not announcing \(claim.address): the address is already in use by \(claim.host); if that host is a proxy ARP router, set spec.extensions.duplicateAddressDetection to Disabled in the L2Advertisement"
+        )
+      case .addressConflict(let claim):
+        (
+          claim, EventReason.addressConflict,
+          "\(claim.host) is claiming \(claim.address), which node \"\(node)\" is announcing"
+        )
+      case .splitBrain(let claim, let other):
+        (
+          claim, EventReason.splitBrain,
+          "\(claim.address) is announced by both node \"\(node)\" and node \"\(other)\" (or a host that impersonates it)"
+        )
+      }
+    base.logger.warning(
+      "another host is using the address",
+      metadata: [
+        LogKey.event: "\(reason.rawValue)", LogKey.ips: "\(claim.address)",
+        LogKey.mac: "\(claim.hardwareAddress)", LogKey.interface: "\(claim.interface)",
+      ])
+    for key in keys { base.record(.warning, reason, message, on: services[key]) }
+  }
+
+  // MARK: Probes
+
+  /// Counts a probe that the owner of an address did not answer.
+  func countUnanswered(_ address: IPAddress) {
+    increment("metallb_layer2_unanswered_total", [("ip", "\(address)")])
+  }
+
+  /// Reports that a node whose speaker is down has stopped serving traffic.
+  func recordNotServing(_ target: ServingProbes.Target, on owner: Node?) {
+    base.logger.warning(
+      "a node whose speaker is down no longer serves traffic; moving its addresses",
+      metadata: [LogKey.node: "\(target.owner)", LogKey.service: "\(target.service)"])
+    guard let owner else { return }
+    base.recorder.record(
+      .warning, reason: EventReason.nodeNotServing.rawValue,
+      "the speaker on node \"\(target.owner)\" is down and Service \(target.service) no longer responds through that node, so other nodes take over its addresses",
+      on: owner)
+  }
+
+  /// Reports that this node's kernel answers ARP requests for the address of a Service.
+  func record(
+    _ exposure: KernelAddresses.Exposure, of address: IPAddress, service: NamespacedName,
+    on object: Node
+  ) {
+    let message =
+      "the kernel of node \"\(node)\" responds to ARP requests for \(address) (Service \(service)) on \(exposure.link) because the address is assigned to \(exposure.holder) and arp_ignore is \(exposure.arpIgnore), so clients may not reach the announcing node: run kube-proxy in nftables mode, enable strictARP in IPVS mode, or set net.ipv4.conf.all.arp_ignore to 1"
+    base.logger.warning(
+      "the kernel is responding to ARP requests for Service addresses",
+      metadata: [
+        LogKey.service: "\(service)", LogKey.ips: "\(address)",
+        LogKey.interface: "\(exposure.holder)",
+      ])
+    base.recorder.record(
+      .warning, reason: EventReason.kernelAnswersARP.rawValue, message, on: object)
+  }
+
+  // MARK: Shutdown
+
+  /// Logs that other speakers take over a number of addresses.
+  func logHandover(addressCount count: Int) {
+    base.logger.info(
+      "handing over addresses to other nodes",
+      metadata: [LogKey.event: "handingOver", LogKey.count: "\(count)"])
+  }
+
+  /// Reports that the speaker has withdrawn its remaining announcements.
+  ///
+  /// - Parameter isLastSpeaker: Whether no other speaker is alive.
+  func recordShutdown(withdrawing announced: [NamespacedName: [IPAddress]], isLastSpeaker: Bool) {
+    for (key, addresses) in announced {
+      base.updateMetric(of: key, from: addresses, to: [])
+      guard isLastSpeaker else { continue }
+      base.record(
+        .warning, .serviceWithdrawn,
+        "no longer announced from node \"\(node)\": its speaker is shutting down and no other speaker is running",
+        on: services[key])
+    }
+    if !announced.isEmpty {
+      base.logger.info(
+        "withdrew all announcements", metadata: [LogKey.services: "\(announced.count)"])
+    }
+  }
+}
+
+extension AddressClaim {
+  fileprivate var host: String { "host \(hardwareAddress) on interface \(interface)" }
+}

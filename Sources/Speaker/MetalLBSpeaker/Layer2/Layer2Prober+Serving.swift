@@ -1,0 +1,123 @@
+import Announcement
+import ControllerRuntime
+import KubernetesAPI
+import Layer2
+import Layer2Transport
+import NetworkAddresses
+import Synchronization
+import Timekeeping
+
+/// Sends the TCP probes, and publishes through gossip which absent owners no longer serve traffic.
+extension Layer2Prober {
+  func updateAbsences() {
+    let absences = gossip.servingSummary?.absences ?? [:]
+    enqueue(updateServing { $0.setAbsences(absences) }, isUrgent: true)
+  }
+
+  /// Adds probes to the backlog and wakes the workers that send them.
+  func enqueue(_ probes: [Probe], isUrgent: Bool) {
+    for probe in probes {
+      state.withLock { $0.backlog.add(probe, isUrgent: isUrgent) }
+      for worker in 0..<(probe.kind == .syn ? 1 : Self.healthCheckWorkers) {
+        queue.add(.send(probe.kind, worker: worker))
+      }
+    }
+  }
+
+  /// Sends the next probe of a kind and records its result. Returns false if no such probe is waiting.
+  func sendNextProbe(_ kind: Probe.Kind) async -> Bool {
+    guard let probe = state.withLock({ $0.backlog.next(kind) }) else { return false }
+    defer { state.withLock { $0.backlog.finish(probe) } }
+    guard state.withLock({ $0.serving.contains(probe) }) else { return true }
+    var result = await send(probe)
+    // Targets are updated with a delay, and a Service that has just changed is expected to fail.
+    if !isCurrent(probe.target) { result = .notSent }
+    let now = time.now
+    let owner = probe.target.owner
+    let (delay, hasFailed) = updateServing { probes in
+      let hadFailed = probes.failedOwners.contains(owner)
+      let delay = probes.record(result, of: probe, now: now)
+      return (delay, !hadFailed && probes.failedOwners.contains(owner))
+    }
+    if hasFailed {
+      events.recordNotServing(probe.target, on: informers.node(named: owner))
+    }
+    if let delay { queue.add(.due(probe), after: delay) }
+    return true
+  }
+
+  /// Changes the state, and publishes the failed owners if they have changed.
+  private func updateServing<Value: Sendable>(_ change: (inout ServingProbes) -> Value) -> Value {
+    state.withLock { state in
+      let before = state.serving.failedOwners
+      let value = change(&state.serving)
+      let failed = state.serving.failedOwners
+      // Hold the lock so that changes are published in order.
+      if failed != before { gossip.updateMetadata { $0.serving.setFailedOwners(failed) } }
+      return value
+    }
+  }
+
+  private func isCurrent(_ target: ServingProbes.Target) -> Bool {
+    guard let view = view.current else { return false }
+    let situation = informers.situation(of: target.service, in: view)
+    return ServingProbes.Target(situation, owner: target.owner) == target
+  }
+
+  private func send(_ probe: Probe) async -> ProbeResult {
+    let target = probe.target
+    switch probe.kind {
+    case .healthCheck:
+      let addresses = view.current?.cluster.nodes[target.owner]?.addresses ?? []
+      guard let address = addresses.first(where: { $0.family == target.address.family }) else {
+        return .notSent
+      }
+      return await runProbe(TCPProbe(address: address, port: probe.port, path: "/healthz"))
+    case .syn:
+      guard let links = gossip.metadata(of: target.owner)?.links else { return .notSent }
+      var request = LinkQuestion(
+        addresses: [target.address], ports: [probe.port], interfaces: target.interfaces)
+      request.node = links
+      let results = await backend.inquire(request).connections.map { connection -> ProbeResult in
+        switch connection.outcome {
+        case .open: .success
+        case .refused: .refused
+        case .silent: .timedOut
+        }
+      }
+      // There is one result per link.
+      return [.success, .refused, .timedOut].first(where: results.contains) ?? .notSent
+    }
+  }
+}
+
+/// The TCP probes that are due. Urgent probes are sent first, and a probe is never sent concurrently with itself.
+struct ProbeBacklog {
+  private var urgent: [ServingProbes.Probe] = []
+  private var routine: [ServingProbes.Probe] = []
+  private var inFlight: [ServingProbes.Probe] = []
+
+  mutating func add(_ probe: ServingProbes.Probe, isUrgent: Bool) {
+    guard !urgent.contains(probe) else { return }
+    if isUrgent {
+      routine.removeAll { $0 == probe }
+      urgent.append(probe)
+    } else if !routine.contains(probe) {
+      routine.append(probe)
+    }
+  }
+
+  /// Removes and returns the next probe of a kind. Call ``finish(_:)`` once its result has been recorded.
+  mutating func next(_ kind: ServingProbes.Probe.Kind) -> ServingProbes.Probe? {
+    let isReady = { [inFlight] (probe: ServingProbes.Probe) in
+      probe.kind == kind && !inFlight.contains(probe)
+    }
+    let probe =
+      urgent.firstIndex(where: isReady).map { urgent.remove(at: $0) }
+      ?? routine.firstIndex(where: isReady).map { routine.remove(at: $0) }
+    if let probe { inFlight.append(probe) }
+    return probe
+  }
+
+  mutating func finish(_ probe: ServingProbes.Probe) { inFlight.removeAll { $0 == probe } }
+}

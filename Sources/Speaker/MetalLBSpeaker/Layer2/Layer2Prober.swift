@@ -1,0 +1,186 @@
+import Announcement
+import ClusterConfiguration
+import ControllerRuntime
+import KubernetesAPI
+import Layer2
+import Layer2Transport
+import LinuxNetwork
+import NetworkAddresses
+import Synchronization
+import Timekeeping
+
+/// Runs the slow checks for ``Layer2Reconciler``, so that they never delay an announcement.
+///
+/// This node probes the Services for which it is next in the election order. ``OwnerWatch`` schedules the ARP and NDP
+/// probes of their owners. ``ServingProbes`` schedules the TCP probes that detect when an absent owner no longer serves
+/// traffic.
+final class Layer2Prober: Reconciler {
+  typealias Probe = ServingProbes.Probe
+
+  enum Key: Hashable, Sendable {
+    /// Send ARP or NDP requests to the owners that are due.
+    case owners
+    /// Read from gossip which members are absent.
+    case absences
+    /// Add a TCP probe to the backlog once its delay has passed.
+    case due(Probe)
+    /// Send the next TCP probe of a kind in the backlog. The number of these keys limits the concurrency of each kind.
+    case send(Probe.Kind, worker: Int)
+    /// Check whether the kernel answers ARP requests for Service addresses.
+    case strictARP
+    /// Publish the addresses at which other speakers can probe this node.
+    case linkAddresses
+  }
+
+  struct State {
+    var owners = OwnerWatch()
+    var serving = ServingProbes()
+    var backlog = ProbeBacklog()
+  }
+
+  /// The number of concurrent health checks. The backend sends only one SYN probe at a time.
+  static let healthCheckWorkers = 8
+  /// The approximate maximum number of addresses in one batch of ARP and NDP probes.
+  private static let ownerBatchSize = 32
+  /// The interval at which the kernel's addresses are checked, because not every change of them causes an event.
+  private static let kernelInterval = Duration.seconds(60)
+
+  let queue: WorkQueue<Key>
+  /// One worker for each key other than `due`, which does not block, so that no check waits for another.
+  let concurrency = ReconcileConcurrency(workers: healthCheckWorkers + 5)
+  let backend: any Layer2Backend
+  let informers: SpeakerInformers
+  let gossip: SpeakerGossip
+  let view: SpeakerViewStore
+  let events: Layer2EventRecorder
+  let runProbe: TCPProbe.Runner
+  let time: TimeSource
+  let state = Mutex(State())
+  private let interfacesLoaded: Gate
+  private let node: String
+  private let gossipAddress: IPAddress?
+
+  init(
+    manager: Manager, backend: any Layer2Backend, interfacesLoaded: Gate, options: SpeakerOptions,
+    informers: SpeakerInformers, gossip: SpeakerGossip, view: SpeakerViewStore,
+    events: Layer2EventRecorder, runProbe: @escaping TCPProbe.Runner
+  ) {
+    self.backend = backend
+    self.interfacesLoaded = interfacesLoaded
+    self.informers = informers
+    self.gossip = gossip
+    self.view = view
+    self.events = events
+    self.runProbe = runProbe
+    queue = manager.makeQueue()
+    time = manager.time
+    node = options.nodeName
+    gossipAddress = options.gossip?.bindAddress
+  }
+
+  var watches: [Watch<Key>] {
+    [Watch { [gossip] enqueue in gossip.onChange { enqueue(.absences) } }]
+  }
+
+  func waitUntilReady() async throws {
+    try await informers.waitForSync()
+    try await interfacesLoaded.wait()
+    queue.add(.strictARP)
+  }
+
+  /// Starts, updates or stops the probes of a Service.
+  ///
+  /// - Parameter owner: The owner of the Service if this node is next in the election order, and nil otherwise.
+  func monitor(_ situation: ServiceSituation, owner: String?, in cluster: ClusterView) {
+    var subject: OwnerWatch.Subject?
+    if let owner, let service = try? situation.eligibility.get() {
+      subject = OwnerWatch.Subject(
+        owner: owner, addresses: service.addresses, interfaces: service.layer2Interfaces)
+    }
+    // Without graceful restart, a node never keeps its addresses while its speaker is down.
+    let isNeeded = cluster.extensions.isSuperset(of: [.gracefulRestart, .servingChecks])
+    let target = isNeeded ? owner.flatMap { ServingProbes.Target(situation, owner: $0) } : nil
+    let now = time.now
+    let probes = state.withLock { state in
+      state.owners.follow(situation.key, subject, now: now)
+      return state.serving.setTarget(target, of: situation.key)
+    }
+    if subject != nil { queue.add(.owners) }
+    enqueue(probes, isUrgent: false)
+  }
+
+  func reconcile(_ key: Key) async throws -> ReconcileResult {
+    switch key {
+    case .owners: return await probeOwners()
+    case .absences: updateAbsences()
+    case .due(let probe): enqueue([probe], isUrgent: false)
+    case .send(let kind, _): if await sendNextProbe(kind) { queue.add(key) }
+    case .strictARP: return checkStrictARP()
+    case .linkAddresses: return try publishLinkAddresses()
+    }
+    return .done
+  }
+
+  /// Probes one batch of owners, and counts the addresses that get no reply.
+  private func probeOwners() async -> ReconcileResult {
+    let due = state.withLock { $0.owners.due(Self.ownerBatchSize, now: time.now) }
+    if let interfaces = due.first?.subject.interfaces {
+      var request = LinkQuestion(
+        addresses: due.flatMap { $0.subject.addresses }, ports: [], interfaces: interfaces)
+      request.isSparing = true
+      request.hosts = due.reduce(into: [:]) { $0.merge($1.hosts) { first, _ in first } }
+      let result = await backend.inquire(request)
+      let hosts = Dictionary(result.replies.map { ($0.address, $0.hardwareAddress) }) {
+        first, _ in first
+      }
+      let now = time.now
+      for (service, subject, _) in due {
+        guard !result.interfaces.isEmpty else {
+          state.withLock { $0.owners.postpone(service, now: now) }
+          continue
+        }
+        let replies = hosts.filter { subject.addresses.contains($0.key) }
+        state.withLock { $0.owners.note(replies, for: service, subject, now: now) }
+          .forEach(events.countUnanswered)
+      }
+    }
+    let next = state.withLock(\.owners.next)
+    return next.map { .requeue(after: max(.milliseconds(1), $0 - time.now)) } ?? .done
+  }
+
+  /// Reports once if this node's kernel answers ARP requests for Service addresses in addition to the announcing node,
+  /// in which case clients reach whichever node replies first. The check does not change any settings.
+  private func checkStrictARP() -> ReconcileResult {
+    guard let object = informers.node(named: node) else {
+      return .requeue(after: Self.kernelInterval)
+    }
+    let kernel = backend.kernelAddresses
+    for service in informers.services.store.values where service.spec?.type == "LoadBalancer" {
+      for address in informers.handledAddresses(of: service) {
+        guard let exposure = kernel.exposure(of: address) else { continue }
+        events.record(exposure, of: address, service: service.namespacedName, on: object)
+        return .done
+      }
+    }
+    return .requeue(after: Self.kernelInterval)
+  }
+
+  /// Updates the ``AnnouncedLinks`` in this node's gossip metadata.
+  private func publishLinkAddresses() throws -> ReconcileResult {
+    guard let gossipAddress, let view = view.current else { return .done }
+    // The addresses of a VRRP interface move between hosts, so they do not show that this node is alive.
+    let usable = Set(
+      backend.interfaces.filter { $0.responderInterface?.requiresName == false }.map(\.name))
+    var interfaces: [String: [AnnouncedLinks.Address]] = [:]
+    for interface in try NetworkInterface.all() where usable.contains(interface.name) {
+      interfaces[interface.name] = interface.addresses
+        .filter { $0.isUsable && !$0.flags.contains(.secondary) }
+        .compactMap { AnnouncedLinks.Address($0.address, prefixLength: $0.prefixLength) }
+    }
+    gossip.setAnnouncedLinks(
+      AnnouncedLinks(
+        interfaces: interfaces, pools: view.configuration.pools,
+        labels: view.cluster.nodes[view.node]?.labels ?? [:], gossipAddress: gossipAddress))
+    return .requeue(after: Self.kernelInterval)
+  }
+}

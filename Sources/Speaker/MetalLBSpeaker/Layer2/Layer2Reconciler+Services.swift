@@ -1,0 +1,149 @@
+import Announcement
+import ControllerRuntime
+import KubernetesAPI
+import MetalLBAPI
+import NetworkAddresses
+import Synchronization
+import Timekeeping
+
+extension Layer2Reconciler {
+  /// The delay before owners are chosen, so that one decision covers simultaneous changes.
+  private static let assignmentDelay = Duration.milliseconds(20)
+
+  /// Records which addresses are newly assigned, so that they are probed before they are announced.
+  func prepare(for change: Change<KubernetesAPI.Service>) {
+    let (old, new) = (
+      change.old.map(informers.handledAddresses), change.new.map(informers.handledAddresses)
+    )
+    guard old != new else { return }
+    let now = time.now
+    state.withLock { $0.ownership.updateAddresses(from: old, to: new ?? [], now: now) }
+  }
+
+  func reconcile(_ service: ServiceSituation, in view: SpeakerView) -> AnnouncementResult {
+    guard let change = updateAnnouncement(of: service, in: view.cluster) else {
+      return .notAnnounced(.shuttingDown)
+    }
+    let name = service.key
+    record(change, of: service, in: view.cluster)
+    // The first decision also updates any existing status objects. Most Services have none.
+    if change.previous?.announcement != change.outcome.announcement
+      || change.previousAddresses != change.addresses || change.togglesOwnerRecording
+      || change.previous == nil && !statusCache.objects(about: name).isEmpty
+    {
+      statusWriter.schedule(name)
+    }
+    if change.repliesWereLost { pauseGracefulRestart() }
+    if change.isVerifyingReplies {
+      queue.add(.service(name), after: GracefulRestartHelper.replyTimeout)
+    }
+    if !change.outcome.watched.isEmpty {
+      queue.add(.service(name), after: SplitBrainResolver.recheckDelay)
+    }
+    return switch change.outcome {
+    case .announced: .announced
+    case .withheld(let reason): .notAnnounced(.layer2(reason))
+    case .interfacesMissing: .notAnnounced(.interfacesMissing)
+    case .yielded: .notAnnounced(.splitBrain)
+    }
+  }
+
+  /// Decides whether this node announces a Service, and applies the decision to the backend. Returns nil once shutdown
+  /// has begun.
+  private func updateAnnouncement(
+    of service: ServiceSituation, in cluster: ClusterView
+  ) -> Layer2Ownership.Change? {
+    let (interfaces, now) = (backend.interfaces, time.now)
+    let records =
+      service.remembersOwners
+      ? statusCache.objects(about: service.key).compactMap { AddressOwners.Record($0) } : []
+    let (change, recordsChanged, needsOwners) = state.withLock { state in
+      if state.interfaces.statuses != interfaces {
+        state.interfaces = (interfaces, LocalInterfaces(interfaces))
+      }
+      let recordsChanged = state.ownership.setRecords(records, for: service.key)
+      let change = state.ownership.reconcile(
+        service, cluster: cluster, interfaces: state.interfaces.local, now: now)
+      // Hold the lock so that no address is announced after shutdown has withdrawn it.
+      backend.perform(change?.commands ?? [])
+      return (change, recordsChanged, state.ownership.owners.isStale)
+    }
+    // This node's own record may be outdated.
+    if recordsChanged { statusWriter.schedule(service.key) }
+    if needsOwners { schedule(.assignOwners, after: Self.assignmentDelay) }
+    return change
+  }
+
+  /// Updates the history of moves and reports a decision to users.
+  private func record(
+    _ change: Layer2Ownership.Change, of service: ServiceSituation, in cluster: ClusterView
+  ) {
+    let (name, now, wallTime) = (service.key, time.now, time.wall)
+    let (move, splitBrainWinner) = state.withLock { state in
+      let move = state.moves.note(
+        change, of: name, now: (now, wallTime), departure: { departure(of: $0, from: cluster) },
+        isDrained: {
+          (try? rules.standing(of: service, cluster: cluster))?.refusals[$0] == .draining
+        })
+      return (move, state.trackYield(of: name, change.outcome, now: now))
+    }
+    if let move { events.count(move) }
+    events.record(change, of: name)
+    if let splitBrainWinner { events.recordYield(of: name, to: splitBrainWinner) }
+  }
+
+  /// Returns how a previous owner left, or nil if it is still a working member.
+  private func departure(of node: String, from cluster: ClusterView) -> Takeover.Departure? {
+    // A node without kube-proxy's rules counts as failed, although its speaker is running.
+    if cluster.notServing.contains(node) { return Takeover.Departure() }
+    // A member that is temporarily down may hand its addresses to other nodes. See `onRestart`.
+    return cluster.members.contains(node) && cluster.away[node] == nil
+      ? nil : gossip.departure(of: node)
+  }
+
+  func review(_ service: ServiceSituation, in view: SpeakerView) {
+    let now = time.now
+    let owner = state.withLock {
+      $0.ownership.ownerToMonitor(of: service, cluster: view.cluster, now: now)
+    }
+    prober.monitor(service, owner: owner, in: view.cluster)
+  }
+
+  func didCompleteInitialSync() {
+    state.withLock { $0.ownership.finishInitialSync() }
+    schedule(.assignOwners)
+    statusWriter.start(source: self)
+  }
+
+  /// Chooses owners for addresses without one, and queues the Services that this affects.
+  func assignOwners(in cluster: ClusterView) {
+    for name in state.withLock({ $0.ownership.assignOwners(cluster) }) { queue.add(.service(name)) }
+  }
+}
+
+extension Layer2Reconciler.State {
+  /// Tracks how long a Service has been yielded, and returns the other node once the split brain must be reported.
+  ///
+  /// A returning node answers on the link shortly before it rejoins gossip, so only a lasting split brain is reported.
+  fileprivate mutating func trackYield(
+    of service: NamespacedName, _ outcome: Layer2Ownership.Outcome, now: ContinuousClock.Instant
+  ) -> String? {
+    guard case .yielded(_, let winner) = outcome else {
+      if !yielded.isEmpty { yielded[service] = nil }
+      return nil
+    }
+    let (since, isReported) = yielded[service] ?? (now, false)
+    let isDue = now - since >= SplitBrainResolver.observationLifetime
+    yielded[service] = (since, isReported || isDue)
+    return isDue && !isReported ? winner : nil
+  }
+}
+
+extension SpeakerInformers {
+  /// Returns the addresses of a Service, or none if it belongs to another load balancer, which may use the same
+  /// addresses on another network.
+  func handledAddresses(of service: KubernetesAPI.Service) -> [IPAddress] {
+    guard service.spec?.loadBalancerClass == handledClass else { return [] }
+    return service.ingressIPs.compactMap { IPAddress($0)?.unmapped }
+  }
+}

@@ -1,0 +1,45 @@
+import Announcement
+import KubernetesAPI
+import Synchronization
+import Timekeeping
+
+extension Layer2Reconciler {
+  /// How long other speakers get to start answering on this speaker's behalf before it stops. The overlap is harmless
+  /// because the replies are identical.
+  private static let restartOverlap = Duration.milliseconds(300)
+  private static let statusCleanupTimeout = Duration.seconds(2)
+
+  /// Starts handing over the addresses. This node answers for each of them until its next owner announces it or the
+  /// timeout expires.
+  func beginShutdown(within timeout: Duration, cause: ShutdownCause) {
+    let isRestarting = isGracefulRestart(cause)
+    let count = state.withLock { state in
+      let commands = state.ownership.beginShutdown(within: timeout, isRestarting: isRestarting)
+      backend.perform(commands)
+      return commands.count
+    }
+    if count == 0 { handoverComplete.open() } else { events.logHandover(addressCount: count) }
+  }
+
+  /// Waits for the handovers, withdraws all remaining addresses and updates their status objects.
+  func finishShutdown(within timeout: Duration, cause: ShutdownCause) async {
+    if isGracefulRestart(cause) { try? await time.sleep(for: Self.restartOverlap) }
+    _ = try? await time.limit(timeout + .seconds(1)) { try await self.handoverComplete.wait() }
+    let announced = state.withLock { state in
+      let (commands, announced) = state.ownership.stop()
+      backend.perform(commands)
+      return announced
+    }
+    events.recordShutdown(
+      withdrawing: announced, isLastSpeaker: view.current?.hasOtherMembers != true)
+    _ = try? await time.limit(Self.statusCleanupTimeout) {
+      for name in announced.keys.sorted() { _ = try await self.statusWriter.reconcile(name) }
+    }
+  }
+
+  /// Whether this node keeps its addresses while its speaker restarts.
+  private func isGracefulRestart(_ cause: ShutdownCause) -> Bool {
+    guard cause == .departure(.comesBack), let view = view.current else { return false }
+    return view.hasOtherMembers && view.cluster.extensions.contains(.gracefulRestart)
+  }
+}

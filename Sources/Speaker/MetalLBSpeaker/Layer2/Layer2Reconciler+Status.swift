@@ -1,0 +1,87 @@
+import Announcement
+import ControllerRuntime
+import KubernetesAPI
+import MetalLBAPI
+import NetworkAddresses
+import Synchronization
+import Timekeeping
+
+extension Layer2Reconciler: NodeStatusSource {
+  /// Handles a change of any node's status object.
+  func handleStatusChange(_ change: Change<ServiceL2Status>) {
+    if let name = change.new?.subject ?? change.old?.subject,
+      state.withLock({ $0.ownership.owners.knows(name) })
+    {
+      queue.add(.service(name))
+    }
+    if let new = change.new, new.status != change.old?.status, let node = new.node {
+      view.recordStatusWrite(by: node)
+    }
+  }
+
+  func desiredStatus(of service: NamespacedName) -> NodeStatusWriter<ServiceL2Status>.DesiredStatus
+  {
+    let now = time.now
+    let exists = informers.services.store[service] != nil
+    let (status, conflicts, addresses) = state.withLock { state in
+      (
+        state.ownership.desiredStatus(of: service, exists: exists, now: now),
+        state.ownership.conflicts(of: service, now: now), state.ownership.addresses(of: service)
+      )
+    }
+    switch status {
+    case .announced(let announcement, let terms):
+      return .present(
+        ServiceL2Status.contents(
+          of: announcement, for: service, node: rules.node,
+          usableInterfaces: backend.usableInterfaces(for: announcement.addresses),
+          conflicts: conflicts.map { ServiceL2Status.Conflict($0.address, $0.conflict) },
+          previous: previousOwner(of: service, addresses), terms: terms))
+    case .standby(let terms):
+      return .present(ServiceL2Status.standby(for: service, node: rules.node, terms: terms))
+    case .absent: return .absent
+    case .unchanged: return .unknown
+    }
+  }
+
+  /// Returns the previous owner of a Service that this node announces. If the Service moved here when this speaker
+  /// started, the first call reads the owner from the status objects of other nodes.
+  private func previousOwner(
+    of service: NamespacedName, _ addresses: [IPAddress]
+  ) -> ServiceL2Status.Previous? {
+    let otherNode = statusCache.otherNodes(about: service).first
+    let (isNew, move) = state.withLock {
+      ($0.moves.explain(service, addresses, previous: otherNode) != nil, $0.moves[service])
+    }
+    guard let move else { return nil }
+    if isNew { events.count(move) }
+    return ServiceL2Status.Previous(
+      node: move.previous, at: move.time.inWholeSeconds, cause: move.cause,
+      gapMilliseconds: move.gapMilliseconds)
+  }
+
+  /// Recorded owners outlive the Pods of all speakers.
+  func outlivesPod(_ service: NamespacedName) -> Bool {
+    state.withLock { $0.ownership.owners.remembers(service) }
+  }
+
+  func disposition(
+    of object: ServiceL2Status, about service: NamespacedName
+  ) -> NodeStatusWriter<ServiceL2Status>.Disposition {
+    guard outlivesPod(service) else { return .delete }
+    guard let record = AddressOwners.Record(object) else { return .checkLater }
+    guard state.withLock({ $0.ownership.owners.isOutdated(record, about: service) }) else {
+      return .keep
+    }
+    // A live node removes its own object. A node that is merely partitioned needs its record when it returns.
+    let node = informers.node(named: record.node)
+    return node?.isReady == true ? .checkLater : .delete
+  }
+
+  /// Without status objects, no owner can be recorded, so all speakers must follow upstream's election order.
+  func didLoseAccess() { gossip.updateMetadata { $0.capabilities.remove(.balancedOwnership) } }
+}
+
+extension Takeover {
+  var gapMilliseconds: Int64? { gap.map { Int64($0 / .milliseconds(1)) } }
+}

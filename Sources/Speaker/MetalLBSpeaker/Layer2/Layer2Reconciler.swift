@@ -1,0 +1,175 @@
+import Announcement
+import ControllerRuntime
+import CoreMetrics
+import KubernetesAPI
+import KubernetesClient
+import Layer2Transport
+import MetalLBAPI
+import NetworkAddresses
+import ServiceLifecycle
+import Synchronization
+import Timekeeping
+
+/// Announces the addresses of Services with ARP and NDP.
+///
+/// ```
+///  Service ─▶ Layer2Reconciler ─▶ Layer2Ownership ─▶ commands ─▶ Layer2Backend ─▶ Layer2Responder ─▶ ARP reply
+///               │ │ │   ▲                                             │
+///               │ │ │   └─────────── interfaces, address reports ─────┘
+///               │ │ └─▶ NodeStatusWriter ────▶ ServiceL2Status
+///               │ └───▶ Layer2EventRecorder ─▶ logs, events, metrics
+///               └─────▶ Layer2Prober ────────▶ probes of other nodes
+/// ```
+///
+/// Nothing here blocks. Decisions read only caches, commands update a table that the packet thread reads, and API
+/// requests and probes run on other workers. A slow API server therefore does not delay a failover.
+final class Layer2Reconciler: Advertiser {
+  enum Key: Hashable, Sendable {
+    case service(NamespacedName)
+    /// Choose owners for the addresses that have none.
+    case assignOwners
+    /// Repeat the gratuitous frames of all addresses, because another node may have announced them for a while.
+    case reannounce
+    /// Publish the interfaces in gossip after a carrier loss has been held back.
+    case publishInterfaces
+    /// Publish in gossip whether this speaker has started recently.
+    case publishTenure
+    /// Offer graceful restart again after a pause.
+    case resumeGracefulRestart
+  }
+
+  struct State {
+    var ownership: Layer2Ownership
+    var moves: MoveMemory
+    var tenure: TenureClock
+    var carrierLoss = CarrierLossDebouncer()
+    /// When each Service was yielded to a node that is missing from gossip, and whether that has been reported.
+    var yielded: [NamespacedName: (since: ContinuousClock.Instant, isReported: Bool)] = [:]
+    /// The backend's interfaces, cached in the form that every decision needs.
+    var interfaces = (statuses: [InterfaceStatus](), local: LocalInterfaces([:]))
+  }
+
+  /// How long members get to agree on owners after a member has returned. This node then announces its addresses again.
+  private static let reannounceDelay = Duration.seconds(1)
+  private static let gracefulRestartPause = Duration.seconds(600)
+
+  let queue: WorkQueue<Key>
+  let tracker: AnnouncementTracker
+  /// Runs the probes. Add it to the manager, too.
+  let prober: Layer2Prober
+  let backend: any Layer2Backend
+  let rules: Layer2Rules
+  let informers: SpeakerInformers
+  let gossip: SpeakerGossip
+  let gossipAddress: IPAddress?
+  let view: SpeakerViewStore
+  /// The status objects of all nodes, which contain the recorded owners.
+  let statusCache: NodeStatusCache<ServiceL2Status>
+  let statusWriter: NodeStatusWriter<ServiceL2Status>
+  let events: Layer2EventRecorder
+  let time: TimeSource
+  /// Opens once the backend has read the interfaces.
+  let interfacesLoaded = Gate()
+  /// Opens during shutdown, once no address is waiting for its next owner.
+  let handoverComplete = Gate()
+  let state: Mutex<State>
+
+  init(
+    manager: Manager, backend: any Layer2Backend, options: SpeakerOptions, client: APIClient,
+    informers: SpeakerInformers, gossip: SpeakerGossip, view: SpeakerViewStore,
+    tracker: AnnouncementTracker, statuses: StatusReconciler, events: AnnouncementEventRecorder,
+    metrics: any MetricsFactory, runProbe: @escaping TCPProbe.Runner
+  ) {
+    self.backend = backend
+    self.informers = informers
+    self.gossip = gossip
+    self.view = view
+    self.tracker = tracker
+    self.events = Layer2EventRecorder(events, informers: informers, metrics: metrics)
+    queue = manager.makeQueue()
+    time = manager.time
+    gossipAddress = options.gossip?.bindAddress
+    rules = Layer2Rules(
+      node: options.nodeName, ignoresExclusionLabel: options.ignoresExclusionLabel,
+      refreshInterval: options.gratuitousInterval)
+    statusCache = NodeStatusCache(
+      of: .allNodes, options: options, client: client, time: time, logger: manager.logger)
+    statusWriter = statuses.makeWriter(for: statusCache)
+    prober = Layer2Prober(
+      manager: manager, backend: backend, interfacesLoaded: interfacesLoaded, options: options,
+      informers: informers, gossip: gossip, view: view, events: self.events, runProbe: runProbe)
+    state = Mutex(
+      State(
+        ownership: Layer2Ownership(rules: rules), moves: MoveMemory(start: time.wall),
+        tenure: TenureClock(now: time.now)))
+    gossip.updateMetadata { $0.tenure = .starting }
+  }
+
+  static func key(for service: NamespacedName) -> Key { .service(service) }
+
+  var protocolName: String { events.base.protocolName }
+
+  var services: [any ServiceLifecycle.Service] {
+    [statusCache.informer, BackendRunner(reconciler: self)]
+  }
+
+  var watches: [Watch<Key>] {
+    [
+      .handling(statusCache.informer, waitsForSync: false) { self.handleStatusChange($0) },
+      Watch { _ in
+        self.gossip.onPossibleSplitBrain { self.schedule(.reannounce, after: Self.reannounceDelay) }
+      },
+    ]
+  }
+
+  func waitUntilBackendIsReady() async throws {
+    try await interfacesLoaded.wait()
+    try await statusCache.informer.waitForSync()
+    if statusCache.informer.unavailable != nil { didLoseAccess() }
+  }
+
+  func apply(_ view: SpeakerView) {
+    let now = time.now
+    state.withLock { $0.tenure.note(hasCompany: view.hasOtherMembers, now: now) }
+    schedule(.publishTenure)
+    prober.queue.add(.linkAddresses)
+    // Assign owners before the Services are queued, so that each Service is reconciled only once.
+    assignOwners(in: view.cluster)
+    let nodes = view.addresses.filter { !view.nodesWithoutSpeaker.contains($0.key) }
+    backend.setPeers(view.memory.peers(of: view.node, nodes: nodes))
+  }
+
+  func reconcile(_ key: Key) -> ReconcileResult {
+    switch key {
+    case .service(let name):
+      tracker.reconcile(name, with: self)
+    case .assignOwners:
+      if let cluster = view.current?.cluster { assignOwners(in: cluster) }
+    case .reannounce:
+      for address in state.withLock(\.ownership.announcedAddresses) { backend.defend(address) }
+    case .publishInterfaces:
+      publishInterfaces()
+    case .publishTenure:
+      let (clock, now) = (state.withLock(\.tenure), time.now)
+      gossip.updateMetadata { $0.tenure = clock.tenure(now: now) }
+      if let delay = clock.timeToNext(now: now) { schedule(.publishTenure, after: delay) }
+    case .resumeGracefulRestart:
+      gossip.updateMetadata { $0.capabilities.insert(.gracefulRestart) }
+    }
+    return .done
+  }
+
+  /// Queues a key ahead of all Services, so that a backlog of Services does not delay timers.
+  func schedule(_ key: Key, after delay: Duration = .zero) {
+    queue.add(key, after: delay, priority: 1)
+  }
+
+  /// Temporarily disables graceful restart in the whole cluster, after the replies of an assisting node were lost.
+  ///
+  /// Switches that inspect ARP always drop such replies. A briefly overloaded node has the same symptom, however, and
+  /// must not disable graceful restart permanently.
+  func pauseGracefulRestart() {
+    gossip.updateMetadata { $0.capabilities.remove(.gracefulRestart) }
+    schedule(.resumeGracefulRestart, after: Self.gracefulRestartPause)
+  }
+}

@@ -1,0 +1,251 @@
+import Announcement
+import ConfigurationWatch
+import ControllerRuntime
+import KubernetesAPI
+import KubernetesClient
+import Layer2Transport
+import Logging
+import MetalLBAPI
+import NetworkAddresses
+import ServiceLifecycle
+
+/// Checks the state of this node and maintains this speaker's `ConfigurationState`.
+///
+/// Every key has its own worker, so a slow request or probe never delays another key.
+actor NodeStateReconciler: Reconciler {
+  enum Key: Hashable, Sendable, CaseIterable {
+    /// Creates the object and writes the result of the configuration check.
+    case configurationStatus
+    /// Writes `status.extensions.deadNodes`.
+    case deadNodes
+    /// Writes `status.extensions.nodeAddresses`.
+    case nodeAddresses
+    /// Writes `status.extensions.kubeProxyFailures`.
+    case kubeProxyFailures
+    /// Responds to a query in the object's annotations.
+    case query
+    /// Checks periodically that kube-proxy works.
+    case kubeProxyHealth
+    /// Polls kube-proxy while new addresses are waiting for its rules.
+    case kubeProxyRules
+  }
+
+  /// The maximum number of node addresses that the CRD accepts.
+  private static let addressLimit = 1024
+  /// The timeout for reporting a failure, which may have affected the connection to the API server, too.
+  private static let reportTimeout = Duration.seconds(4)
+
+  nonisolated let queue: WorkQueue<Key>
+  nonisolated let concurrency = ReconcileConcurrency(workers: Key.allCases.count)
+  private nonisolated let options: SpeakerOptions
+  private nonisolated let informers: SpeakerInformers
+  private nonisolated let gossip: SpeakerGossip
+  private let client: APIClient
+  private let view: SpeakerViewStore
+  private let tracker: AnnouncementTracker
+  private let kubeProxy: KubeProxyProber
+  private nonisolated let stateWriter: ConfigurationStateWriter
+  private let queries: QueryResponder
+  private let recorder: EventRecorder
+  private let logger: Logger
+  /// The kube-proxy failures for which some speaker has already emitted an event, keyed by node name.
+  private var knownFailures: [String: KubeProxyFailure] = [:]
+
+  init(
+    manager: Manager, queue: WorkQueue<Key>, options: SpeakerOptions, client: APIClient,
+    informers: SpeakerInformers, gossip: SpeakerGossip, view: SpeakerViewStore,
+    tracker: AnnouncementTracker, kubeProxy: KubeProxyProber,
+    stateWriter: ConfigurationStateWriter, recorder: EventRecorder
+  ) {
+    self.queue = queue
+    self.options = options
+    self.client = client
+    self.informers = informers
+    self.gossip = gossip
+    self.view = view
+    self.tracker = tracker
+    self.kubeProxy = kubeProxy
+    self.stateWriter = stateWriter
+    self.recorder = recorder
+    logger = manager.logger
+    queries = QueryResponder(
+      options: options, client: client, view: view, tracker: tracker, time: manager.time,
+      logger: manager.logger)
+  }
+
+  nonisolated var watches: [Watch<Key>] {
+    let failures: [Key] = [.kubeProxyFailures] + (options.reportsDeadNodes ? [.deadNodes] : [])
+    return [
+      stateWriter.reports.watch.compactMap { _ in .configurationStatus },
+      Watch { [informers, gossip] enqueue in
+        gossip.onChange { failures.forEach(enqueue) }
+        // The object may be created later, or may still contain the previous speaker's status.
+        informers.states.onChange { _ in
+          (failures + [.configurationStatus, .nodeAddresses, .query]).forEach(enqueue)
+        }
+      },
+    ]
+  }
+
+  func reconcile(_ key: Key) async throws -> ReconcileResult {
+    try await waitForCaches(of: key)
+    switch key {
+    case .configurationStatus: return try await stateWriter.reconcile()
+    case .deadNodes: try await retrying(key, within: .seconds(2)) { try await writeDeadNodes() }
+    case .nodeAddresses: try await writeNodeAddresses()
+    case .kubeProxyFailures:
+      try await retrying(key, within: .seconds(30)) { try await reportKubeProxyFailures() }
+    case .query: if let object { return try await queries.handleQuery(in: object) }
+    case .kubeProxyHealth: return .requeue(after: await checkKubeProxy())
+    case .kubeProxyRules:
+      for service in await kubeProxy.pollRules() {
+        logger.debug(
+          "kube-proxy has programmed rules for the Service",
+          metadata: [LogKey.service: "\(service)"])
+        tracker.enqueue(service)
+      }
+    }
+    return .done
+  }
+
+  /// Waits for only those informers that the key needs.
+  private func waitForCaches(of key: Key) async throws {
+    switch key {
+    case .kubeProxyRules: break
+    case .kubeProxyHealth, .kubeProxyFailures:
+      try await cancelWhenGracefulShutdown { [informers] in try await informers.waitForSync() }
+    case .configurationStatus, .deadNodes, .nodeAddresses, .query:
+      try await cancelWhenGracefulShutdown { [informers] in
+        try await informers.states.waitForSync()
+      }
+    }
+  }
+
+  /// Runs `body`, and limits the backoff of the key if it fails.
+  private func retrying(
+    _ key: Key, within limit: Duration, _ body: () async throws -> Void
+  ) async throws {
+    do {
+      try await body()
+    } catch {
+      queue.add(key, after: limit)
+      throw error
+    }
+  }
+
+  /// This speaker's `ConfigurationState`, or nil if it does not exist.
+  private var object: ConfigurationState? { informers.states.store[options.stateName] }
+
+  // MARK: Nodes
+
+  /// Writes the nodes that this speaker considers dead, for `nodeFailure: Fast`.
+  ///
+  /// The list is written only when it changes, so a node failure costs two writes per speaker: one when the node fails
+  /// and one when it returns. The controller counts how many speakers agree.
+  private func writeDeadNodes() async throws {
+    let nodes = gossip.deadNodes.keys.sorted()
+    guard let object, nodes != object.status?.extensions?.deadNodes ?? [] else { return }
+    do {
+      try await patchExtension(
+        "deadNodes", to: nodes.isEmpty ? .null : .strings(nodes),
+        using: client.timeout(Self.reportTimeout))
+    } catch let error as KubernetesError where error.isNotFound {
+      return
+    }
+    logger.info(
+      "reported failed nodes to the controller",
+      metadata: ["nodes": "\(nodes.joined(separator: ","))"])
+  }
+
+  /// Writes the addresses that are configured on this node, so that the controller does not assign them automatically.
+  ///
+  /// Addresses outside all pools are included, because the controller allocates from a new pool immediately.
+  private func writeNodeAddresses() async throws {
+    guard let configured = view.kernelAddresses?.configured, let object else { return }
+    let addresses = configured.sorted().prefix(Self.addressLimit).map(\.description)
+    guard addresses != object.status?.extensions?.nodeAddresses else { return }
+    do {
+      try await patchExtension("nodeAddresses", to: .strings(addresses), using: client)
+    } catch let error as KubernetesError where error.isNotFound || error.isForbidden {
+      // `ConfigurationStateWriter` recreates the object and logs a missing permission.
+    }
+  }
+
+  /// Sets one field under `status.extensions`, or removes it if the value is null. With upstream's schema, the API
+  /// server prunes these fields.
+  private func patchExtension(
+    _ field: String, to value: JSONValue, using client: APIClient
+  ) async throws {
+    _ = try await client.patch(
+      ConfigurationState.resource, options.stateName.name, namespace: options.namespace,
+      .merge(["status": ["extensions": [field: value]]]), subresource: "status")
+  }
+
+  // MARK: kube-proxy
+
+  /// Checks kube-proxy on this node and publishes a change through gossip. Returns the delay until the next check.
+  private func checkKubeProxy() async -> Duration {
+    let (hasChanged, interval) = await kubeProxy.checkHealth(isAnnounced: tracker.isAnnounced)
+    guard hasChanged else { return interval }
+    let failure = kubeProxy.failure
+    if let failure {
+      logger.error(
+        "kube-proxy has failed on this node", metadata: [LogKey.problem: "\(failure.summary)"])
+    } else {
+      logger.info("kube-proxy has recovered on this node")
+    }
+    gossip.updateMetadata { $0.serving.proxyFailure = failure }
+    queue.add(.kubeProxyFailures)
+    return interval
+  }
+
+  /// Reports kube-proxy failures in events and in the `ConfigurationState`.
+  ///
+  /// A node without kube-proxy's rules usually cannot reach the API server. One healthy speaker therefore reports the
+  /// failures of all nodes. Every other speaker reports only the failure of its own node.
+  private func reportKubeProxyFailures() async throws {
+    let (node, summary) = (options.nodeName, gossip.servingSummary)
+    var failures = summary?.proxyFailures ?? [:]
+    failures[node] = kubeProxy.failure
+    let known = exchange(&knownFailures, with: failures)
+    let reporter = summary?.reporter
+    let reported = failures.filter { reporter == node || $0.key == node }.sorted { $0.key < $1.key }
+    if reporter == node || reporter == nil {
+      for (name, failure) in reported where known[name] != failure { record(failure, on: name) }
+    }
+    let entries = reported.map {
+      ConfigurationState.FailedKubeProxy(node: $0.key, reason: $0.value)
+    }
+    guard let object, entries != object.status?.extensions?.kubeProxyFailures ?? [] else { return }
+    let list = entries.map { entry -> JSONValue in
+      ["node": .string(entry.node), "reason": .string(entry.reason)]
+    }
+    do {
+      try await patchExtension(
+        "kubeProxyFailures", to: list.isEmpty ? .null : .array(list),
+        using: client.timeout(Self.reportTimeout))
+    } catch let error as KubernetesError where error.isNotFound || error.isForbidden {
+      return
+    }
+  }
+
+  private func record(_ failure: KubeProxyFailure, on node: String) {
+    guard let object = informers.node(named: node) else { return }
+    let effect =
+      failure.movesAddresses
+      ? "other nodes take over its addresses where possible"
+      : "the node keeps its addresses until a Service fails on it"
+    recorder.record(
+      .warning, reason: EventReason.kubeProxyFailed.rawValue,
+      "on node \"\(node)\", \(failure.summary); \(effect): restart kube-proxy on the node",
+      on: object)
+  }
+}
+
+extension SpeakerOptions {
+  /// The name of this speaker's `ConfigurationState`.
+  var stateName: NamespacedName {
+    NamespacedName(
+      namespace: namespace, name: ConfigurationStateWriter.Component.speaker(node: nodeName).name)
+  }
+}

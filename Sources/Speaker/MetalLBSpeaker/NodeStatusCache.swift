@@ -1,0 +1,54 @@
+import Announcement
+import ControllerRuntime
+import KubernetesAPI
+import KubernetesClient
+import Logging
+import Timekeeping
+
+/// A cache of the status objects of one kind.
+struct NodeStatusCache<Object: NodeStatusObject>: Sendable {
+  /// The nodes whose objects are read.
+  enum Scope: Sendable {
+    /// Only this node's objects, for kinds in which every node reports independently.
+    case ownNode
+    /// The objects of all nodes, for kinds in which only one node should report on a subject.
+    case allNodes
+  }
+
+  private static var index: String { "subject" }
+
+  /// The node that this process runs on.
+  let node: String
+  /// The namespace of the objects.
+  let namespace: String
+  let informer: Informer<Object>
+
+  init(
+    of scope: Scope, options: SpeakerOptions, client: APIClient, time: TimeSource, logger: Logger
+  ) {
+    node = options.nodeName
+    namespace = options.namespace
+    let own = Object.labels(node: node).map { "\($0)=\($1)" }.sorted()
+    informer = Informer(
+      client: client, namespace: namespace,
+      labelSelector: scope == .ownNode ? own.joined(separator: ",") : nil,
+      indexes: [StoreIndex(name: Self.index) { $0.subject.map { ["\($0)"] } ?? [] }],
+      isOptional: true, time: time, logger: logger)
+  }
+
+  /// The objects about a subject.
+  func objects(about subject: Object.Subject) -> [Object] {
+    informer.store.values(index: Self.index, key: "\(subject)")
+  }
+
+  /// Returns the other nodes that have an object for a subject, newest object first.
+  func otherNodes(about subject: Object.Subject) -> [String] {
+    objects(about: subject)
+      .filter { !$0.speaks(for: node) && $0.metadata.deletionTimestamp == nil }
+      .sorted { $0.creationTime > $1.creationTime }.compactMap(\.node)
+  }
+}
+
+extension NodeStatusObject {
+  fileprivate var creationTime: Int64 { metadata.creationTimestamp?.microseconds ?? 0 }
+}

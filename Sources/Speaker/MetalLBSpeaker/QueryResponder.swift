@@ -1,0 +1,134 @@
+import Announcement
+import ControllerRuntime
+import KubernetesAPI
+import KubernetesClient
+import Logging
+import MetalLBAPI
+import Timekeeping
+
+/// Responds to user queries, one at a time. Queries arrive as annotations on this speaker's `ConfigurationState`.
+///
+/// A query names a Service, never an address. The Service is read again for each query and limits which packets may be
+/// sent, so queries cannot be used to scan the network.
+actor QueryResponder {
+  /// The maximum number of ports to probe for one Service.
+  private static let portLimit = 8
+
+  private let options: SpeakerOptions
+  private let client: APIClient
+  private let view: SpeakerViewStore
+  private let tracker: AnnouncementTracker
+  private let time: TimeSource
+  private let logger: Logger
+  private var rateLimit = QuestionGate()
+  /// Whether the API server has denied permission to write annotations.
+  private var isForbidden = false
+
+  init(
+    options: SpeakerOptions, client: APIClient, view: SpeakerViewStore,
+    tracker: AnnouncementTracker, time: TimeSource, logger: Logger
+  ) {
+    self.options = options
+    self.client = client
+    self.view = view
+    self.tracker = tracker
+    self.time = time
+    self.logger = logger
+  }
+
+  /// Responds to the query in the object's annotations, if there is one.
+  func handleQuery(in object: ConfigurationState) async throws -> ReconcileResult {
+    guard !isForbidden else { return .done }
+    guard let view = view.current else { return .requeue(after: .seconds(1)) }
+    do {
+      return try await handleQuery(in: object, view)
+    } catch let error as KubernetesError where error.isForbidden {
+      isForbidden = true
+      logger.warning(
+        "not permitted to respond to diagnostic queries", metadata: [LogKey.error: "\(error)"])
+      return .done
+    } catch let error as KubernetesError where error.isNotFound {
+      // The object was deleted along with its query.
+      return .done
+    }
+  }
+
+  private func handleQuery(
+    in object: ConfigurationState, _ view: SpeakerView
+  ) async throws -> ReconcileResult {
+    let annotations = object.metadata.annotations
+    let query = annotations[SpeakerQuestion.annotation]
+      .flatMap { SpeakerQuestion(annotation: $0) }
+    switch rateLimit.note(query, now: time.now) {
+    case .nothing(let delay): return delay.map { .requeue(after: $0) } ?? .done
+    case .tidy:
+      try await annotate(
+        object, [SpeakerQuestion.annotation: .null, SpeakerAnswer.annotation: .null])
+      return .done
+    case .refuse(let query):
+      try await write(
+        SpeakerAnswer(id: query.id, version: options.version, error: .busy), to: object)
+    case .answer(let query):
+      let last = annotations[SpeakerAnswer.annotation].flatMap { SpeakerAnswer(annotation: $0) }
+      // The previous process has already responded.
+      guard last?.id != query.id else { break }
+      try await write(makeResponse(to: query, view), to: object)
+    }
+    return .requeue(after: QuestionGate.window)
+  }
+
+  private func makeResponse(
+    to query: SpeakerQuestion, _ view: SpeakerView
+  ) async throws -> SpeakerAnswer {
+    var response = SpeakerAnswer(id: query.id, version: options.version)
+    var target: QueryTarget?
+    if !query.about.isEmpty {
+      target = try await self.target(of: query, view)
+      guard target != nil else {
+        return SpeakerAnswer(id: query.id, version: options.version, error: .notServed)
+      }
+    }
+    if query.wants(.state), let target {
+      let flows = UntranslatedFlows.present(to: target.service.addresses)
+      response.untranslated = flows.isEmpty ? nil : flows
+      response.filters = await ForeignFilters.present(on: target.service.addresses)
+    }
+    if query.wants(.rules) { response.rules = await ForeignFilters.allRules() }
+    for advertiser in tracker.advertisers {
+      await advertiser.respond(to: query, about: target, in: view, into: &response)
+    }
+    return response
+  }
+
+  /// Returns nil unless the Service exists and is eligible for announcement by this installation.
+  private func target(
+    of query: SpeakerQuestion, _ view: SpeakerView
+  ) async throws -> QueryTarget? {
+    guard let name = query.service,
+      let service = try await client.find(Service.self, name.name, namespace: name.namespace),
+      let eligible = try? EligibleService(
+        ServiceFacts(service), loadBalancerClass: options.handledClass,
+        configuration: view.configuration)
+    else { return nil }
+    let ports = (service.spec?.ports ?? []).filter { $0.protocol ?? "TCP" == "TCP" }
+      .compactMap { UInt16(exactly: $0.port) }
+    return QueryTarget(service: eligible, ports: Array(ports.prefix(Self.portLimit)))
+  }
+
+  private func write(_ response: SpeakerAnswer, to object: ConfigurationState) async throws {
+    try await annotate(object, [SpeakerAnswer.annotation: .string(response.text)])
+  }
+
+  private func annotate(_ object: ConfigurationState, _ annotations: JSONValue) async throws {
+    _ = try await client.patch(
+      ConfigurationState.resource, object.metadata.name, namespace: object.metadata.namespace,
+      .merge(["metadata": ["annotations": annotations]]))
+  }
+}
+
+/// The Service that a query refers to.
+struct QueryTarget: Sendable {
+  let service: EligibleService
+  /// The TCP ports to probe.
+  let ports: [UInt16]
+}

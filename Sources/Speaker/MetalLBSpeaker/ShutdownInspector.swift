@@ -1,0 +1,83 @@
+import Announcement
+import ControllerRuntime
+import KubernetesAPI
+import KubernetesClient
+import Timekeeping
+
+/// Why this speaker is shutting down.
+enum ShutdownCause: Sendable, Hashable {
+  /// The DaemonSet has been deleted or is being deleted.
+  case uninstalled
+  case departure(NodeDeparture)
+}
+
+/// Determines why this speaker is shutting down, which decides what happens to its addresses.
+///
+/// | Cause | Routers | Other speakers (layer 2) |
+/// |---|---|---|
+/// | the DaemonSet is deleted or being deleted | drop the routes immediately | take over the addresses |
+/// | the node shuts down or leaves (``NodeDeparture``) | shift traffic, then drop the routes | take over the addresses |
+/// | anything else, such as an update or a crash | keep the routes until the restart | answer on its behalf until then |
+///
+/// If the DaemonSet cannot be read, the deletion of the speaker's Pod is treated as an update.
+struct ShutdownInspector: Sendable {
+  private enum Owner {
+    case unknown
+    case deleted
+    case found(DaemonSet)
+  }
+
+  /// The timeout for the API requests. Sessions and routes stay unchanged in the meantime.
+  private static let timeout = Duration.seconds(3)
+  /// The timeout on a host that may soon lose its network.
+  private static let shortTimeout = Duration.seconds(1)
+
+  let client: APIClient
+  let pod: OwnPod
+  let podName: String
+  let namespace: String
+  /// The Pods of all speakers, or nil if they are not tracked.
+  let speakers: SpeakerPods?
+  let time: TimeSource
+
+  func cause(_ view: SpeakerView?) async -> ShutdownCause {
+    let node = view.flatMap { $0.cluster.nodes[$0.node] }
+    guard NodeDeparture(of: node, isReplaced: true) == .comesBack else {
+      return .departure(.goesAway)
+    }
+    let mayLeave = NodeDeparture(of: node, isReplaced: false) == .leaves
+    let owner = await owner(within: mayLeave ? Self.shortTimeout : Self.timeout)
+    var daemonSet: DaemonSet?
+    switch owner {
+    case .deleted: return .uninstalled
+    case .found(let found): daemonSet = found
+    case .unknown: break
+    }
+    let pods = speakers?.all ?? []
+    let own = pods.first { $0.metadata.name == podName }
+    return .departure(
+      NodeDeparture(of: node, isReplaced: own?.isReplaced(by: daemonSet, among: pods) ?? true))
+  }
+
+  /// Whether the next speaker on this node will have the given environment variable. Returns true if that cannot be
+  /// determined.
+  func successorHas(variable name: String) async -> Bool {
+    guard case .found(let daemonSet) = await owner(within: Self.timeout) else { return true }
+    let containers = daemonSet.spec?.template.spec.containers ?? []
+    return containers.isEmpty
+      || containers.contains { $0.env?.contains { $0.name == name } ?? false }
+  }
+
+  private func owner(within duration: Duration) async -> Owner {
+    let result = try? await time.limit(duration) { () async throws -> Owner in
+      guard let owner = try await pod.controller(), owner.kind == DaemonSet.resource.kind else {
+        return .unknown
+      }
+      let found = try await client.find(DaemonSet.self, owner.name, namespace: namespace)
+      guard let found, found.metadata.uid == owner.uid, found.metadata.deletionTimestamp == nil
+      else { return .deleted }
+      return .found(found)
+    }
+    return result ?? .unknown
+  }
+}

@@ -1,0 +1,37 @@
+import Announcement
+import BFDTransport
+import BGPTransport
+import ControllerRuntime
+import CoreMetrics
+import Layer2Transport
+import Logging
+
+/// The interfaces through which the speaker uses its node's network. Tests replace them with fakes.
+struct SpeakerBackends: Sendable {
+  var layer2: any Layer2Backend
+  /// The backend for native BGP. The FRR backends depend on informers, so they are created later.
+  var bgp: (any BGPBackend)?
+  var bfd: BFDDaemon?
+  var connections: @Sendable () -> KernelConnections = { .present }
+  var fetchKubeProxyReport: @Sendable () async -> ProxyReport? = KubeProxy().report
+  var runProbe: TCPProbe.Runner = { await $0.run() }
+  /// Creates advertisers in addition to those for layer 2 and BGP.
+  var makeOtherAdvertisers: @Sendable (Manager, AnnouncementTracker) -> [any Advertiser] = { _, _ in
+    []
+  }
+}
+
+extension SpeakerBackends {
+  /// Creates the daemons that the options select.
+  init(options: SpeakerOptions, metrics factory: any MetricsFactory, logger: Logger) throws {
+    self.init(layer2: try Layer2Announcer(options: options, metrics: factory, logger: logger))
+    guard options.bgpType == .native else { return }
+    var bgpConfiguration = BGPDaemon.Configuration()
+    bgpConfiguration.monitoringStation = MonitoringStation(
+      options.bmpCollector, systemName: options.nodeName, version: options.version)
+    bgp = BGPDaemon(bgpConfiguration, metrics: factory, logger: logger)
+    var bfdConfiguration = BFDDaemon.Configuration()
+    bfdConfiguration.isRealTime = options.runsBFDInRealTime
+    bfd = try BFDDaemon(configuration: bfdConfiguration, logger: logger, metricsFactory: factory)
+  }
+}

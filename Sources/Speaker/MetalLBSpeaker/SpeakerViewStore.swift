@@ -1,0 +1,73 @@
+import Announcement
+import ControllerRuntime
+import KubernetesAPI
+import Layer2Transport
+import MetalLBAPI
+import Synchronization
+import Timekeeping
+
+/// Holds the current ``SpeakerView``, and collects the inputs to it that do not come from informers or gossip.
+///
+/// ``ClusterViewReconciler`` computes the view. All other components use only this store, so they never wait for that
+/// computation.
+final class SpeakerViewStore: Sendable {
+  /// The delay that gives the controller time to assign an address and other nodes time to take over.
+  static let reviewDelay = Duration.seconds(2)
+
+  private struct State {
+    var view: SpeakerView?
+    var kernelAddresses: KernelAddresses?
+    var lostSpeakers = LostSpeakers()
+  }
+
+  let queue: WorkQueue<ClusterViewReconciler.Key>
+  private let nodeStateQueue: WorkQueue<NodeStateReconciler.Key>
+  private let time: TimeSource
+  private let state = Mutex(State())
+
+  init(manager: Manager, nodeStateQueue: WorkQueue<NodeStateReconciler.Key>) {
+    queue = manager.makeQueue()
+    self.nodeStateQueue = nodeStateQueue
+    time = manager.time
+  }
+
+  /// The latest view, or nil until the configuration and the members are known.
+  var current: SpeakerView? { state.withLock(\.view) }
+
+  /// The addresses of this node's kernel, or nil until they have been read.
+  var kernelAddresses: KernelAddresses? { state.withLock(\.kernelAddresses) }
+
+  func publish(_ view: SpeakerView) { state.withLock { $0.view = view } }
+
+  /// Records the addresses of this node's kernel after a change of its interfaces.
+  func update(_ kernel: KernelAddresses) {
+    state.withLock { $0.kernelAddresses = kernel }
+    queue.add(.cluster)
+    scheduleConfigurationCheck()
+    nodeStateQueue.add(.nodeAddresses)
+  }
+
+  /// Records that a speaker has written a status object, which proves that it is alive.
+  ///
+  /// - Parameter label: The value of the object's node label.
+  func recordStatusWrite(by label: String) {
+    let now = time.now
+    let isNewProof = withLostSpeakers {
+      $0.noteWrite(by: { StatusLabel.value(ofNode: $0) == label }, now: now)
+    }
+    if isNewProof { queue.add(.cluster) }
+  }
+
+  /// Reads or updates the speakers that are running but missing from gossip. `body` must not use this store.
+  func withLostSpeakers<Value: Sendable>(_ body: (inout LostSpeakers) -> Value) -> Value {
+    state.withLock { body(&$0.lostSpeakers) }
+  }
+
+  /// Schedules a check of the configuration against this node's interfaces and ports.
+  func scheduleConfigurationCheck() { queue.add(.configurationCheck) }
+
+  /// Schedules the review of a Service. Its low priority ensures that reviews never delay a failover.
+  func scheduleReview(of service: NamespacedName, after delay: Duration = reviewDelay) {
+    queue.add(.review(service), after: delay, priority: -1)
+  }
+}

@@ -1,0 +1,43 @@
+import Announcement
+import ControllerRuntime
+import KubernetesClient
+import Logging
+import Timekeeping
+
+/// Runs the writes of all ``NodeStatusWriter``s of this speaker.
+struct StatusReconciler: Reconciler {
+  /// A ``NodeStatusWriter/Work`` item of any kind of status object, together with the function that performs it.
+  struct Key: Hashable, Sendable, CustomStringConvertible {
+    let work: any Hashable & Sendable
+    let perform: @Sendable () async throws -> ReconcileResult
+
+    var description: String { "\(work)" }
+    static func == (left: Key, right: Key) -> Bool {
+      func isEqual<Work: Equatable>(_ work: Work) -> Bool { work == right.work as? Work }
+      return isEqual(left.work)
+    }
+    func hash(into hasher: inout Hasher) { work.hash(into: &hasher) }
+  }
+
+  /// The number of workers that the backlog of one kind may occupy.
+  static let backlogWorkers = 4
+  /// The number of workers that the backlogs of all three kinds may occupy.
+  static let allBacklogWorkers = 3 * backlogWorkers
+
+  let queue: WorkQueue<Key>
+  /// Four workers remain for new changes even if every kind has a backlog.
+  let concurrency = ReconcileConcurrency(
+    workers: allBacklogWorkers + 4, executor: RequestThread.shared)
+  let client: APIClient
+  /// The Pod that owns this node's status objects.
+  let pod: OwnPod
+  let tracker: AnnouncementTracker
+  let time: TimeSource
+  let logger: Logger
+
+  func makeWriter<Object>(for cache: NodeStatusCache<Object>) -> NodeStatusWriter<Object> {
+    NodeStatusWriter(cache, reconciler: self)
+  }
+
+  func reconcile(_ key: Key) async throws -> ReconcileResult { try await key.perform() }
+}

@@ -1,0 +1,68 @@
+import BGP
+import KubernetesAPI
+import KubernetesClient
+import KubernetesTesting
+import MetalLBAPI
+import NetworkAddresses
+import Synchronization
+import Testing
+
+@testable import MetalLBSpeaker
+
+/// Tests the migration from frr-k8s to the native backend, during which the two never have sessions at the same time.
+@Suite(.timeLimit(.minutes(2))) struct FRRK8sTakeoverTests {
+  private static let idle = """
+      sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode
+       0: 00000000:00B3 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0        0 1
+       1: 010200C0:C35C 010200C0:00B3 06 00000000:00000000 00:00000000 00000000     0        0 0
+
+    """
+  private static let busy =
+    idle
+    + "   2: 010200C0:C35D 010200C0:00B3 01 00000000:00000000 00:00000000 00000000     0        0 2\n"
+
+  @Test func `Sessions start after the frr-k8s sessions have closed`() async throws {
+    let table = Mutex(Self.busy)
+    let routers = FakeBGPBackend()
+    try await Scene.with(nodes: 1, advertisement: nil) { scene in
+      let node = scene.nodes[0]
+      _ = try await scene.client.create(
+        BGPPeer(
+          metadata: ObjectMeta(name: "router", namespace: scene.namespace),
+          spec: BGPPeer.Spec(myASN: 64_500, peerASN: 64_501, peerAddress: "192.0.2.1")))
+      for name in [node, "other"] {
+        _ = try await scene.client.create(
+          FRRConfiguration(
+            metadata: ObjectMeta(name: "metallb-\(name)", namespace: scene.namespace),
+            spec: FRRConfiguration.Spec()))
+      }
+      try await scene.withSpeaker(
+        on: node, announcer: RecordedAnnouncer(),
+        bgp: routers, connections: { KernelConnections(table.withLock { $0 }) }
+      ) { _ in
+        try await scene.cluster.eventuallyGone(FRRConfiguration.self, "metallb-\(node)")
+        try await routers.eventually { $0.hasAllRoutes }
+        #expect(routers.current.peers.isEmpty)
+        table.withLock { $0 = Self.idle }
+        try await routers.eventually { $0.peers.map(\.name) == ["router"] }
+      }
+      _ = try await scene.client.get(
+        FRRConfiguration.self, "metallb-other", namespace: scene.namespace)
+    }
+  }
+
+  @Test func `Reads the remote ends of connections from the kernel's tables`() throws {
+    #expect(KernelConnections(Self.idle).remotePorts.isEmpty)
+    let four = try #require(IPAddress("192.0.2.1"))
+    #expect(KernelConnections(Self.busy).remotePorts == [four: [179]])
+    let six = """
+        sl  local_address                         remote_address                        st
+         0: B80D0120000000000000000001000000:C35C B80D0120000000000000000002000000:00B3 01
+         1: 0000000000000000FFFF0000010200C0:C35C 0000000000000000FFFF0000010200C0:04BB 01
+         2: nonsense
+
+      """
+    let address = try #require(IPAddress("2001:db8::2"))
+    #expect(KernelConnections("", six).remotePorts == [address: [179], four: [1211]])
+  }
+}

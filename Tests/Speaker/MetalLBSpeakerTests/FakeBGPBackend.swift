@@ -1,0 +1,168 @@
+import BGP
+import BGPMessages
+import ClusterConfiguration
+import KubernetesAPI
+import NetworkAddresses
+import ServiceLifecycle
+import Synchronization
+import Timekeeping
+
+@testable import MetalLBSpeaker
+
+/// A fake BGP backend that records what routers should receive. Every peer receives every route immediately.
+final class FakeBGPBackend: BGPBackend {
+  struct State: Sendable {
+    var peers: [PeerSettings] = []
+    var routes: [RouteSource: [RouteAnnouncement]] = [:]
+    var hasAllRoutes = false
+    /// The peers without a session.
+    var failures: [String: SessionFailure] = [:]
+    var notifications: [String: NotificationMessage] = [:]
+    var withheld: [String: Set<AddressFamily>] = [:]
+    /// The BFD state of each peer that uses BFD.
+    var isPathUp: [String: Bool] = [:]
+    var shutdown: BGPShutdown?
+    /// The reason why peers cannot connect to this node, if any.
+    var listeningProblem: String?
+  }
+
+  struct TimeoutError: Error, CustomStringConvertible {
+    var state: State
+    var description: String { "timed out in state \(state)" }
+  }
+
+  let reports: AsyncStream<PeerReport>
+  private let reportContinuation: AsyncStream<PeerReport>.Continuation
+  private let state = Mutex(State())
+  private let waiters = Mutex<[AsyncStream<State>.Continuation]>([])
+  private let start = ContinuousClock.now
+
+  init() { (reports, reportContinuation) = AsyncStream.makeStream() }
+
+  var current: State { state.withLock { $0 } }
+
+  /// The prefixes of a Service.
+  func prefixes(of service: NamespacedName) -> [String] {
+    current.routes[RouteSource(service), default: []].map(\.prefix.description)
+  }
+
+  private func change(_ body: (inout State) -> Void) {
+    let state = state.withLock { state in
+      body(&state)
+      return state
+    }
+    for waiter in waiters.withLock({ $0 }) { waiter.yield(state) }
+  }
+
+  /// Returns once the condition holds; throws after half a minute.
+  func eventually(_ condition: @escaping @Sendable (State) -> Bool) async throws {
+    let (stream, continuation) = AsyncStream<State>.makeStream()
+    waiters.withLock { $0.append(continuation) }
+    continuation.yield(current)
+    let done = try await TimeSource.system.limit(.seconds(30)) {
+      for await state in stream where condition(state) { return true }
+      return false
+    }
+    if done != true { throw TimeoutError(state: current) }
+  }
+
+  /// Takes a session down, or brings it back up if `failure` is nil.
+  ///
+  /// - Parameter notification: The NOTIFICATION that the router sent earlier.
+  func setSession(
+    _ peer: String, failure: SessionFailure?, after notification: NotificationMessage? = nil
+  ) {
+    change {
+      $0.failures[peer] = failure
+      $0.notifications[peer] = notification
+    }
+    if let failure {
+      reportContinuation.yield(PeerReport(peer: peer, event: .lost(failure)))
+    } else {
+      reportContinuation.yield(PeerReport(peer: peer, event: .established(nil)))
+      reportContinuation.yield(PeerReport(peer: peer, event: .synchronized))
+    }
+  }
+
+  /// Simulates a change of a peer's BFD state.
+  func setPath(to peer: String, isUp: Bool) {
+    change { $0.isPathUp[peer] = isUp }
+    reportContinuation.yield(PeerReport(peer: peer, event: .synchronized))
+  }
+
+  /// Simulates another process using the port on which peers connect.
+  func losePort(_ problem: String) {
+    change { $0.listeningProblem = problem }
+    for peer in current.peers {
+      reportContinuation.yield(PeerReport(peer: peer.name, event: .cannotAccept))
+    }
+  }
+
+  /// Simulates that this node has no address to use as the next hop for a family.
+  func setNextHop(missing family: AddressFamily, of peer: String) {
+    change { $0.withheld[peer] = [family] }
+    reportContinuation.yield(PeerReport(peer: peer, event: .noNextHop(family)))
+  }
+
+  // MARK: BGPBackend
+
+  var services: [any ServiceLifecycle.Service] { [] }
+
+  var peers: [PeerStatus] {
+    let state = current
+    return state.peers.map { peer in
+      let failure = state.failures[peer.name]
+      var status = PeerStatus(
+        name: peer.name, port: peer.port, state: failure == nil ? .established : .active,
+        since: start)
+      status.lastFailure = failure
+      status.isPathUp = state.isPathUp[peer.name]
+      status.listeningProblem = state.listeningProblem
+      status.withheldFamilies = state.withheld[peer.name] ?? []
+      status.lastNotification = state.notifications[peer.name]
+      status.failingSince = failure.map { _ in start }
+      return status
+    }
+  }
+
+  func setPeers(_ peers: [ConfiguredPeer], identifier: IPv4Address) {
+    let peers = peers.map { PeerSettings($0, identifier: identifier) }
+    let old = Set(current.peers.map(\.name))
+    change { $0.peers = peers }
+    for peer in peers where !old.contains(peer.name) {
+      reportContinuation.yield(PeerReport(peer: peer.name, event: .synchronized))
+    }
+  }
+
+  func setRoutes(_ announcements: [RouteAnnouncement], of source: RouteSource) {
+    change { $0.routes[source] = announcements.isEmpty ? nil : announcements }
+  }
+
+  func setAddressMobility(_ mobility: AddressMobility) {}
+
+  func bfdChanged(peer: String, to change: PathChange) {}
+
+  func completeInitialRoutes() { change { $0.hasAllRoutes = true } }
+
+  func peers(announcing sources: [RouteSource]) -> [RouteSource: Set<String>] {
+    let state = current
+    let established = Set(state.peers.map(\.name)).subtracting(state.failures.keys)
+    return Dictionary(uniqueKeysWithValues: sources.map { ($0, established) })
+  }
+
+  func announcedRoutes() -> [String: [AnnouncedRoute]] {
+    let state = current
+    let sources = state.routes.sorted { $0.key.name < $1.key.name }
+    let routes = sources.flatMap { source, announcements in
+      announcements.map {
+        AnnouncedRoute(prefix: $0.prefix, nextHop: nil, sources: [source])
+      }
+    }
+    let established = state.peers.filter { state.failures[$0.name] == nil }
+    return Dictionary(uniqueKeysWithValues: established.map { ($0.name, routes) })
+  }
+
+  func end(_ shutdown: BGPShutdown, within duration: Duration) {
+    change { $0.shutdown = $0.shutdown ?? shutdown }
+  }
+}

@@ -1,0 +1,62 @@
+import Announcement
+import ClusterConfiguration
+import KubernetesAPI
+import NetworkAddresses
+import Testing
+
+@testable import MetalLBSpeaker
+
+@Suite struct ProbeBacklogTests {
+  /// Returns a probe for the Service with the given name.
+  private func probe(_ kind: ServingProbes.Probe.Kind, _ name: String) throws -> ServingProbes.Probe
+  {
+    let key = NamespacedName(namespace: "default", name: name)
+    var facts = ServiceFacts(key: key, addresses: [try #require(IPAddress("192.0.2.1"))])
+    facts.ports = .init(tcp: 80, healthCheck: 30_000)
+    let pool = ConfiguredPool(
+      name: "gold", source: ConfigurationObject(reference: ObjectReference()),
+      ranges: [try #require(AddressRange("192.0.2.0/24"))],
+      l2Advertisements: [])
+    let situation = ServiceSituation(
+      key, facts, endpoints: UsableEndpoints(exist: true, nodes: []),
+      configuration: ValidatedConfiguration(pools: [pool]))
+    var probes = ServingProbes()
+    let due = probes.setTarget(ServingProbes.Target(situation, owner: "node2"), of: key)
+    return try #require(due.first { $0.kind == kind })
+  }
+
+  @Test func `Urgent probes are sent first, and each probe is sent once`() throws {
+    let (a, b, c) = (try probe(.syn, "a"), try probe(.syn, "b"), try probe(.syn, "c"))
+    var backlog = ProbeBacklog()
+    for probe in [a, b, c, a] { backlog.add(probe, isUrgent: false) }
+    backlog.add(c, isUrgent: true)
+    backlog.add(c, isUrgent: false)
+    let sent = (0..<4).map { _ in
+      let probe = backlog.next(.syn)
+      if let probe { backlog.finish(probe) }
+      return probe
+    }
+    #expect(sent == [c, a, b, nil])
+  }
+
+  @Test func `A health check does not wait for SYN probes`() throws {
+    let healthCheck = try probe(.healthCheck, "a")
+    var backlog = ProbeBacklog()
+    backlog.add(try probe(.syn, "a"), isUrgent: true)
+    backlog.add(healthCheck, isUrgent: false)
+    let next = backlog.next(.healthCheck)
+    #expect(next == healthCheck)
+  }
+
+  @Test func `A probe that is added while it is in flight waits for its result`() throws {
+    let probe = try probe(.healthCheck, "a")
+    var backlog = ProbeBacklog()
+    backlog.add(probe, isUrgent: false)
+    _ = backlog.next(.healthCheck)
+    backlog.add(probe, isUrgent: true)
+    let whileInFlight = backlog.next(.healthCheck)
+    backlog.finish(probe)
+    let afterward = backlog.next(.healthCheck)
+    #expect(whileInFlight == nil && afterward == probe)
+  }
+}

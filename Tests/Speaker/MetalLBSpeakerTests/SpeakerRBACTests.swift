@@ -1,0 +1,139 @@
+import Foundation
+import KubernetesAPI
+import KubernetesClient
+import KubernetesTesting
+import LabCluster
+import Logging
+import Testing
+
+@testable import MetalLBSpeaker
+
+/// Tests speakers with upstream's RBAC permissions, which allow listing Pods but not watching them.
+@Suite(.timeLimit(.minutes(2))) struct SpeakerRBACTests {
+  private let hosts = GossipHosts()
+  private let log = RecordedLog()
+
+  private func account(_ scene: Scene, pods verbs: [String]) async throws -> APIClient {
+    let read = ["get", "list", "watch"]
+    return try await scene.cluster.account(
+      "speaker",
+      [
+        PolicyRule(
+          apiGroups: [""], resources: ["services", "endpoints", "nodes", "namespaces"], verbs: read),
+        PolicyRule(
+          apiGroups: ["discovery.k8s.io"], resources: ["endpointslices"], verbs: read),
+        PolicyRule(apiGroups: [""], resources: ["events"], verbs: ["create", "patch"]),
+        PolicyRule(apiGroups: [""], resources: ["secrets", "configmaps"], verbs: read),
+        PolicyRule(apiGroups: [""], resources: ["pods"], verbs: verbs),
+        PolicyRule(
+          apiGroups: ["metallb.io"],
+          resources: [
+            "bfdprofiles", "bgpadvertisements", "bgppeers", "communities", "ipaddresspools",
+            "l2advertisements",
+          ], verbs: read),
+        PolicyRule(
+          apiGroups: ["metallb.io"],
+          resources: [
+            "servicel2statuses", "servicel2statuses/status", "configurationstates",
+            "configurationstates/status",
+          ], verbs: ["*"]),
+      ])
+  }
+
+  private func expectOneWarning(sourceLocation: SourceLocation = #_sourceLocation) {
+    let warnings = log.lines.filter {
+      $0.level >= .warning && $0.metadata["kind"]?.hasPrefix("pods") == true
+    }
+    #expect(warnings.count == 1, "\(warnings)", sourceLocation: sourceLocation)
+  }
+
+  @Test func `Ready Pods count as speakers when Pods can only be listed`() async throws {
+    try await Scene.with { scene in
+      let client = try await account(scene, pods: ["get", "list"])
+      // This makes the second node the leader.
+      try await scene.setSpeaker(on: scene.nodes[0], ready: false)
+      try await scene.withSpeaker(on: scene.nodes[1], client: client, logger: log.logger) {
+        speaker in
+        try await speaker.isAnnouncing([scene.address])
+        await speaker.checks.wait(for: .configuration)
+        expectOneWarning()
+      }
+    }
+  }
+
+  @Test(.needsClusterOfItsOwn)
+  func `Every ready Node is a member when Pods cannot be read`() async throws {
+    try await Scene.with(isAlone: true) { scene in
+      let client = try await account(scene, pods: ["get"])
+      try await scene.setSpeaker(on: scene.nodes[0], ready: false)
+      try await scene.withSpeaker(on: scene.nodes[1], client: client, logger: log.logger) {
+        second in
+        try await log.line { $0.metadata["reason"] == "notOwner" }
+        try await scene.setNode(scene.nodes[0], ready: false)
+        try await second.isAnnouncing([scene.address])
+        expectOneWarning()
+      }
+    }
+  }
+
+  @Test func `Speakers find each other by gossip when Pods can only be listed`() async throws {
+    try await Scene.with { scene in
+      try await hosts.placePods(scene)
+      let client = try await account(scene, pods: ["get", "list"])
+      let (first, second) = (try hosts.options(0), try hosts.options(1))
+      try await scene.withSpeaker(
+        on: scene.nodes[1], client: client, logger: log.logger, change: { $0.gossip = second }
+      ) { other in
+        try await other.isAnnouncing([scene.address])
+        try await scene.withSpeaker(
+          on: scene.nodes[0], client: client, change: { $0.gossip = first }
+        ) { leader in
+          try await leader.isAnnouncing([scene.address])
+          try await other.isAnnouncing([])
+        }
+        expectOneWarning()
+      }
+    }
+  }
+
+  @Test func `Readiness is used instead of gossip when Pods cannot be read`() async throws {
+    try await Scene.with { scene in
+      let client = try await account(scene, pods: ["get"])
+      let options = try hosts.options(0)
+      try await scene.withSpeaker(
+        on: scene.nodes[0], client: client, change: { $0.gossip = options }
+      ) { speaker in try await speaker.isAnnouncing([scene.address]) }
+    }
+  }
+
+  @Test func `Listed Pods determine membership when the key is also missing`() async throws {
+    try await Scene.with { scene in
+      let client = try await account(scene, pods: ["get", "list"])
+      try await scene.setSpeaker(on: scene.nodes[0], ready: false)
+      var options = try hosts.options(1)
+      options.secretDirectory = "/nonexistent"
+      let gossip = options
+      try await scene.withSpeaker(
+        on: scene.nodes[1], client: client, change: { $0.gossip = gossip }
+      ) { speaker in try await speaker.isAnnouncing([scene.address]) }
+    }
+  }
+
+  @Test(.faultsOnRequest)
+  func `A failed initial list is retried quickly`() async throws {
+    try await Scene.with(nodes: 1) { scene in
+      let client = try await account(scene, pods: ["get", "list"])
+      let fault = try scene.cluster.inject(
+        .status(500), ["pods"], verbs: ["list"],
+        users: ["system:serviceaccount:\(scene.namespace):speaker"], .init(count: 2))
+      let options = try hosts.options(0)
+      try await scene.withSpeaker(
+        on: scene.nodes[0], client: client, change: { $0.gossip = options }
+      ) { speaker in
+        // This succeeds within 30 seconds, although successful lists are a minute apart.
+        try await speaker.isAnnouncing([scene.address])
+      }
+      #expect(fault.end().hits == 2)
+    }
+  }
+}
