@@ -155,7 +155,7 @@ final class Layer2Prober: Reconciler {
       return .requeue(after: Self.kernelInterval)
     }
     let kernel = backend.kernelAddresses
-    for service in informers.services.store.values where service.spec?.type == "LoadBalancer" {
+    for service in informers.services.store.values where service.spec?.type == .loadBalancer {
       for address in informers.handledAddresses(of: service) {
         guard let exposure = kernel.exposure(of: address) else { continue }
         events.record(exposure, of: address, service: service.namespacedName, on: object)

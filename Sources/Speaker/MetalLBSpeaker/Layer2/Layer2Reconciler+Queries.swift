@@ -53,7 +53,7 @@ extension Layer2Reconciler {
     let members = view.cluster.members.subtracting(view.cluster.away.keys)
       .subtracting(view.cluster.partitioned)
     var status = SpeakerAnswer.State(
-      outcome: outcome?.word, reason: outcome?.reason?.word, links: links,
+      outcome: outcome?.apiValue, reason: outcome?.reason?.word, links: links,
       members: members.count)
     status.explanation = outcome?.reason?.sentence
     let unseen = Set(view.cluster.nodes.keys).subtracting(members).sorted()
@@ -122,7 +122,7 @@ extension Duration {
 }
 
 extension Layer2Ownership.Outcome {
-  fileprivate var word: SpeakerAnswer.State.Outcome {
+  fileprivate var apiValue: SpeakerAnswer.State.Outcome {
     switch self {
     case .announced: .announced
     case .withheld: .withheld
