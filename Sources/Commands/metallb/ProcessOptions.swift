@@ -138,7 +138,7 @@ extension Readiness {
 ///   for releasing a Lease.
 func runUntilSignalled(_ services: [any Service], grace: Duration, logger: Logger) async throws {
   raiseDescriptorLimit()
-  let group = ServiceGroup(parts: services, grace: grace, logger: logger)
+  let group = ServiceGroup(running: services, gracePeriod: grace, logger: logger)
   let signals = await UnixSignalsSequence(trapping: .sigterm, .sigint)
   do {
     try await withThrowingTaskGroup(of: Void.self) { tasks in

@@ -15,7 +15,7 @@ final class ConfigurationReconciler: SingletonReconciler {
   /// Sends every assessment, after ``changes``.
   let assessments = EventSource<ConfigurationAssessment>()
   private let informers: Informers
-  private let follower: ConfigurationFollower
+  private let tracker: ConfigurationTracker
   private let recorder: EventRecorder
   private let metrics: ControllerMetrics
   private let time: TimeSource
@@ -23,18 +23,18 @@ final class ConfigurationReconciler: SingletonReconciler {
   private let warnings = Mutex(DelayedWarnings())
 
   init(
-    _ informers: Informers, follower: ConfigurationFollower, recorder: EventRecorder,
+    _ informers: Informers, tracker: ConfigurationTracker, recorder: EventRecorder,
     metrics: ControllerMetrics, manager: Manager
   ) {
     self.informers = informers
-    self.follower = follower
+    self.tracker = tracker
     self.recorder = recorder
     self.metrics = metrics
     (trigger, time, logger) = (manager.makeTrigger(), manager.time, manager.logger)
   }
 
   /// The last assessment, or `nil` before the first reconcile.
-  var current: ConfigurationAssessment? { follower.current }
+  var current: ConfigurationAssessment? { tracker.current }
 
   var watches: [Watch<Void>] {
     [
@@ -69,7 +69,7 @@ final class ConfigurationReconciler: SingletonReconciler {
 
   func reconcile() -> ReconcileResult {
     // The controller records events for all problems, but its own state shows only the problems that affect it.
-    let step = follower.step()
+    let step = tracker.step()
     let assessment = step.assessment.affecting(.controller)
     if step.isNew {
       logger.info(
@@ -84,7 +84,7 @@ final class ConfigurationReconciler: SingletonReconciler {
   }
 
   /// Logs and records new problems. Returns whether other problems are still pending and may need reporting later.
-  private func reportProblems(_ step: ConfigurationFollower.Step) -> Bool {
+  private func reportProblems(_ step: ConfigurationTracker.Step) -> Bool {
     let (due, isWaiting) = warnings.withLock { warnings in
       (warnings.due(step.assessment.warnings, now: time.now), warnings.isWaiting)
     }

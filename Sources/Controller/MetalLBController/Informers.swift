@@ -106,9 +106,9 @@ struct Informers: Sendable {
       + configuration.all + secrets
   }
 
-  /// Creates the follower that assembles the configuration from the caches.
-  func makeFollower(bgpType: String, time: TimeSource) -> ConfigurationFollower {
-    ConfigurationFollower(
+  /// Creates the tracker that assembles the configuration from the caches.
+  func makeTracker(bgpType: String, time: TimeSource) -> ConfigurationTracker {
+    ConfigurationTracker(
       configuration, nodes: { nodeLabels }, occupied: { occupied },
       retained: { RetainedAddresses.entries(of: retained.store.values.first) }, bgpType: bgpType,
       time: time)

@@ -14,7 +14,7 @@ extension MetalLBControllerService {
     manager.add(leaderServices: informers.all)
 
     let configuration = ConfigurationReconciler(
-      informers, follower: informers.makeFollower(bgpType: options.bgpType, time: time),
+      informers, tracker: informers.makeTracker(bgpType: options.bgpType, time: time),
       recorder: recorder, metrics: metrics, manager: manager)
     configuration.assessments.subscribe { [readiness] _ in readiness(nil) }
     let secret = MemberlistSecretReconciler(

@@ -99,9 +99,10 @@ final class ServiceReconciler: Reconciler {
       State(convergence: ServiceConvergence(loadBalancerClass: options.loadBalancerClass)))
     // There is a backlog if more Services are queued than there are writers.
     let isBusy = { @Sendable [queue] in queue.count > Self.writers }
-    recorder.makeWay { _ in isBusy() }
-    informers.services.expectEchoes(
-      of: { [weak self] name in self?.state.withLock { $0.writes.written(name) } }, areMany: isBusy)
+    recorder.deferEvents { _ in isBusy() }
+    informers.services.skipOwnWrites(
+      lastWrite: { [weak self] name in self?.state.withLock { $0.writes.written(name) } },
+      hasBacklog: isBusy)
   }
 
   var watches: [Watch<Key>] {

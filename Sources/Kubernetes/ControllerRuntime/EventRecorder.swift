@@ -107,7 +107,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
   /// Delays each event by up to a few seconds while there is more urgent work for the same server.
   ///
   /// - Parameter isBusy: Receives the number of queued events and returns whether they should wait.
-  package func makeWay(while isBusy: @escaping @Sendable (_ waiting: Int) -> Bool) {
+  package func deferEvents(while isBusy: @escaping @Sendable (_ waiting: Int) -> Bool) {
     state.withLock { $0.isBusy = isBusy }
   }
 

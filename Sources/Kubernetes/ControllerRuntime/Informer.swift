@@ -13,10 +13,10 @@ package import Timekeeping
 package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   package typealias Handler = @Sendable (Change<R>) -> Void
 
-  /// See ``expectEchoes(of:areMany:)``.
+  /// See ``skipOwnWrites(lastWrite:hasBacklog:)``.
   struct OwnWrites: Sendable {
-    var last: @Sendable (NamespacedName) -> R?
-    var areMany: @Sendable () -> Bool
+    var lastWrite: @Sendable (NamespacedName) -> R?
+    var hasBacklog: @Sendable () -> Bool
   }
 
   package let store: Store<R>
@@ -92,13 +92,14 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   /// ``run()``.
   ///
   /// - Parameters:
-  ///   - last: Returns the response to the last write of an object, until the informer has delivered that version.
-  ///   - areMany: Returns whether a backlog is being written. While it is, events are read in batches, up to 0.1 s
+  ///   - lastWrite: Returns the response to the last write of an object, until the informer has delivered that version.
+  ///   - hasBacklog: Returns whether a backlog is being written. While it is, events are read in batches, up to 0.1 s
   ///     late.
-  package func expectEchoes(
-    of last: @escaping @Sendable (NamespacedName) -> R?, areMany: @escaping @Sendable () -> Bool
+  package func skipOwnWrites(
+    lastWrite: @escaping @Sendable (NamespacedName) -> R?,
+    hasBacklog: @escaping @Sendable () -> Bool
   ) {
-    state.withLock { $0.ownWrites = OwnWrites(last: last, areMany: areMany) }
+    state.withLock { $0.ownWrites = OwnWrites(lastWrite: lastWrite, hasBacklog: hasBacklog) }
   }
 
   /// Restricts the informer to the objects that match the filter, or removes the restriction.
@@ -112,15 +113,6 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
       return state.usableFilter == old ? nil : exchange(&state.filterChanged, with: Gate())
     }
     changed?.open()
-  }
-
-  /// Adds a key to `queue` for every change, unless `key` returns `nil`.
-  package func enqueue<Key>(
-    into queue: WorkQueue<Key>, _ key: @escaping @Sendable (Change<R>) -> Key?
-  ) {
-    onChange { change in
-      if let key = key(change) { queue.add(key) }
-    }
   }
 
   /// Whether the initial list has been loaded into the store.

@@ -7,7 +7,7 @@ package import Timekeeping
 /// Runs the reconcilers of a process, and the leader election, informers and other services that they depend on.
 ///
 /// ```
-/// Informer ─▶ Watch ─▶ WorkQueue ─▶ Controller (workers, retries) ─▶ Reconciler
+/// Informer ─▶ Watch ─▶ WorkQueue ─▶ workers, with retries ─▶ Reconciler
 /// ```
 ///
 /// Services and reconcilers start in the order in which they were added and stop in reverse order, so add
@@ -90,8 +90,7 @@ package final class Manager: Service {
     for watch in watches { watch.subscribe { queue.add($0) } }
     syncGates.withLock { $0.append(synced) }
     let controller = Controller(
-      name: name, queue: queue, workers: reconciler.concurrency.workers,
-      executor: reconciler.concurrency.executor, logger: logger,
+      name: name, queue: queue, concurrency: reconciler.concurrency, logger: logger,
       ready: { [weak self, elector] in
         for watch in watches { try await watch.waitForSync() }
         synced.open()
@@ -129,7 +128,7 @@ package final class Manager: Service {
   package func run() async throws {
     var all = services.withLock { exchange(&$0, with: []) }
     if let elector { all.insert(elector, at: 0) }
-    try await ServiceGroup(parts: all, logger: logger).run()
+    try await ServiceGroup(running: all, logger: logger).run()
   }
 
   /// Runs a manager until graceful shutdown or cancellation. Whenever the Lease is lost, the manager is discarded with
@@ -159,7 +158,7 @@ private struct LeaderServices: Service {
     } catch is CancellationError {
       return
     }
-    try await ServiceGroup(parts: services, logger: logger).run()
+    try await ServiceGroup(running: services, logger: logger).run()
   }
 }
 

@@ -236,7 +236,9 @@ actor Reflector<R: KubernetesResource> {
     while let event = try await events.next(isolation: self) {
       let hasWaited = time.now - idleSince > .milliseconds(1)
       if let operation = perform(step(.received(read(event)))) { return operation }
-      if hasWaited, ownWrites?.areMany() == true { try await time.sleep(for: Self.batchInterval) }
+      if hasWaited, ownWrites?.hasBacklog() == true {
+        try await time.sleep(for: Self.batchInterval)
+      }
       idleSince = time.now
     }
     return try end()
@@ -252,7 +254,7 @@ actor Reflector<R: KubernetesResource> {
     case .added(let object), .modified(let object):
       guard let ownWrites, !machine.isStreamingList else { return decode(object) }
       let (key, version) = object.identity
-      guard let written = ownWrites.last(key) else { return decode(object) }
+      guard let written = ownWrites.lastWrite(key) else { return decode(object) }
       if written.metadata.resourceVersion == version { return .upsert(written, version: version) }
       guard ObjectMeta(resourceVersion: version).version < written.metadata.version else {
         return decode(object)

@@ -1,10 +1,10 @@
 internal import Synchronization
-package import Timekeeping
+internal import Timekeeping
 
 /// A queue of keys that need to be reconciled.
 ///
 /// Adding never blocks or fails. A key that is queued or being processed is not queued twice (see `WorkQueueCore` for
-/// the rules). Delayed keys require ``run()``, which the queue's controller calls.
+/// the rules). Create a queue with ``Manager/makeQueue(maximumDelay:)``. The manager also runs it.
 package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
   private struct State {
     var core: WorkQueueCore<Key>
@@ -25,7 +25,7 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
   /// - Parameters:
   ///   - baseDelay: The delay after a key's first failure. Each further failure doubles it.
   ///   - maximumDelay: The upper limit of the delay.
-  package init(
+  init(
     baseDelay: Duration = .milliseconds(5), maximumDelay: Duration = .seconds(120),
     time: TimeSource = .system
   ) {
@@ -45,9 +45,9 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
     change { $0.add(key, due: due, priority: priority) }
   }
 
-  /// Adds the key after its backoff delay, which doubles with each call until ``forget(_:)``. Returns the delay.
+  /// Adds the key after its backoff delay, which doubles with each call until `forget(_:)`. Returns the delay.
   @discardableResult
-  package func addRateLimited(_ key: Key) -> Duration {
+  func addRateLimited(_ key: Key) -> Duration {
     let now = time.now
     var delay = Duration.zero
     change { core in
@@ -58,10 +58,10 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
   }
 
   /// Resets the backoff of a key after a success.
-  package func forget(_ key: Key) { state.withLock { $0.core.forget(key) } }
+  func forget(_ key: Key) { state.withLock { $0.core.forget(key) } }
 
   /// The number of failures of the key since it was last forgotten.
-  package func failureCount(_ key: Key) -> Int {
+  func failureCount(_ key: Key) -> Int {
     state.withLock { $0.core.failureCount(key) }
   }
 
@@ -69,15 +69,15 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
   package var count: Int { state.withLock { $0.core.queuedCount } }
 
   /// Whether nothing is queued, delayed or being processed.
-  package var isIdle: Bool {
+  var isIdle: Bool {
     state.withLock {
       $0.core.queuedCount == 0 && $0.core.delayedCount == 0 && $0.core.processingCount == 0
     }
   }
 
-  package var isShutDown: Bool { state.withLock { $0.isShutDown } }
+  var isShutDown: Bool { state.withLock { $0.isShutDown } }
 
-  /// Waits for the next key. Returns `nil` once the queue is shut down or the task is canceled. Call ``done(_:)`` for
+  /// Waits for the next key. Returns `nil` once the queue is shut down or the task is canceled. Call `done(_:)` for
   /// every returned key.
   package func next() async -> Key? {
     if !Task.isCancelled, let key = state.withLock({ $0.isShutDown ? nil : $0.core.next() }) {
@@ -106,10 +106,10 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
   }
 
   /// Marks a key as processed, whether or not it succeeded. If the key was added in the meantime, it is requeued.
-  package func done(_ key: Key) { change { $0.done(key) } }
+  func done(_ key: Key) { change { $0.done(key) } }
 
   /// Wakes all waiting workers with `nil`. Queued keys are not removed.
-  package func shutDown() {
+  func shutDown() {
     let waiters = state.withLock { state in
       state.isShutDown = true
       defer { state.waiters = [] }

@@ -88,7 +88,7 @@ package struct WebhookEndpoint: ServiceLifecycle.Service {
       } respond: { request, _ in
         await respond(to: request)
       }
-      try await serve(ServiceGroup(parts: [server], logger: logger))
+      try await serve(ServiceGroup(running: [server], logger: logger))
     }
   }
 

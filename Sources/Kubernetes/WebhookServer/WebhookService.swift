@@ -80,7 +80,7 @@ package struct WebhookService: ServiceLifecycle.Service {
       let endpoint = endpoint(reconciler.served.source) {
         try await reconciler.served.waitForFirst()
       }
-      try await ServiceGroup(parts: [reconciler, endpoint], logger: logger).run()
+      try await ServiceGroup(running: [reconciler, endpoint], logger: logger).run()
     case .directory(let path):
       let source = CertificateSource.directory(path)
       try await endpoint(source) { try await waitForFiles(source) }.run()

@@ -32,7 +32,7 @@ package struct RestartingServiceGroup<Settings: Sendable>: ServiceLifecycle.Serv
   private func serve(_ settings: Settings) async throws -> Settings? {
     let started = Gate()
     let group = ServiceGroup(
-      parts: [Starter(started: started)] + (try makeServices(settings)), logger: logger)
+      running: [Starter(started: started)] + (try makeServices(settings)), logger: logger)
     return try await withThrowingTaskGroup(of: Settings?.self) { tasks in
       tasks.addTask {
         try await group.run()

@@ -33,7 +33,7 @@ actor ClusterViewReconciler: Reconciler {
   nonisolated let informers: SpeakerInformers
   let options: SpeakerOptions
   let tracker: AnnouncementTracker
-  let configuration: ConfigurationFollower
+  let configuration: ConfigurationTracker
   let recorder: EventRecorder
   let metrics: SpeakerMetrics
   let time: TimeSource
@@ -64,7 +64,7 @@ actor ClusterViewReconciler: Reconciler {
     self.metrics = metrics
     time = manager.time
     logger = manager.logger
-    configuration = ConfigurationFollower(
+    configuration = ConfigurationTracker(
       informers.configuration, nodes: { informers.nodes.store.values.map(\.metadata.labels) },
       bgpType: options.bgpType.rawValue, time: manager.time)
   }

@@ -98,7 +98,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       fetchReport: backends.fetchKubeProxyReport, runProbe: backends.runProbe)
     let tracker = AnnouncementTracker(
       informers: informers, view: view, kubeProxy: kubeProxy, metrics: metrics, time: time)
-    recorder.makeWay { queued in
+    recorder.deferEvents { queued in
       tracker.isBusy || queued > AnnouncementBurst.backlogThreshold && tracker.pausesBacklogs
     }
     let stateWriter = ConfigurationStateWriter(

@@ -111,9 +111,9 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   init(_ cache: NodeStatusCache<Object>, reconciler: StatusReconciler) {
     self.cache = cache
     self.reconciler = reconciler
-    cache.informer.expectEchoes(
-      of: { [self] name in state.withLock { $0.pending.written(name) } },
-      areMany: { [self] in !state.withLock(\.backlog.isEmpty) })
+    cache.informer.skipOwnWrites(
+      lastWrite: { [self] name in state.withLock { $0.pending.written(name) } },
+      hasBacklog: { [self] in !state.withLock(\.backlog.isEmpty) })
     cache.informer.onChange { [self] change in
       let written = state.withLock { state in
         defer { state.pending.observe(change.key, change.new) }

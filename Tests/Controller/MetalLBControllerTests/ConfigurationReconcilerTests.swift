@@ -54,7 +54,7 @@ import Timekeeping
       Informers(
         client: client, options: ControllerOptions(namespace: "metallb-system"), time: time,
         logger: logger),
-      follower: ConfigurationFollower(time: time) { [legacy] in
+      tracker: ConfigurationTracker(time: time) { [legacy] in
         ConfigurationSources(legacy: legacy.value)
       },
       recorder: EventRecorder(client: client, component: "test", time: time, logger: logger),

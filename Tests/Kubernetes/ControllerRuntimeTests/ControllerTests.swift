@@ -78,7 +78,9 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     let running = Mutex<[String: Int]>([:])
     let gate = Gate()
     let (starts, started) = AsyncStream.makeStream(of: String.self)
-    let controller = Controller<String>(name: "test", workers: 4, logger: silent) { key in
+    let controller = Controller<String>(
+      name: "test", queue: WorkQueue(), concurrency: .init(workers: 4), logger: silent
+    ) { key in
       running.withLock { $0[key, default: 0] += 1 }
       #expect(running.withLock { $0[key] } == 1)
       started.yield(key)
@@ -102,7 +104,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     let gate = Gate()
     let (runs, run) = AsyncStream.makeStream(of: Bool.self)
     let controller = Controller<String>(
-      name: "test", logger: silent, ready: { try await gate.wait() }
+      name: "test", queue: WorkQueue(), logger: silent, ready: { try await gate.wait() }
     ) { _ in
       run.yield(gate.isOpen)
       return .done
@@ -119,7 +121,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     let gate = Gate()
     let (starts, started) = AsyncStream.makeStream(of: Void.self)
     let finished = Mutex<[String]>([])
-    let controller = Controller<String>(name: "test", logger: silent) { key in
+    let controller = Controller<String>(name: "test", queue: WorkQueue(), logger: silent) { key in
       started.yield()
       try await gate.wait()
       finished.withLock { $0.append(key) }
@@ -144,7 +146,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     let (waits, waiting) = AsyncStream.makeStream(of: Void.self)
     let never = Gate()
     let controller = Controller<String>(
-      name: "test", logger: silent,
+      name: "test", queue: WorkQueue(), logger: silent,
       ready: {
         waiting.yield()
         try await never.wait()

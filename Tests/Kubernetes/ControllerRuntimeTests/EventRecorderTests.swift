@@ -83,7 +83,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       let clock = ManualClock()
       let recorder = EventRecorder(
         client: cluster.client, component: "c", time: TimeSource(clock: clock), logger: silent)
-      recorder.makeWay { _ in true }
+      recorder.deferEvents { _ in true }
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask { try await recorder.run() }
         recorder.record(.normal, reason: "R", "m", on: service(cluster.namespace))

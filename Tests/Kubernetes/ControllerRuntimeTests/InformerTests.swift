@@ -36,7 +36,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   }
 
   @Test(.faultsOnRequest, arguments: [false, true])
-  func `our own write is not decoded, and an overwritten version is skipped`(areMany: Bool)
+  func `our own write is not decoded, and an overwritten version is skipped`(hasBacklog: Bool)
     async throws
   {
     try await withTestCluster { cluster in
@@ -46,7 +46,8 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       let informer = Informer<ConfigMap>(
         client: client, namespace: cluster.namespace, labelSelector: "app=x", logger: silent)
       let written = Mutex<ConfigMap?>(nil)
-      informer.expectEchoes(of: { _ in written.withLock { $0 } }, areMany: { areMany })
+      informer.skipOwnWrites(
+        lastWrite: { _ in written.withLock { $0 } }, hasBacklog: { hasBacklog })
       try await running(informer) { changes in
         try await informer.waitForSync()
         var object = try await client.create(map("own", cluster, labels: ["app": "x"]))

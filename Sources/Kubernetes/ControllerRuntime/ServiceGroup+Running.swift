@@ -5,12 +5,12 @@ extension ServiceGroup {
   /// Creates a group that identifies its services by type name in log messages. By default the library prints each
   /// service with all its properties, which takes a third of the time from process start to the first request.
   ///
-  /// - Parameter grace: How long a graceful shutdown may take before the services are canceled, or `nil` for no limit.
-  package init(parts: [any Service], grace: Duration? = nil, logger: Logger) {
+  /// - Parameter gracePeriod: How long a graceful shutdown may take before the services are canceled, or `nil` for no limit.
+  package init(running services: [any Service], gracePeriod: Duration? = nil, logger: Logger) {
     var configuration = ServiceGroupConfiguration(
-      services: parts.map { .init(service: $0, serviceName: "\(type(of: $0))") },
+      services: services.map { .init(service: $0, serviceName: "\(type(of: $0))") },
       logger: logger)
-    configuration.maximumGracefulShutdownDuration = grace
+    configuration.maximumGracefulShutdownDuration = gracePeriod
     self.init(configuration: configuration)
   }
 }

@@ -6,7 +6,7 @@ package import Timekeeping
 /// problems.
 ///
 /// Sources are assembled outside the lock that guards ``current``, so readers never wait for a large configuration.
-package final class ConfigurationFollower: Sendable {
+package final class ConfigurationTracker: Sendable {
   /// The result of one assembly of the sources.
   package struct Step: Sendable {
     package var assessment: ConfigurationAssessment
