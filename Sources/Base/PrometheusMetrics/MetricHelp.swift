@@ -50,6 +50,10 @@ package enum MetricHelp {
       "Upper bound of the failover time in seconds, from the last contact with the previous node to this node's first announcement",
     "metallb_layer2_unanswered_total":
       "Number of unanswered ARP and NDP probes for IPs that another node announces, by IP",
+    "metallb_handover_forwarded_packets_total":
+      "Number of packets that this node has forwarded to another node because it does not hold their connection",
+    "metallb_handover_connections":
+      "Number of open TCP connections from external clients to load balancer IPs that pass through this node",
     "metallb_speaker_services":
       "Number of LoadBalancer Services in the cluster as observed by this speaker, by state",
   ]

@@ -79,6 +79,8 @@ package struct ClusterView: Sendable, Hashable {
   package var nodeAddresses = NodeAddresses()
   /// The tenure of members that are not settled yet.
   package var tenures: [String: SpeakerMetadata.Tenure] = [:]
+  /// The links of the members on which connection handover is active.
+  package var handoverLinks: [String: [HandoverLink]] = [:]
 
   /// Applies `drainOn` for any protocol: removes the nodes that are being drained, unless all candidates are.
   ///
@@ -142,6 +144,10 @@ package struct ClusterView: Sendable, Hashable {
       extensions: told.count == metadata.count ? common : [],
       interfaces: memory.interfaces.merging(told.mapValues(\.interfaces)) { _, told in told })
     tenures = told.mapValues(\.tenure).filter { $0.value != .settled }
+    handoverLinks = told.compactMapValues { $0.handover?.links }
+    if !metadata.isEmpty, handoverLinks.count == metadata.count {
+      extensions.insert(.connectionHandover)
+    }
     let serving = ServingSummary(
       Dictionary(uniqueKeysWithValues: metadata.keys.map { ($0, told[$0]) }), absentees: absentees,
       suspects: suspects)

@@ -28,7 +28,7 @@ package struct PeerMemory: Sendable, Hashable {
     for (node, bytes) in metadata where nodes.contains(node) {
       guard var new = SpeakerMetadata(decoding: bytes) else { continue }
       // These fields are meaningless once the node is lost.
-      (new.tenure, new.serving) = (.settled, ServingStatus())
+      (new.tenure, new.serving, new.handover) = (.settled, ServingStatus(), nil)
       told[node] = new
     }
   }

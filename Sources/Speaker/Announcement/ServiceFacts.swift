@@ -23,6 +23,7 @@ package struct ServiceFacts: Sendable, Hashable {
   /// The nodes on which addresses of the Service are configured, according to the controller. Usually empty.
   package var configuredOnNodes: [IPAddress: Set<String>] = [:]
   package var ports = Ports()
+  package var hasOnlyTCPPorts = true
 
   /// The ports through which speakers probe the Service.
   package struct Ports: Sendable, Hashable {
@@ -69,6 +70,7 @@ package struct ServiceFacts: Sendable, Hashable {
     ports = Ports(
       tcp: tcp.flatMap { UInt16(exactly: $0.port) },
       healthCheck: service.spec?.healthCheckNodePort.flatMap { UInt16(exactly: $0) })
+    hasOnlyTCPPorts = (service.spec?.ports ?? []).allSatisfy { $0.transport == .tcp }
     addresses = []
     entriesWithoutAddress = []
     ports.sourceRanges = service.spec?.loadBalancerSourceRanges ?? []

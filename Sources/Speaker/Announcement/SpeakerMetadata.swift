@@ -12,6 +12,7 @@ package import NetworkAddresses
 ///  | with `gracefulRestart`: the number of interfaces, or 0 | each, in the same order: its MAC address (6 bytes)
 ///  | with `servingChecks`: the ``ServingStatus``
 ///  | with `linkAddresses`: their number | each: length, IP address
+///  | with `connectionHandover`: the ``HandoverStatus``
 /// ```
 ///
 /// Numbers are big-endian, lengths and counts one byte. Later versions may append fields: readers ignore them.
@@ -32,6 +33,8 @@ package struct SpeakerMetadata: Sendable, Hashable {
   package var serving = ServingStatus()
   /// The addresses at which other speakers probe this node if gossip cannot reach it. See ``AnnouncedLinks``.
   package var linkAddresses: [IPAddress] = []
+  /// Nil unless connection handover is enabled and works on the node.
+  package var handover: HandoverStatus?
 
   /// The age of a speaker, as a measure of its stability.
   package enum Tenure: UInt8, Sendable, Hashable {
@@ -74,6 +77,9 @@ package struct SpeakerMetadata: Sendable, Hashable {
     package static let camelCaseValues = Capabilities(rawValue: 512)
     /// Publishes a ``ServingStatus``, and moves addresses away from nodes that do not serve traffic.
     package static let servingChecks = Capabilities(rawValue: 4096)
+    /// Marks the presence of ``SpeakerMetadata/handover``. It is set only in the encoded form, and in
+    /// ``ClusterView/extensions`` if all members publish the field.
+    package static let connectionHandover = Capabilities(rawValue: 8192)
 
     /// The extensions that this version supports.
     package static let known: Capabilities = [
@@ -119,6 +125,9 @@ package struct SpeakerMetadata: Sendable, Hashable {
     let serving = capabilities.contains(.servingChecks) ? serving.encoded : []
     // Reserve the maximum size, so that a new status never displaces other fields.
     if !serving.isEmpty { room -= ServingStatus.maximumSize }
+    let handover = handover?.encoded ?? []
+    if !handover.isEmpty { capabilities.insert(.connectionHandover) }
+    room -= handover.count
     if names.count > 255 || listed.count > room {
       capabilities.subtract([.interfaceAvailability, .familyAvailability])
       (listed, families) = ([0], [])
@@ -145,12 +154,12 @@ package struct SpeakerMetadata: Sendable, Hashable {
     }
     var fields = version + listed + families + addresses + tenure + links + serving
     let probed = linkAddresses.flatMap { Self.text($0.bytes) }
-    if !probed.isEmpty, Self.start.count + 4 + fields.count + probed.count < Self.limit {
+    if !probed.isEmpty, Self.start.count + 4 + fields.count + probed.count + handover.count < Self.limit {
       capabilities.insert(.linkAddresses)
       fields += [UInt8(linkAddresses.count)] + probed
     }
     let flags = (0..<4).map { UInt8(truncatingIfNeeded: capabilities.rawValue >> (24 - 8 * $0)) }
-    return Self.start + flags + fields
+    return Self.start + flags + fields + handover
   }
 
   private static func text(_ bytes: [UInt8]) -> [UInt8] {
@@ -225,12 +234,19 @@ package struct SpeakerMetadata: Sendable, Hashable {
         linkAddresses.append(address)
       }
     }
+    var handover: HandoverStatus?
+    if capabilities.contains(.connectionHandover) {
+      guard let status = HandoverStatus(consuming: &rest) else { return nil }
+      handover = status
+    }
     self.init(
-      version: version, capabilities: capabilities.subtracting(.linkAddresses),
+      version: version,
+      capabilities: capabilities.subtracting([.linkAddresses, .connectionHandover]),
       interfaces: Dictionary(
         zip(names, families.map(Self.families)), uniquingKeysWith: { first, _ in first }),
       hardwareAddresses: addresses)
     self.linkAddresses = linkAddresses
+    self.handover = handover
     self.tenure = tenure
     self.serving = serving
     self.links = LinkAddresses(Dictionary(zip(names, links)) { first, _ in first })

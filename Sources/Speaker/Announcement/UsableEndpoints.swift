@@ -6,6 +6,8 @@ package struct UsableEndpoints: Sendable, Hashable {
   package var exist: Bool
   /// The number of usable endpoints on each node. Nodes without any are omitted.
   private var counts: [String: Int]
+  /// The nodes whose usable endpoints are all terminating.
+  private(set) var terminatingNodes: Set<String> = []
 
   /// - Parameter nodes: the nodes that host one endpoint each.
   package init(exist: Bool, nodes: Set<String>) {
@@ -18,14 +20,17 @@ package struct UsableEndpoints: Sendable, Hashable {
     exist = false
     // A dual-stack Pod is in one slice of each family.
     var families: [String: [String: Int]] = [:]
+    var readyNodes: Set<String> = []
     for slice in slices {
       for endpoint in slice.endpoints ?? [] where endpoint.isUsable {
         exist = true
         guard let node = endpoint.nodeName else { continue }
         families[slice.addressType, default: [:]][node, default: 0] += 1
+        if endpoint.conditions?.ready ?? true { readyNodes.insert(node) }
       }
     }
     counts = families.values.reduce(into: [:]) { $0.merge($1, uniquingKeysWith: max) }
+    if readyNodes.count < counts.count { terminatingNodes = nodes.subtracting(readyNodes) }
   }
 
   /// The nodes that host at least one usable endpoint. A node that is inserted counts as hosting one.

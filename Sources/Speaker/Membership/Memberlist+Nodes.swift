@@ -22,6 +22,11 @@ extension Memberlist {
     watch.linkAddresses = addresses
   }
 
+  /// Sets whether a silent node is declared dead without waiting for ``MemberlistParameters/toleratedSilence``.
+  package mutating func setFastFailover(_ isEnabled: Bool) {
+    watch.toleratedSilence = isEnabled ? .zero : parameters.toleratedSilence
+  }
+
   /// Handles the result of ``Action/askKernel(_:of:)``. Do not call this method if there was no response.
   package mutating func kernelAnswered(
     _ answer: KernelAnswer, to question: KernelQuestion, now: ContinuousClock.Instant,

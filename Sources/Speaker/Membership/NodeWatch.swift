@@ -132,7 +132,7 @@ struct NodeWatch: Sendable {
   private static let memory = Duration.seconds(600)
 
   private let own: String
-  private let toleratedSilence: Duration
+  var toleratedSilence: Duration
   /// The addresses of each member on the links that it announces on, if gossip does not use those links.
   var linkAddresses: [String: Set<MemberAddress>] = [:]
   private(set) var isOn = false

@@ -208,6 +208,10 @@ actor MembershipLoop {
     core?.setLinkAddresses(addresses)
   }
 
+  func setFastFailover(_ isEnabled: Bool) {
+    core?.setFastFailover(isEnabled)
+  }
+
   func setKeys(_ keys: [GossipKey]) {
     core?.setKeys(keys)
   }

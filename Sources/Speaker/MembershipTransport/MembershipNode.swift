@@ -26,6 +26,7 @@ package final class MembershipNode: ServiceLifecycle.Service {
     var metadata: [UInt8]?
     var keys: [GossipKey]?
     var watchesNodes: Bool?
+    var hasFastFailover = false
     var linkAddresses: [String: Set<MemberAddress>] = [:]
     var loop: MembershipLoop?
   }
@@ -80,6 +81,12 @@ package final class MembershipNode: ServiceLifecycle.Service {
   package func watchNodes(_ isOn: Bool) {
     guard wishes.withLock({ $0.watchesNodes }) != isOn else { return }
     wish { $0.watchesNodes = isOn }
+  }
+
+  /// Sets whether a silent node is declared dead without waiting for ``MemberlistParameters/toleratedSilence``.
+  package func setFastFailover(_ isEnabled: Bool) {
+    guard wishes.withLock({ $0.hasFastFailover }) != isEnabled else { return }
+    wish { $0.hasFastFailover = isEnabled }
   }
 
   /// Sets each member's addresses on the links that it announces on, at which its kernel is also probed.
@@ -152,6 +159,7 @@ package final class MembershipNode: ServiceLifecycle.Service {
         // ``setMetadata(_:)`` has checked the length.
         if let metadata { try? loop.setMetadata(metadata) }
         loop.setLinkAddresses(wishes.withLock { $0.linkAddresses })
+        loop.setFastFailover(wishes.withLock { $0.hasFastFailover })
         if let watchesNodes { loop.watchNodes(watchesNodes) }
         if let peers { loop.setPeers(peers.addresses, names: peers.names) }
       }

@@ -14,6 +14,7 @@ struct AdvertiserLifecycle: ServiceLifecycle.Service {
   let clusterView: ClusterViewReconciler
   let informers: SpeakerInformers
   let gossip: SpeakerGossip
+  let hostRules: HostRulesReconciler?
   let shutdown: ShutdownInspector
   let onReady: @Sendable (MetalLBSpeakerService.Check) -> Void
 
@@ -34,6 +35,7 @@ struct AdvertiserLifecycle: ServiceLifecycle.Service {
     try await gossip.waitUntilKnown()
     await clusterView.load()
     onReady(.configuration)
+    try await hostRules?.waitForHandoverRules()
     tracker.start()
   }
 

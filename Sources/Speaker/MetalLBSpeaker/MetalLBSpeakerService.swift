@@ -109,13 +109,18 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       client: client, pod: pod, podName: options.podName, namespace: options.namespace,
       speakers: informers.speakers, time: time)
 
+    let hostRules =
+      options.hasHostRules || options.hasConnectionHandover
+      ? HostRulesReconciler(
+        manager: manager, options: options, informers: informers, gossip: gossip, view: view,
+        tracker: tracker, recorder: recorder, shutdown: shutdown, metrics: metricsFactory) : nil
     let statuses = StatusReconciler(
       queue: manager.makeQueue(), client: client, pod: pod, tracker: tracker, time: time,
       logger: logger)
     let nodeState = NodeStateReconciler(
       manager: manager, queue: nodeStateQueue, options: options, client: client,
       informers: informers, gossip: gossip, view: view, tracker: tracker, kubeProxy: kubeProxy,
-      stateWriter: stateWriter, recorder: recorder)
+      hostRules: hostRules, stateWriter: stateWriter, recorder: recorder)
     let layer2 = layer2Reconciler(
       manager: manager, informers: informers, gossip: gossip, view: view, tracker: tracker,
       statuses: statuses, recorder: recorder)
@@ -125,11 +130,6 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     let advertisers: [(any Advertiser)?] = [layer2, bgp]
     tracker.advertisers =
       advertisers.compactMap(\.self) + backends.makeOtherAdvertisers(manager, tracker)
-    let hostRules =
-      options.hasHostRules
-      ? HostRulesReconciler(
-        manager: manager, options: options, informers: informers, view: view, tracker: tracker,
-        recorder: recorder, shutdown: shutdown) : nil
     let clusterView = ClusterViewReconciler(
       manager: manager, options: options, store: view, informers: informers, gossip: gossip,
       tracker: tracker,
@@ -148,7 +148,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     manager.add(services: [
       AdvertiserLifecycle(
         tracker: tracker, clusterView: clusterView, informers: informers, gossip: gossip,
-        shutdown: shutdown, onReady: onReady)
+        hostRules: hostRules, shutdown: shutdown, onReady: onReady)
     ])
     return manager
   }

@@ -55,7 +55,7 @@ actor NodeStateReconciler: Reconciler {
     manager: Manager, queue: WorkQueue<Key>, options: SpeakerOptions, client: APIClient,
     informers: SpeakerInformers, gossip: SpeakerGossip, view: SpeakerViewStore,
     tracker: AnnouncementTracker, kubeProxy: KubeProxyProber,
-    stateWriter: ConfigurationStateWriter, recorder: EventRecorder
+    hostRules: HostRulesReconciler?, stateWriter: ConfigurationStateWriter, recorder: EventRecorder
   ) {
     self.queue = queue
     self.options = options
@@ -69,7 +69,7 @@ actor NodeStateReconciler: Reconciler {
     self.recorder = recorder
     logger = manager.logger
     queries = QueryResponder(
-      options: options, client: client, view: view, tracker: tracker, time: manager.time,
+      options: options, client: client, view: view, tracker: tracker, hostRules: hostRules, time: manager.time,
       logger: manager.logger)
   }
 

@@ -18,6 +18,7 @@ actor QueryResponder {
   private let client: APIClient
   private let view: SpeakerViewStore
   private let tracker: AnnouncementTracker
+  private let hostRules: HostRulesReconciler?
   private let time: TimeSource
   private let logger: Logger
   private var rateLimit = QuestionGate()
@@ -26,12 +27,13 @@ actor QueryResponder {
 
   init(
     options: SpeakerOptions, client: APIClient, view: SpeakerViewStore,
-    tracker: AnnouncementTracker, time: TimeSource, logger: Logger
+    tracker: AnnouncementTracker, hostRules: HostRulesReconciler?, time: TimeSource, logger: Logger
   ) {
     self.options = options
     self.client = client
     self.view = view
     self.tracker = tracker
+    self.hostRules = hostRules
     self.time = time
     self.logger = logger
   }
@@ -94,6 +96,9 @@ actor QueryResponder {
       response.filters = await ForeignFilters.present(on: target.service.addresses)
     }
     if query.wants(.rules) { response.rules = await ForeignFilters.allRules() }
+    if query.wants(.handover) {
+      response.handover = await hostRules?.handoverResponse(about: target?.service, in: view)
+    }
     for advertiser in tracker.advertisers {
       await advertiser.respond(to: query, about: target, in: view, into: &response)
     }

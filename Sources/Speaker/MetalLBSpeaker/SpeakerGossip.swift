@@ -144,6 +144,9 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   /// Turns kernel probes of silent nodes on or off. Turn them on only if all members support them.
   func watchNodes(_ isOn: Bool) { state.withLock { $0.node }?.watchNodes(isOn) }
 
+  /// Sets whether a silent node is declared dead within a second.
+  func setFastFailover(_ isEnabled: Bool) { state.withLock { $0.node }?.setFastFailover(isEnabled) }
+
   /// Publishes this node's addresses on the links that it announces on, and probes silent nodes on those links.
   func setAnnouncedLinks(_ links: AnnouncedLinks) {
     state.withLock { $0.announcedLinks = links }

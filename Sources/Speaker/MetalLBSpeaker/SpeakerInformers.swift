@@ -145,7 +145,7 @@ extension SpeakerInformers {
     if let present = view.configuredAddresses {
       facts?.correctConfiguredAddresses(of: view.node, to: present)
     }
-    return ServiceSituation(
+    var situation = ServiceSituation(
       key, facts,
       endpoints: UsableEndpoints(
         endpointSlices.store.values(index: Self.serviceIndex, key: "\(key)")),
@@ -153,6 +153,8 @@ extension SpeakerInformers {
       holders: {
         services.store.values(index: Self.addressIndex, key: "\($0)").map { ServiceFacts($0) }
       })
+    situation.drainTerminatingEndpoints(cluster: view.cluster)
+    return situation
   }
 }
 

@@ -74,6 +74,18 @@ import Testing
       ]
     ),
     (
+      "Connection handover",
+      "Each speaker exports these metrics if `connectionHandover` is enabled.",
+      [
+        counter("handover_forwarded_packets_total"),
+        gauge(
+          "handover_connections",
+          note:
+            "The value is updated every 2 seconds while the node holds connections to an address that it no longer announces, and every 15 seconds otherwise. The intervals are longer if the conntrack table is very large."
+        ),
+      ]
+    ),
+    (
       "Gossip",
       "Speakers use the memberlist gossip protocol to detect failed nodes. Each speaker exports these metrics.",
       ["members", "health_score", "peers_out_of_reach", "streams_open"].map {

@@ -153,7 +153,7 @@ enum ReasonDescriptions {
     case .hostRulesRemoved:
       (
         .node, "Warning",
-        "Another process removed rules from the nftables table `inet metallb`, and the speaker restored them. This happens only with `hostRules: Enabled`."
+        "Another process removed rules from one of MetalLB's nftables tables, and the speaker restored them. This happens only with `hostRules: Enabled` or `connectionHandover: Enabled`."
       )
     case .available:
       (.metalLB, "Normal", "The controller and the speakers became ready.")
@@ -275,7 +275,7 @@ enum ReasonDescriptions {
     case .nothingMovesAddresses:
       "An L2Advertisement has `addressResolution: Disabled` but no `floatingIPHook`, so clients cannot reach its addresses."
     case .noHostRules:
-      "`hostRules` is enabled, but a node cannot use the nftables rules. This warning appears in the ConfigurationState of that node's speaker instead of in an event."
+      "`hostRules` or `connectionHandover` is enabled, but a node cannot use the nftables rules. This warning appears in the ConfigurationState of that node's speaker instead of in an event."
     }
   }
 

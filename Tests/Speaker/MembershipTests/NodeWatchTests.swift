@@ -56,6 +56,21 @@ struct NodeWatchTests {
     try simulation.run(until: { $0.verdicts.isEmpty }, within: .seconds(3))
   }
 
+  @Test(arguments: [false, true])
+  func `Fast failover can be turned on and off while the members run`(staysOn: Bool) throws {
+    var simulation = try cluster(3, seed: 0)
+    for node in 0..<3 {
+      simulation.tell(node) { core, _, _ in
+        core.setFastFailover(true)
+        core.setFastFailover(staysOn)
+        return []
+      }
+    }
+    simulation.cutPower(1)
+    simulation.run(for: .seconds(1))
+    #expect(simulation.judges(1, \.isDeath) == staysOn)
+  }
+
   @Test(arguments: [2, 3, 5], 0..<5)
   func `A crashed speaker is away until it restarts`(count: Int, seed: Int) throws {
     var simulation = try cluster(count, seed: seed)

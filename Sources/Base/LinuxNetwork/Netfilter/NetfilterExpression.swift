@@ -10,11 +10,22 @@ package enum NetfilterExpression: Hashable, Sendable {
   case load(Property, at: Int = 0)
   /// Matches if the registers begin with these bytes. If `isEqual` is false, the match is inverted.
   case compare([UInt8], isEqual: Bool = true)
+  /// Matches if the first byte of the registers is in a range. If `isContained` is false, the match is inverted.
+  case range(ClosedRange<UInt8>, isContained: Bool = true)
   /// Keeps the bits of the mask in the first register.
   case mask([UInt8])
   /// Matches if a set contains the key at the start of the registers. If `isContained` is false, the match is inverted.
   case lookup(set: String, isContained: Bool = true)
+  /// Continues in the chain that a verdict map has for the key at the start of the registers (`vmap`).
+  case dispatch(map: String)
   case verdict(Verdict)
+  /// Sets the IPv4 TTL or the IPv6 hop limit.
+  case setHopLimit(UInt8, AddressFamily)
+  /// Increments a named counter.
+  case count(String)
+  /// Sends an untracked copy of the packet to a neighbor (`dup`). In prerouting, this decrements the copy's TTL. Valid
+  /// only in `ip` and `ip6` tables.
+  case duplicate(to: IPAddress)
   /// Rewrites the destination to this host. Valid only in `nat` chains.
   case redirect
   /// Drops the packet and notifies the sender.
@@ -62,6 +73,10 @@ extension NetfilterExpression.Property {
     family == .ipv4 ? .network(offset: 12, length: 4) : .network(offset: 8, length: 16)
   }
 
+  package static func hopLimit(_ family: AddressFamily) -> Self {
+    .network(offset: family == .ipv4 ? 8 : 7, length: 1)
+  }
+
   package static func destination(_ family: AddressFamily) -> Self {
     family == .ipv4 ? .network(offset: 16, length: 4) : .network(offset: 24, length: 16)
   }
@@ -77,14 +92,29 @@ extension NetfilterWriter {
         $0.number(NFTA_CMP_OP, isEqual ? NFT_CMP_EQ.rawValue : NFT_CMP_NEQ.rawValue)
         $0.data(NFTA_CMP_DATA, bytes)
       }
-    case .mask(let bits):
-      named("bitwise") {
-        $0.number(NFTA_BITWISE_SREG, Self.register(0))
-        $0.number(NFTA_BITWISE_DREG, Self.register(0))
-        $0.number(NFTA_BITWISE_LEN, UInt32(truncatingIfNeeded: bits.count))
-        $0.data(NFTA_BITWISE_MASK, bits)
-        $0.data(NFTA_BITWISE_XOR, Array(repeating: 0, count: bits.count))
+    case .range(let range, let isContained):
+      named("range") {
+        $0.number(NFTA_RANGE_SREG, Self.register(0))
+        $0.number(NFTA_RANGE_OP, isContained ? NFT_RANGE_EQ.rawValue : NFT_RANGE_NEQ.rawValue)
+        $0.data(NFTA_RANGE_FROM_DATA, [range.lowerBound])
+        $0.data(NFTA_RANGE_TO_DATA, [range.upperBound])
       }
+    case .dispatch(let map):
+      named("lookup") {
+        $0.text(NFTA_LOOKUP_SET, map)
+        $0.number(NFTA_LOOKUP_SREG, Self.register(0))
+        $0.number(NFTA_LOOKUP_DREG, NFT_REG_VERDICT.rawValue)
+      }
+    case .setHopLimit(let value, let family): setHopLimit(value, family)
+    case .count(let counter):
+      named("objref") {
+        $0.number(NFTA_OBJREF_IMM_TYPE, NFT_OBJECT_COUNTER)
+        $0.text(NFTA_OBJREF_IMM_NAME, counter)
+      }
+    case .duplicate(let address):
+      immediate(address.bytes)
+      named("dup") { $0.number(NFTA_DUP_SREG_ADDR, Self.register(0)) }
+    case .mask(let bits): bitwise(mask: bits, xor: Array(repeating: 0, count: bits.count))
     case .lookup(let set, let isContained):
       named("lookup") {
         $0.text(NFTA_LOOKUP_SET, set)
@@ -141,6 +171,43 @@ extension NetfilterWriter {
     }
   }
 
+  private mutating func immediate(_ bytes: [UInt8]) {
+    named("immediate") {
+      $0.number(NFTA_IMMEDIATE_DREG, Self.register(0))
+      $0.data(NFTA_IMMEDIATE_DATA, bytes)
+    }
+  }
+
+  private mutating func setHopLimit(_ value: UInt8, _ family: AddressFamily) {
+    let isIPv4 = family == .ipv4
+    if isIPv4 {
+      // The kernel updates the checksum in 16-bit words, so the protocol number is rewritten along with the TTL.
+      load(.network(offset: 8, length: 2), at: 0)
+      bitwise(mask: [0, 0xff], xor: [value, 0])
+    } else {
+      immediate([value])
+    }
+    named("payload") {
+      $0.number(NFTA_PAYLOAD_SREG, Self.register(0))
+      $0.number(NFTA_PAYLOAD_BASE, NFT_PAYLOAD_NETWORK_HEADER.rawValue)
+      $0.number(NFTA_PAYLOAD_OFFSET, UInt32(isIPv4 ? 8 : 7))
+      $0.number(NFTA_PAYLOAD_LEN, UInt32(isIPv4 ? 2 : 1))
+      guard isIPv4 else { return }
+      $0.number(NFTA_PAYLOAD_CSUM_TYPE, NFT_PAYLOAD_CSUM_INET.rawValue)
+      $0.number(NFTA_PAYLOAD_CSUM_OFFSET, UInt32(10))
+    }
+  }
+
+  private mutating func bitwise(mask: [UInt8], xor: [UInt8]) {
+    named("bitwise") {
+      $0.number(NFTA_BITWISE_SREG, Self.register(0))
+      $0.number(NFTA_BITWISE_DREG, Self.register(0))
+      $0.number(NFTA_BITWISE_LEN, UInt32(truncatingIfNeeded: mask.count))
+      $0.data(NFTA_BITWISE_MASK, mask)
+      $0.data(NFTA_BITWISE_XOR, xor)
+    }
+  }
+
   private mutating func reject(_ type: nft_reject_types, code: UInt8) {
     named("reject") {
       $0.number(NFTA_REJECT_TYPE, type.rawValue)
@@ -148,7 +215,7 @@ extension NetfilterWriter {
     }
   }
 
-  private mutating func verdict(_ verdict: NetfilterExpression.Verdict) {
+  mutating func verdict(_ verdict: NetfilterExpression.Verdict) {
     let (code, chain): (Int32, String?) =
       switch verdict {
       // NF_DROP

@@ -19,6 +19,9 @@ struct NetfilterMessage: Hashable, Sendable {
     /// The keys of elements of a set.
     case elements([[UInt8]])
     case connection(UnansweredConnection)
+    case translatedConnection(TranslatedConnection)
+    /// The number of packets in a named counter.
+    case counter(packets: UInt64)
     case other(type: UInt16)
   }
 
@@ -51,8 +54,14 @@ extension NetfilterMessage.Body {
     case Self.type(NFT_MSG_NEWRULE): self = .rule(DroppingChain(rule: payload))
     case Self.type(NFT_MSG_NEWCHAIN): self = .chain(DroppingChain(chain: payload))
     case Self.type(NFT_MSG_NEWSETELEM): self = .elements(Self.keys(in: payload))
+    case Self.type(NFT_MSG_NEWOBJ):
+      let packets = payload.attribute(NFTA_OBJ_DATA, NFTA_COUNTER_PACKETS, from: 4)
+        .map { payload.extracting($0).byteArray.reduce(UInt64(0)) { $0 << 8 | UInt64($1) } }
+      self = packets.map { .counter(packets: $0) } ?? .other(type: type)
     case Int(NFNL_SUBSYS_CTNETLINK) << 8 | Int(IPCTNL_MSG_CT_NEW.rawValue):
-      self = UnansweredConnection(payload).map(Self.connection) ?? .other(type: type)
+      self =
+        UnansweredConnection(payload).map(Self.connection)
+        ?? TranslatedConnection(payload).map(Self.translatedConnection) ?? .other(type: type)
     default: self = .other(type: type)
     }
   }

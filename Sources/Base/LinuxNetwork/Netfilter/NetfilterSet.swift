@@ -35,8 +35,13 @@ package struct NetfilterSet: Hashable, Sendable {
   package var timeout: Duration
   /// Whether elements are ranges in each field of a concatenated key. Requires Linux 5.6.
   package var hasRanges: Bool
+  /// Whether each element has a verdict, for ``NetfilterExpression/dispatch(map:)``.
+  package var isVerdictMap: Bool
 
-  package init(name: String, key: [Part], timeout: Duration, hasRanges: Bool = false) {
+  package init(
+    name: String, key: [Part], timeout: Duration, hasRanges: Bool = false, isVerdictMap: Bool = false
+  ) {
+    self.isVerdictMap = isVerdictMap
     self.name = name
     self.key = key
     self.timeout = timeout
@@ -49,8 +54,13 @@ package struct NetfilterElement: Hashable, Sendable {
   package var key: [UInt8]
   /// The last key of a range.
   package var last: [UInt8]?
+  /// The value in a verdict map.
+  package var verdict: NetfilterExpression.Verdict?
 
-  package init(_ key: [UInt8], through last: [UInt8]? = nil) {
+  package init(
+    _ key: [UInt8], through last: [UInt8]? = nil, verdict: NetfilterExpression.Verdict? = nil
+  ) {
+    self.verdict = verdict
     self.key = key
     self.last = last
   }
@@ -66,6 +76,8 @@ package struct NetfilterChain: Hashable, Sendable {
     package enum Place: UInt32, Hashable, Sendable {
       /// Packets that arrive, before they are routed.
       case prerouting = 0
+      /// Packets that are routed to another host or to a Pod.
+      case forward = 2
       /// Packets sent by local processes.
       case output = 3
     }
@@ -89,4 +101,12 @@ package struct NetfilterChain: Hashable, Sendable {
     self.name = name
     self.hook = hook
   }
+}
+
+/// The family of an nftables table, which determines the packets that it sees (`enum nfproto`).
+package enum NetfilterFamily: UInt8, Hashable, Sendable {
+  /// IPv4 and IPv6.
+  case inet = 1
+  case ip = 2
+  case ip6 = 10
 }

@@ -35,20 +35,39 @@ package struct NetfilterSocket: ~Copyable, Sendable {
     var writer = NetfilterWriter()
     writer.message(NFT_MSG_GETGEN, sequence: 1) { _ in }
     for message in try exchange(writer.bytes, "read nftables", isDump: false) {
+      if case .answer(let code) = message.body, code != 0 {
+        throw LinuxError("read nftables", code: code)
+      }
       if case .generation(let number) = message.body { return number }
     }
     throw LinuxError("read nftables", code: EBADMSG)
   }
 
   /// Returns the number of rules in a table, or 0 if the table does not exist.
-  package func ruleCount(in table: String) throws(LinuxError) -> Int {
+  package func ruleCount(in table: String, family: NetfilterFamily = .inet) throws(LinuxError) -> Int {
     var writer = NetfilterWriter()
-    writer.message(NFT_MSG_GETRULE, flags: NLM_F_DUMP, sequence: 1) {
+    writer.message(NFT_MSG_GETRULE, flags: NLM_F_DUMP, sequence: 1, family: family.rawValue) {
       $0.text(NFTA_RULE_TABLE, table)
     }
     return try exchange(writer.bytes, "list rules", isDump: true).count {
       if case .rule = $0.body { true } else { false }
     }
+  }
+
+  /// Returns the number of packets in a named counter, or nil if the counter does not exist.
+  package func packetCount(
+    of counter: String, in table: String, family: NetfilterFamily
+  ) throws(LinuxError) -> UInt64? {
+    var writer = NetfilterWriter()
+    writer.message(NFT_MSG_GETOBJ, sequence: 1, family: family.rawValue) {
+      $0.text(NFTA_OBJ_TABLE, table)
+      $0.text(NFTA_OBJ_NAME, counter)
+      $0.number(NFTA_OBJ_TYPE, NFT_OBJECT_COUNTER)
+    }
+    for message in try exchange(writer.bytes, "read counter \(counter)", isDump: false) {
+      if case .counter(let packets) = message.body { return packets }
+    }
+    return nil
   }
 
   /// Returns the chains in all tables that can drop forwarded packets, either by policy or through a rule. A chain is
@@ -93,6 +112,19 @@ package struct NetfilterSocket: ~Copyable, Sendable {
     }
     return try exchange(writer.bytes, "list connections", isDump: true).compactMap {
       guard case .connection(let connection) = $0.body else { return nil }
+      return connection
+    }
+  }
+
+  /// Returns the open TCP connections that have destination NAT. The kernel walks its whole conntrack table for this.
+  package func translatedConnections() throws(LinuxError) -> [TranslatedConnection] {
+    var writer = NetfilterWriter()
+    writer.message(IPCTNL_MSG_CT_GET, flags: NLM_F_DUMP, sequence: 1, family: 0) {
+      $0.number(CTA_STATUS, TranslatedConnection.requiredStatus)
+      $0.number(CTA_STATUS_MASK, TranslatedConnection.requiredStatus)
+    }
+    return try exchange(writer.bytes, "list connections", isDump: true).compactMap {
+      guard case .translatedConnection(let connection) = $0.body else { return nil }
       return connection
     }
   }

@@ -1,16 +1,19 @@
 import CLinuxNetwork
 
-/// A batch of commands for one nftables table in the `inet` family. The kernel applies them atomically.
+/// A batch of commands for one nftables table. The kernel applies them atomically.
 package struct NetfilterTransaction: Sendable {
-  /// The maximum number of elements per message. The list has a 16-bit length, and an element takes up to 84 bytes.
+  /// The maximum number of elements per message. The list has a 16-bit length, and an element takes up to 84 bytes
+  /// if its chain name has at most 23.
   private static let elementLimit = 700
 
   private let table: String
+  private let family: NetfilterFamily
   private var writer = NetfilterWriter()
   /// The purpose of each message, by its sequence number.
   private(set) var purposes = ["begin"]
 
-  package init(table: String) {
+  package init(table: String, family: NetfilterFamily = .inet) {
+    self.family = family
     self.table = table
     writer.message(
       type: UInt16(NLMSG_MIN_TYPE), flags: 0, sequence: 0, family: 0,
@@ -41,6 +44,10 @@ package struct NetfilterTransaction: Sendable {
       writer.number(NFTA_SET_ID, identifier)
       var flags = NFT_SET_TIMEOUT.rawValue
       if set.hasRanges { flags |= NFT_SET_INTERVAL.rawValue | NFT_SET_CONCAT.rawValue }
+      if set.isVerdictMap {
+        flags |= NFT_SET_MAP.rawValue
+        writer.number(NFTA_SET_DATA_TYPE, NFT_DATA_VERDICT.rawValue)
+      }
       writer.number(NFTA_SET_FLAGS, flags)
       writer.number(NFTA_SET_KEY_TYPE, set.key.reduce(0) { $0 << 6 | $1.type })
       writer.number(
@@ -71,6 +78,35 @@ package struct NetfilterTransaction: Sendable {
         $0.number(NFTA_HOOK_PRIORITY, hook.priority)
       }
       writer.text(NFTA_CHAIN_TYPE, hook.kind.rawValue)
+    }
+  }
+
+  /// Deletes a chain and its rules. The transaction fails if anything still jumps to the chain.
+  package mutating func deleteChain(_ name: String) {
+    let table = table
+    command(NFT_MSG_DELCHAIN, "delete chain \(name)") {
+      $0.text(NFTA_CHAIN_TABLE, table)
+      $0.text(NFTA_CHAIN_NAME, name)
+    }
+  }
+
+  /// Creates a named packet counter.
+  package mutating func addCounter(_ name: String) {
+    let table = table
+    command(NFT_MSG_NEWOBJ, flags: NLM_F_CREATE, "add counter \(name)") {
+      $0.text(NFTA_OBJ_TABLE, table)
+      $0.text(NFTA_OBJ_NAME, name)
+      $0.number(NFTA_OBJ_TYPE, NFT_OBJECT_COUNTER)
+      $0.nested(NFTA_OBJ_DATA) { $0.number(NFTA_COUNTER_PACKETS, UInt64(0)) }
+    }
+  }
+
+  /// Removes all elements of a set.
+  package mutating func flush(set: String) {
+    let table = table
+    command(NFT_MSG_DELSETELEM, "flush set \(set)") {
+      $0.text(NFTA_SET_ELEM_LIST_TABLE, table)
+      $0.text(NFTA_SET_ELEM_LIST_SET, set)
     }
   }
 
@@ -109,6 +145,8 @@ package struct NetfilterTransaction: Sendable {
             $0.nested(NFTA_LIST_ELEM) {
               $0.data(NFTA_SET_ELEM_KEY, element.key)
               if let last = element.last { $0.data(NFTA_SET_ELEM_KEY_END, last) }
+              guard let verdict = element.verdict else { return }
+              $0.nested(NFTA_SET_ELEM_DATA) { $0.nested(NFTA_DATA_VERDICT) { $0.verdict(verdict) } }
             }
           }
         }
@@ -121,7 +159,8 @@ package struct NetfilterTransaction: Sendable {
     _ attributes: (inout NetfilterWriter) -> Void
   ) {
     writer.message(
-      type, flags: flags, sequence: UInt32(truncatingIfNeeded: purposes.count), attributes)
+      type, flags: flags, sequence: UInt32(truncatingIfNeeded: purposes.count),
+      family: family.rawValue, attributes)
     purposes.append(purpose)
   }
 

@@ -1,6 +1,7 @@
 import LinuxNetwork
+import MetalLBAPI
 
-/// The reason why host rules are inactive or only partially active on this node.
+/// The reason why host rules or connection handover are inactive or only partially active on this node.
 enum HostRulesObstacle: Sendable, Hashable {
   /// In IPVS mode, kube-proxy translates connections only after these rules have run, so the rules would reject all of
   /// them.
@@ -26,6 +27,28 @@ extension HostRulesObstacle: CustomStringConvertible {
     case .pingOnly:
       "addresses respond to ping, but rejecting connections to closed ports requires Linux 5.9 or later"
     case .kernel(let error): "the kernel rejected the rules (\(error))"
+    }
+  }
+}
+
+extension HostRulesObstacle {
+  var handoverLimitation: HandoverLimitation {
+    switch self {
+    case .ipvs: .ipvs
+    case .unknownProxy: .noKubeProxy
+    case .noRight: .permissionDenied
+    case .pingOnly, .kernel: .kernelUnsupported
+    }
+  }
+
+  /// The text of the warning about connection handover.
+  var handoverDescription: String {
+    switch self {
+    case .ipvs:
+      "connection handover does not work with kube-proxy in IPVS mode: set 'mode' to 'nftables' in ConfigMap kube-system/kube-proxy and restart kube-proxy"
+    case .unknownProxy:
+      "connection handover requires kube-proxy in nftables or iptables mode, which cannot be confirmed on the node's port 10249"
+    case .noRight, .pingOnly, .kernel: "connection handover is inactive: \(description)"
     }
   }
 }

@@ -1,6 +1,7 @@
 import Announcement
 import ClusterConfiguration
 import ControllerRuntime
+import CoreMetrics
 import HostRules
 import KubernetesAPI
 import LinuxNetwork
@@ -12,6 +13,8 @@ import Timekeeping
 
 /// Reconciles this node's nftables tables with the Services that the nodes announce.
 ///
+/// It implements `hostRules` and `connectionHandover`, each of which works without the other.
+///
 /// Twice a second, it also checks that the tables still exist and renews their elements. The kernel can send change
 /// notifications, but they would include everything that kube-proxy writes.
 final class HostRulesReconciler: Reconciler {
@@ -20,6 +23,10 @@ final class HostRulesReconciler: Reconciler {
     case proxyMode
     /// Updates the ``HostTable``.
     case hostTable
+    /// Updates the ``HandoverTable`` of each family, and publishes this node's ``HandoverStatus``.
+    case handoverTables
+    /// Reads this node's links and open connections.
+    case connections
   }
 
   /// Whether the rules are compatible with the node's service proxy.
@@ -33,6 +40,7 @@ final class HostRulesReconciler: Reconciler {
   struct State {
     var proxy = ProxySupport.unknown
     var host = HostTableState()
+    var handover = HandoverState()
   }
 
   static let retryInterval = Duration.seconds(10)
@@ -44,34 +52,46 @@ final class HostRulesReconciler: Reconciler {
   let queue: WorkQueue<Key>
   let options: SpeakerOptions
   let informers: SpeakerInformers
+  let gossip: SpeakerGossip
   let view: SpeakerViewStore
   let tracker: AnnouncementTracker
   let time: TimeSource
   let logger: Logger
   let state = Mutex(State())
+  /// Nil if connection handover is disabled.
+  let handoverMetrics: HandoverMetrics?
+  /// Opens when the first handover rules are installed, or cannot be.
+  let handoverStarted = Gate()
   private let recorder: EventRecorder
   private let shutdown: ShutdownInspector
   private let startTime: ContinuousClock.Instant
 
   init(
-    manager: Manager, options: SpeakerOptions, informers: SpeakerInformers, view: SpeakerViewStore,
-    tracker: AnnouncementTracker, recorder: EventRecorder, shutdown: ShutdownInspector
+    manager: Manager, options: SpeakerOptions, informers: SpeakerInformers, gossip: SpeakerGossip, view: SpeakerViewStore,
+    tracker: AnnouncementTracker, recorder: EventRecorder, shutdown: ShutdownInspector, metrics factory: any MetricsFactory
   ) {
     queue = manager.makeQueue()
     time = manager.time
     logger = manager.logger
     self.options = options
     self.informers = informers
+    self.gossip = gossip
     self.view = view
     self.tracker = tracker
     self.recorder = recorder
     self.shutdown = shutdown
     startTime = time.now
-    tracker.onChange { [self] in updateHostRules(of: $0) }
+    handoverMetrics = options.hasConnectionHandover ? HandoverMetrics(factory: factory) : nil
+    if options.hasHostRules { tracker.onChange { [self] in updateHostRules(of: $0) } }
+    guard options.hasConnectionHandover else { return }
+    // The other nodes keep using the previous speaker's status until this one has published its addresses.
+    gossip.updateMetadata { $0.handover = HandoverStatus() }
+    tracker.onChange { [self] in scheduleHandoverUpdate(of: $0) }
+    gossip.onChange { [queue] in queue.add(.handoverTables) }
   }
 
   /// One worker per key, so that a slow request does not delay the rules.
-  var concurrency: ReconcileConcurrency { ReconcileConcurrency(workers: 2) }
+  var concurrency: ReconcileConcurrency { ReconcileConcurrency(workers: 4) }
 
   func waitUntilReady() async throws {
     try await informers.waitForSync()
@@ -82,6 +102,8 @@ final class HostRulesReconciler: Reconciler {
     switch key {
     case .proxyMode: await reconcileProxyMode()
     case .hostTable: try await reconcileHostTable()
+    case .handoverTables: await reconcileHandoverTables()
+    case .connections: await reconcileConnections()
     }
   }
 
@@ -97,7 +119,11 @@ final class HostRulesReconciler: Reconciler {
     default: support = .unsupported(.unknownProxy)
     }
     state.withLock { $0.proxy = support }
-    if support != previous { queue.add(.hostTable) }
+    if support != previous, options.hasHostRules { queue.add(.hostTable) }
+    if support != previous, options.hasConnectionHandover {
+      queue.add(.connections)
+      queue.add(.handoverTables)
+    }
     return .requeue(after: Self.proxyModeInterval)
   }
 
@@ -112,13 +138,16 @@ final class HostRulesReconciler: Reconciler {
 
   /// Warnings about the features that are unavailable on this node.
   var warnings: [ConfigurationWarning] {
-    guard let obstacle = state.withLock(\.host.obstacle) else { return [] }
+    let (host, handover) = state.withLock { ($0.host.obstacle, $0.handover.obstacle) }
     let object = ObjectReference(apiVersion: "metallb.io/v1beta1", kind: "MetalLB", name: "metallb")
-    return [
-      ConfigurationWarning(
-        object: ConfigurationObject(reference: object, entry: "spec.extensions.hostRules"),
-        reason: .noHostRules, "\(obstacle)")
-    ]
+    return [("hostRules", host?.description), ("connectionHandover", handover?.handoverDescription)]
+      .compactMap { field, message in
+        message.map {
+          ConfigurationWarning(
+            object: ConfigurationObject(reference: object, entry: "spec.extensions.\(field)"),
+            reason: .noHostRules, $0)
+        }
+      }
   }
 
   /// Reports that another process has deleted rules.
@@ -149,10 +178,27 @@ final class HostRulesReconciler: Reconciler {
   }
 
   private func removeUnneededTables() async {
-    guard state.withLock(\.host.mayExist) else { return }
-    let isRestart = await shutdown.cause(view.current) == .departure(.comesBack)
-    if isRestart, await shutdown.successorHas(variable: SpeakerOptions.hostRulesVariable) { return }
-    await removeHostTable()
+    var rules = state.withLock(\.handover.rules)
+    let hasHostTable = options.hasHostRules && state.withLock(\.host.mayExist)
+    let hasHandoverTables = options.hasConnectionHandover && rules.mayExist
+    guard hasHostTable || hasHandoverTables else { return }
+    let cause = await shutdown.cause(view.current)
+    func isKept(variable: String, onDeparture: Bool) async -> Bool {
+      switch cause {
+      case .uninstalled: false
+      case .departure(.comesBack): await shutdown.successorHas(variable: variable)
+      case .departure: onDeparture
+      }
+    }
+    if hasHostTable, await !isKept(variable: SpeakerOptions.hostRulesVariable, onDeparture: false) {
+      await removeHostTable()
+    }
+    // Other nodes forward packets through a departing node for a while, so its rules are left to expire.
+    if hasHandoverTables,
+      await !isKept(variable: SpeakerOptions.connectionHandoverVariable, onDeparture: true)
+    {
+      await removeHandoverTables(&rules)
+    }
   }
 }
 

@@ -279,8 +279,13 @@ extension NetfilterExpression {
   }
 
   /// Matches the conntrack state "new", which is bit 3 (NF_CT_STATE_BIT).
-  fileprivate static var isNewConnection: [Self] {
-    [.load(.connectionState), .mask(hostOrder(8)), .compare(hostOrder(0), isEqual: false)]
+  static var isNewConnection: [Self] { hasConnectionState(1 << 3) }
+
+  /// Matches the conntrack state "invalid" (NF_CT_STATE_INVALID_BIT).
+  static var isInvalid: [Self] { hasConnectionState(1 << 0) }
+
+  private static func hasConnectionState(_ bit: UInt32) -> [Self] {
+    [.load(.connectionState), .mask(hostOrder(bit)), .compare(hostOrder(0), isEqual: false)]
   }
 
   /// Matches packets whose destination is a local address (RTN_LOCAL).

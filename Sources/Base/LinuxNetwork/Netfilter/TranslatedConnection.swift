@@ -1,0 +1,35 @@
+import CLinuxNetwork
+package import NetworkAddresses
+
+/// The conntrack entry of an open TCP connection with destination NAT.
+package struct TranslatedConnection: Hashable, Sendable {
+  /// Destination NAT (IPS_DST_NAT) and a reply (IPS_SEEN_REPLY).
+  static let requiredStatus: UInt32 = 1 << 5 | 1 << 1
+  /// The states in which data can still flow: SYN_RECV, ESTABLISHED, FIN_WAIT and CLOSE_WAIT (`enum tcp_conntrack`).
+  private static let openStates: ClosedRange<UInt8> = 2...5
+
+  /// The client's address.
+  package let source: IPAddress
+  /// The address that the client connected to, before NAT.
+  package let destination: IPAddress
+
+  /// Decodes the payload of a message. Returns nil for any other kind of entry.
+  init?(_ payload: RawSpan) {
+    guard let status = payload.attribute(CTA_STATUS, from: 4),
+      let bits = payload.extracting(status).hostUInt32(at: 0),
+      UInt32(bigEndian: bits) & Self.requiredStatus == Self.requiredStatus,
+      let stateRange = payload.attribute(
+        CTA_PROTOINFO, CTA_PROTOINFO_TCP, CTA_PROTOINFO_TCP_STATE, from: 4),
+      let state = payload.extracting(stateRange).byte(at: 0), Self.openStates.contains(state),
+      let range = payload.attribute(CTA_TUPLE_ORIG, CTA_TUPLE_IP, from: 4)
+    else { return nil }
+    let tuple = payload.extracting(range)
+    guard let from = tuple.attribute(CTA_IP_V4_SRC) ?? tuple.attribute(CTA_IP_V6_SRC),
+      let to = tuple.attribute(CTA_IP_V4_DST) ?? tuple.attribute(CTA_IP_V6_DST),
+      let source = IPAddress(bytes: tuple.extracting(from).byteArray),
+      let destination = IPAddress(bytes: tuple.extracting(to).byteArray)
+    else { return nil }
+    self.source = source
+    self.destination = destination
+  }
+}

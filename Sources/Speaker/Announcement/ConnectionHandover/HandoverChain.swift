@@ -1,0 +1,126 @@
+package import NetworkAddresses
+
+/// The nodes that may hold a connection to an address, and the order in which a packet visits them.
+///
+/// The node at which a packet arrives from the client is its origin. If the origin has no conntrack entry for the
+/// packet, it sends the packet to the first node of the chain. Each node that has no entry either sends it to the node
+/// with the next higher name, skipping the origin. The last node processes the packet normally, so the client receives
+/// a reset.
+///
+/// ```
+///              client ─▶ c
+///    ┌───────────────────┘
+///    ▼
+///    a ─────▶ b ─────────────────▶ d
+/// ```
+///
+/// Because names only increase, a packet cannot loop or reach a node twice, even if the nodes disagree about the chain.
+/// The origin is identified by a tag in the TTL, which is derived from its address. Only if two nodes of a chain derive
+/// the same tag does the result depend on the chain, so that a disagreement can return a packet to its origin once.
+package struct HandoverChain: Sendable, Hashable {
+  package struct Member: Sendable, Hashable {
+    package var node: String
+    /// The node's address on the subnet that the members share.
+    package var address: IPAddress
+    /// Whether the node has stopped responding. It may still have its connections, so they must not be reset.
+    package var isSilent: Bool
+
+    package init(node: String, address: IPAddress, isSilent: Bool = false) {
+      self.node = node
+      self.address = address
+      self.isSilent = isSilent
+    }
+  }
+
+  /// The maximum number of members. Each one needs a tag.
+  package static let memberLimit = 64
+
+  /// Sorted by node name.
+  package let members: [Member]
+
+  package init(_ members: [Member]) {
+    self.members = members.sorted { $0.node < $1.node }
+  }
+
+  /// The names of the nodes in forwarding order.
+  package var nodes: [String] {
+    (members.filter { !$0.isSilent } + members.filter(\.isSilent)).map(\.node)
+  }
+
+  /// Returns what a node does with packets for which it has no conntrack entry, or nil if it never forwards them.
+  ///
+  /// - Parameter local: The node, which does not have to be a member.
+  package func policy(of local: Member) -> HandoverPolicy? {
+    let others = members.filter { $0.node != local.node }
+    guard !others.isEmpty, members.count <= Self.memberLimit else { return nil }
+    let tags = Self.tags(of: others.count == members.count ? members + [local] : members)
+    guard let tag = tags[local.node] else { return nil }
+    var policy = HandoverPolicy(
+      tag: tag, fromClient: Self.action(among: others, after: nil),
+      fromNode: Self.action(among: others, after: local.node))
+    for origin in others {
+      let action = Self.action(among: others.filter { $0.node != origin.node }, after: local.node)
+      if action != policy.fromNode, let tag = tags[origin.node] { policy.exceptions[tag] = action }
+    }
+    return policy
+  }
+
+  /// - Parameter position: The node that the packet has reached, or nil if it is still at its origin.
+  private static func action(
+    among candidates: [Member], after position: String?
+  ) -> HandoverPolicy.Action {
+    let ahead = candidates.filter { member in position.map { member.node > $0 } ?? true }
+    if let next = ahead.first(where: { !$0.isSilent }) ?? ahead.first {
+      return .forward(to: next.address)
+    }
+    // A silent node with a lower name may have had the packet already, from a node that considers it alive.
+    return candidates.contains(where: \.isSilent) ? .drop : .accept
+  }
+
+  /// Assigns a distinct tag to each node. If a node's own tag is taken, it gets the next free one.
+  private static func tags(of nodes: [Member]) -> [String: UInt8] {
+    let all = Array(HandoverPolicy.tags)
+    var owners: [Int: String] = [:]
+    var displaced: [(node: String, index: Int)] = []
+    for member in nodes {
+      let index = Int(member.address.number % UInt128(all.count))
+      if owners[index] == nil {
+        owners[index] = member.node
+      } else {
+        displaced.append((member.node, index))
+      }
+    }
+    for (node, index) in displaced {
+      let free = all.indices.lazy.map { (index + $0) % all.count }.first { owners[$0] == nil }
+      if let free { owners[free] = node }
+    }
+    return Dictionary(owners.map { ($0.value, all[$0.key]) }) { first, _ in first }
+  }
+}
+
+/// What one node does with a packet for which it has no conntrack entry. See ``HandoverChain``.
+package struct HandoverPolicy: Sendable, Hashable {
+  package enum Action: Sendable, Hashable {
+    case forward(to: IPAddress)
+    /// Process the packet as if there were no handover.
+    case accept
+    /// Drop the packet, so that the client retransmits it.
+    case drop
+  }
+
+  /// The TTLs that identify the origin of a forwarded packet. Clients start at 64, 128 or 255, so their packets do not
+  /// arrive with these values.
+  package static let tags: ClosedRange<UInt8> = 140...220
+  /// The TTLs of packets that have been through a chain and were then routed back. They are not forwarded again,
+  /// because raising their TTL could keep them in a routing loop forever.
+  package static let expiredTags: ClosedRange<UInt8> = 129...139
+
+  /// The TTL with which the node sends the packets of which it is the origin.
+  package var tag: UInt8
+  /// The action for a packet without a tag.
+  package var fromClient: Action
+  /// The action for a packet with a tag, which is kept.
+  package var fromNode: Action
+  /// The actions that replace ``fromNode`` for certain tags.
+  package var exceptions: [UInt8: Action] = [:]
+}

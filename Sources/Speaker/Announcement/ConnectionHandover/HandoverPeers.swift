@@ -1,0 +1,74 @@
+/// The other nodes that take part in connection handover, including those that have just disappeared from gossip.
+///
+/// | The other speaker | Its place in the chains |
+/// |---|---|
+/// | is a gossip member, even a suspected one | by name |
+/// | is down or starting, and its node is up | by name for 30 s, then as if it had left |
+/// | has left or is dead | at the end for 10 s, then none |
+package struct HandoverPeers: Sendable, Hashable {
+  package struct Peer: Sendable, Hashable {
+    package var links: [HandoverLink]
+    package var addresses: AddressBitmap
+    package var isSilent = false
+  }
+
+  private struct Record: Hashable {
+    var peer: Peer
+    /// The time since which no speaker has renewed the node's rules.
+    var unattendedSince: ContinuousClock.Instant?
+    var lostSince: ContinuousClock.Instant?
+  }
+
+  /// How long a lost node stays at the end of its chains.
+  package static let silenceTimeout = Duration.seconds(10)
+  /// How long a node without a speaker is relied on to forward packets. Its rules outlast this time.
+  package static let restartTimeout = Duration.seconds(30)
+  /// How long gossip may take to catch up after an outage.
+  package static let recoveryTime = Duration.seconds(5)
+
+  private var records: [String: Record] = [:]
+  /// When a node was last suspected or silent.
+  private var lastOutage: ContinuousClock.Instant?
+  /// The number of times that a silent node has returned. It has missed the updates of the local node's status.
+  package private(set) var returnCount: UInt8 = 0
+
+  /// Whether the peers may hold addresses that are not known yet, because there has just been an outage. If the local
+  /// node was the one that was cut off, they have taken over its addresses.
+  package var mayBeOutdated: Bool { lastOutage != nil }
+
+  package init() {}
+
+  /// The peers, keyed by node name.
+  package var all: [String: Peer] { records.mapValues(\.peer) }
+
+  /// Applies the current gossip state. Call this periodically, too, so that lost nodes expire.
+  ///
+  /// - Parameters:
+  ///   - members: The status of each other member that has connection handover enabled.
+  ///   - absentees: The members whose speaker is down while the node is up.
+  ///   - hasSuspects: Whether any member has missed a probe.
+  package mutating func update(
+    members: [String: HandoverStatus], absentees: Set<String> = [], hasSuspects: Bool = false,
+    now: ContinuousClock.Instant
+  ) {
+    var updated: [String: Record] = [:]
+    for (node, status) in members where !absentees.contains(node) {
+      guard let addresses = status.addresses else { continue }
+      updated[node] = Record(peer: Peer(links: status.links, addresses: addresses))
+      if records[node]?.lostSince != nil { returnCount &+= 1 }
+    }
+    for (node, var record) in records where updated[node] == nil {
+      let unattendedSince = record.unattendedSince ?? now
+      record.unattendedSince = unattendedSince
+      if members[node] == nil || now - unattendedSince >= Self.restartTimeout {
+        record.lostSince = record.lostSince ?? now
+      }
+      if let lostSince = record.lostSince, now - lostSince >= Self.silenceTimeout { continue }
+      record.peer.isSilent = record.lostSince != nil
+      updated[node] = record
+    }
+    records = updated
+    if hasSuspects || records.values.contains(where: \.peer.isSilent) { lastOutage = now }
+    if let time = lastOutage, now - time >= Self.recoveryTime { lastOutage = nil }
+  }
+}

@@ -1,0 +1,161 @@
+import ClusterConfiguration
+package import MetalLBAPI
+package import NetworkAddresses
+
+/// Decides, for one node, where the packets of unknown connections go and which Services are covered.
+///
+/// ```
+/// announcements, conntrack ─▶ HeldAddresses ─▶ HandoverStatus ─▶ gossip
+/// gossip ─▶ HandoverPeers ─▶ HandoverChain ─▶ HandoverPolicy ─▶ nftables
+/// ```
+///
+/// A node has a policy for every address that another node holds, whether or not it announces the address itself. The
+/// rules are therefore in place before an address moves or a router rehashes. They disappear once the node is the only
+/// one that holds the address.
+package struct HandoverPlanner: Sendable, Hashable {
+  /// Addresses with the same key have the same chain.
+  private struct ChainKey: Hashable {
+    var link: HandoverLink
+    var bit: Int
+  }
+
+  private let node: String
+  private let links: [HandoverLink]
+  /// All nodes that take part, including the local one.
+  private let nodes: [String: HandoverPeers.Peer]
+  /// The addresses for which every node is in the chain. After an outage in a small cluster, these are the addresses
+  /// that the local node holds.
+  private let contested: AddressBitmap?
+
+  /// - Parameter held: The addresses that the local node has published.
+  package init(node: String, links: [HandoverLink], held: AddressBitmap, peers: HandoverPeers) {
+    self.node = node
+    self.links = links
+    nodes = peers.all.merging([node: HandoverPeers.Peer(links: links, addresses: held)]) { $1 }
+    let isSmall = nodes.count <= SpeakerAnswer.Handover.recommendedChainLength
+    contested = peers.mayBeOutdated && isSmall ? held : nil
+  }
+
+  /// Returns the nodes that hold an address and are on the local node's subnet.
+  package func chain(for address: IPAddress) -> HandoverChain {
+    guard let subnet = links.link(for: address)?.subnet else { return HandoverChain([]) }
+    let bit = AddressBitmap.bit(of: address)
+    return HandoverChain(
+      nodes.compactMap { name, peer in
+        guard peer.addresses.contains(bit: bit) || contested?.contains(bit: bit) == true,
+          let link = peer.links.first(where: { $0.subnet == subnet })
+        else { return nil }
+        return HandoverChain.Member(node: name, address: link.address, isSilent: peer.isSilent)
+      })
+  }
+
+  /// Returns the local node's policy for each address whose packets it may have to forward.
+  package func policies(for addresses: some Sequence<IPAddress>) -> [IPAddress: HandoverPolicy] {
+    var cache: [ChainKey: HandoverPolicy?] = [:]
+    var policies: [IPAddress: HandoverPolicy] = [:]
+    for address in addresses {
+      guard let link = links.link(for: address) else { continue }
+      let key = ChainKey(link: link, bit: AddressBitmap.bit(of: address))
+      let local = HandoverChain.Member(node: node, address: link.address)
+      let policy = cache[key] ?? chain(for: address).policy(of: local)
+      cache.updateValue(policy, forKey: key)
+      policies[address] = policy
+    }
+    return policies
+  }
+
+  /// Returns whether the connections of a Service survive a move between any two nodes that may announce it.
+  package func coverage(of service: EligibleService, cluster: ClusterView) -> SpeakerAnswer.Coverage {
+    if let reason = cluster.handoverLimitation(of: service) { return .notCovered(reason: reason) }
+    let chains = service.addresses.map(chain)
+    guard chains.allSatisfy({ $0.members.count <= HandoverChain.memberLimit }) else {
+      return .notCovered(reason: .tooManyNodes)
+    }
+    return .covered(chain: chains.map(\.nodes).max { $0.count < $1.count } ?? [])
+  }
+}
+
+extension ClusterView {
+  /// Returns why a move of the Service could break connections, or nil if it cannot. The result is the same on all
+  /// speakers.
+  func handoverLimitation(of service: EligibleService) -> HandoverLimitation? {
+    let candidates = members.filter { name in
+      nodes[name].map { service.protocols(onNodeWith: $0.labels) != [] } ?? false
+    }
+    let links = candidates.compactMap { handoverLinks[$0] }
+    guard links.count == candidates.count else { return .inactiveOnOtherNodes }
+    for address in service.addresses {
+      let subnets = Set(links.map { $0.link(for: address)?.subnet })
+      guard subnets.count <= 1, !subnets.contains(nil) else { return .differentSubnets }
+    }
+    return service.facts.hasOnlyTCPPorts ? nil : .unsupportedProtocol
+  }
+
+  /// Returns whether connection handover covers every Service that is advertised on layer 2, so that a failover after a
+  /// short outage breaks no connection.
+  package func handoverCoversLayer2(_ services: some Sequence<EligibleService>) -> Bool {
+    guard extensions.contains(.connectionHandover) else { return false }
+    let subnets = Set(handoverLinks.values.joined().map(\.subnet))
+    var checked: Set<Placement> = []
+    return services.allSatisfy { service in
+      service.l2Advertisements.isEmpty || !checked.insert(Placement(service, subnets)).inserted
+        || handoverLimitation(of: service) == nil
+    }
+  }
+
+  /// The properties of a Service that its coverage depends on. Most Services share them.
+  private struct Placement: Hashable {
+    var pool: String
+    var advertisements: [Bool]
+    var families: [AddressFamily]
+    var subnets: Set<CIDRBlock>
+    var hasOnlyTCPPorts: Bool
+
+    init(_ service: EligibleService, _ nodeSubnets: Set<CIDRBlock>) {
+      let labels = service.facts.labels
+      pool = service.pool.name
+      advertisements =
+        service.pool.l2Advertisements.map { $0.selectsService(labels: labels) }
+        + service.pool.bgpAdvertisements.map { $0.selectsService(labels: labels) }
+      families = service.addresses.map(\.family)
+      subnets = nodeSubnets.filter { subnet in service.addresses.contains { subnet.contains($0) } }
+      hasOnlyTCPPorts = service.facts.hasOnlyTCPPorts
+    }
+  }
+}
+
+extension ServiceSituation {
+  /// Removes the nodes that have only terminating endpoints of a Service with `externalTrafficPolicy: Local`, so that
+  /// its traffic moves before the Pods exit. Their open connections are handed over.
+  ///
+  /// Does nothing unless handover covers the Service and, for each protocol, a node with a ready endpoint can take over.
+  package mutating func drainTerminatingEndpoints(cluster: ClusterView) {
+    let terminating = endpoints.terminatingNodes
+    guard cluster.extensions.contains(.connectionHandover), !terminating.isEmpty,
+      let service = try? eligibility.get(), service.facts.isLocal,
+      cluster.holders(of: service).isEmpty, cluster.handoverLimitation(of: service) == nil
+    else { return }
+    let ready = endpoints.nodes.subtracting(terminating)
+    let successors = ready.intersection(cluster.members).subtracting(cluster.notServing)
+      .subtracting(cluster.away.keys).compactMap { cluster.nodes[$0] }
+      .filter { cluster.refusals(of: $0, ignoresExclusionLabel: false).isEmpty }
+    let offered = Set(successors.flatMap { service.protocols(onNodeWith: $0.labels) })
+    let needed = terminating.flatMap { service.protocols(onNodeWith: cluster.nodes[$0]?.labels ?? [:]) }
+    if !offered.isEmpty, offered.isSuperset(of: needed) { endpoints.nodes = ready }
+  }
+}
+
+extension EligibleService {
+  fileprivate enum AnnouncementProtocol { case layer2, bgp }
+
+  /// Returns the protocols for which an advertisement selects both the Service and a node.
+  fileprivate func protocols(onNodeWith labels: [String: String]) -> [AnnouncementProtocol] {
+    let isLayer2 = pool.l2Advertisements.contains {
+      $0.selectsService(labels: facts.labels) && $0.selectsNode(labels: labels)
+    }
+    let isBGP = pool.bgpAdvertisements.contains {
+      $0.selectsService(labels: facts.labels) && $0.selectsNode(labels: labels)
+    }
+    return (isLayer2 ? [.layer2] : []) + (isBGP ? [.bgp] : [])
+  }
+}

@@ -1,0 +1,110 @@
+package import NetworkAddresses
+
+/// The part of a speaker's gossip metadata that other nodes need to forward packets to its node.
+///
+/// ```
+/// number of links | each: address length, address, prefix length | length of the bitmap (0 or 128) | bitmap | revision
+/// ```
+package struct HandoverStatus: Sendable, Hashable {
+  /// The maximum number of links that are published.
+  package static let linkLimit = 6
+
+  /// The addresses at which the node receives forwarded packets. Those of its primary interface come first.
+  package var links: [HandoverLink]
+  /// The addresses that the node announces or holds connections for. Nil while the speaker is starting.
+  package var addresses: AddressBitmap?
+  /// A number whose only purpose is to make gossip send the status again when it changes.
+  package var revision: UInt8
+
+  package init(links: [HandoverLink] = [], addresses: AddressBitmap? = nil, revision: UInt8 = 0) {
+    self.revision = revision
+    self.links = links
+    self.addresses = addresses
+  }
+
+  var encoded: [UInt8] {
+    let links = links.prefix(Self.linkLimit)
+    var bytes = [UInt8(links.count)]
+    for link in links {
+      let address = link.address.bytes
+      bytes += [UInt8(address.count)] + address + [UInt8(link.subnet.prefixLength)]
+    }
+    let bitmap = addresses?.bytes ?? []
+    return bytes + [UInt8(bitmap.count)] + bitmap + [revision]
+  }
+
+  /// Decodes the status and removes it from `bytes`. Returns nil if it is malformed.
+  init?(consuming bytes: inout ArraySlice<UInt8>) {
+    func field() -> [UInt8]? {
+      guard let length = bytes.popFirst().map(Int.init), bytes.count >= length else { return nil }
+      defer { bytes = bytes.dropFirst(length) }
+      return Array(bytes.prefix(length))
+    }
+    guard let count = bytes.popFirst() else { return nil }
+    var links: [HandoverLink] = []
+    for _ in 0..<count {
+      guard let address = field().flatMap({ IPAddress(bytes: $0) }), let length = bytes.popFirst(),
+        let link = HandoverLink(address, prefixLength: Int(length))
+      else { return nil }
+      links.append(link)
+    }
+    guard let bitmap = field(), let revision = bytes.popFirst() else { return nil }
+    self.init(links: links, addresses: AddressBitmap(bytes: bitmap), revision: revision)
+  }
+}
+
+/// A node's own address on a subnet that it may share with other nodes.
+package struct HandoverLink: Sendable, Hashable {
+  package let address: IPAddress
+  package let subnet: CIDRBlock
+
+  /// Returns nil for a link-local address and for a host route, neither of which identifies a shared subnet.
+  package init?(_ address: IPAddress, prefixLength: Int) {
+    guard !address.isLinkLocal, prefixLength < address.family.bitWidth,
+      let subnet = CIDRBlock(address, prefixLength: prefixLength)
+    else { return nil }
+    self.address = address
+    self.subnet = subnet
+  }
+}
+
+extension [HandoverLink] {
+  /// Returns the link on which packets for a Service address are forwarded: the one whose subnet contains the address,
+  /// and otherwise the primary link of its family.
+  package func link(for address: IPAddress) -> HandoverLink? {
+    first { $0.subnet.contains(address) } ?? first { $0.address.family == address.family }
+  }
+}
+
+/// A set of IP addresses in a fixed number of bytes, which may report addresses that were not inserted.
+///
+/// Addresses in the same aligned block of 1,024 never share a bit, so the set is exact for a typical pool. A false
+/// positive only adds a node to a ``HandoverChain``.
+package struct AddressBitmap: Sendable, Hashable {
+  private static let bitCount = 1024
+
+  private(set) var bytes = [UInt8](repeating: 0, count: bitCount / 8)
+
+  package init(_ addresses: some Sequence<IPAddress>) {
+    for bit in addresses.map(Self.bit) { bytes[bit / 8] |= 1 << (bit % 8) }
+  }
+
+  fileprivate init?(bytes: [UInt8]) {
+    guard bytes.count == self.bytes.count else { return nil }
+    self.bytes = bytes
+  }
+
+  package func contains(_ address: IPAddress) -> Bool { contains(bit: Self.bit(of: address)) }
+
+  func contains(bit: Int) -> Bool { bytes[bit / 8] & 1 << (bit % 8) != 0 }
+
+  /// Returns the position of the address in its block, rotated by the FNV-1a hash of the block number.
+  static func bit(of address: IPAddress) -> Int {
+    let (block, position) = address.number.quotientAndRemainder(dividingBy: UInt128(bitCount))
+    var hash: UInt32 = 0x811c_9dc5
+    for shift in stride(from: 0, to: 128, by: 8) {
+      hash = (hash ^ UInt32(UInt8(truncatingIfNeeded: block >> shift))) &* 0x0100_0193
+    }
+    return (Int(hash >> 16) + Int(position)) % bitCount
+  }
+}

@@ -1,0 +1,33 @@
+package import NetworkAddresses
+
+/// The addresses for which this node may hold connections, and for which it therefore has to be in the chain.
+package struct HeldAddresses: Sendable, Hashable {
+  /// How long new connections may still arrive after a withdrawal, until routers and neighbor caches have caught up.
+  package static let convergenceTime = Duration.seconds(10)
+
+  private var announced: Set<IPAddress> = []
+  private var withdrawn: [IPAddress: ContinuousClock.Instant] = [:]
+  private var connected: Set<IPAddress> = []
+
+  package init() {}
+
+  package var all: Set<IPAddress> { announced.union(withdrawn.keys).union(connected) }
+
+  /// Whether the node holds an address that it does not announce.
+  package var isDraining: Bool { !withdrawn.isEmpty || !connected.isSubset(of: announced) }
+
+  /// Sets the addresses that the node announces over any protocol.
+  package mutating func setAnnounced(_ addresses: Set<IPAddress>, now: ContinuousClock.Instant) {
+    for address in announced.subtracting(addresses) { withdrawn[address] = now }
+    for address in addresses.subtracting(announced) { withdrawn[address] = nil }
+    announced = addresses
+  }
+
+  /// Sets the addresses that have open connections.
+  ///
+  /// - Parameter time: When reading the conntrack table started.
+  package mutating func setConnected(_ addresses: Set<IPAddress>, at time: ContinuousClock.Instant) {
+    connected = addresses
+    withdrawn = withdrawn.filter { time - $0.value < Self.convergenceTime }
+  }
+}

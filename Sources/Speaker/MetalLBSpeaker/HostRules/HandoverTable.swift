@@ -1,0 +1,237 @@
+import Announcement
+import LinuxNetwork
+import NetworkAddresses
+
+/// The nftables table `metallb-handover` of one address family, and what this process has written to it.
+///
+/// ```
+/// prerouting  -200  connection tracking
+///             -150  prerouting  sends packets without a conntrack entry to the chain of their address
+///                   policy-N    forwards them to the next node, as a ``HandoverPolicy`` specifies
+///             -100  kube-proxy translates connections to Services
+/// forward        0  forward     drops those that were neither forwarded nor translated
+/// ```
+///
+/// Forwarding sends a copy and drops the original. The copy is not tracked and causes no ICMP redirect, and the drop
+/// discards the unconfirmed conntrack entry. `dup` does not exist in the `inet` family, so ``HostTable`` cannot be used.
+///
+/// The rules apply only to the addresses in the sets, whose elements expire unless a speaker renews them.
+struct HandoverTable: Sendable {
+  static let name = "metallb-handover"
+  private static let renewalInterval = Duration.seconds(15)
+  private static let counter = "forwarded"
+  private static let addressSet = "addresses"
+  private static let policyMap = "policies"
+  private static let keepTagChain = "keep-tag"
+
+  private typealias Rule = [NetfilterExpression]
+
+  /// What the kernel's table contains.
+  private struct Contents {
+    var policies: [IPAddress: HandoverPolicy] = [:]
+    var chains: [HandoverPolicy: String] = [:]
+    var ruleCount = 0
+    var lastChainNumber = 0
+    var renewalTime: ContinuousClock.Instant
+    /// The generation of nftables at which the table was last known to be intact.
+    var generation: UInt32?
+  }
+
+  /// The result of ``update(_:through:now:)``.
+  struct Report {
+    /// The number of packets that were forwarded since the last update.
+    var forwardedPackets: UInt64 = 0
+    /// Whether another process had removed rules.
+    var wasRestored = false
+  }
+
+  let family: AddressFamily
+  private let lifetime: Duration
+  /// Nil if the table has to be written from scratch.
+  private var contents: Contents?
+  /// The last value of the counter, or nil before the first update.
+  private var packetCount: UInt64?
+
+  /// - Parameter lifetime: How long the rules apply after their last renewal.
+  init(family: AddressFamily, lifetime: Duration = .seconds(60)) {
+    self.family = family
+    self.lifetime = lifetime
+  }
+
+  var netfilterFamily: NetfilterFamily { family == .ipv4 ? .ip : .ip6 }
+
+  /// Makes the kernel's table match the policies, and renews its elements if they are due. The table is not created
+  /// before it is needed.
+  ///
+  /// - Parameter policies: The policies of this table's family, keyed by Service address.
+  mutating func update(
+    _ policies: [IPAddress: HandoverPolicy], through socket: borrowing NetfilterSocket,
+    now: ContinuousClock.Instant
+  ) throws(LinuxError) -> Report {
+    var report = Report()
+    let generation = try socket.generation()
+    let count = try socket.packetCount(of: Self.counter, in: Self.name, family: netfilterFamily)
+    if let count, let packetCount, count > packetCount {
+      report.forwardedPackets = count - packetCount
+    }
+    packetCount = count ?? 0
+    if let contents, contents.generation != generation,
+      try socket.ruleCount(in: Self.name, family: netfilterFamily) != contents.ruleCount
+    {
+      (self.contents, report.wasRestored) = (nil, true)
+    }
+    contents?.generation = generation
+    if contents == nil, count == nil, policies.isEmpty { return report }
+    let isNew = contents == nil
+    do {
+      try socket.commit(transaction(policies, now: now))
+    } catch {
+      // An element may have expired before it was removed.
+      contents = nil
+      guard !isNew else { throw error }
+      _ = try update(policies, through: socket, now: now)
+    }
+    if isNew { packetCount = 0 }
+    return report
+  }
+
+  /// The transaction that removes the table, whether or not it exists.
+  var removal: NetfilterTransaction {
+    var transaction = NetfilterTransaction(table: Self.name, family: netfilterFamily)
+    transaction.addTable()
+    transaction.deleteTable()
+    return transaction
+  }
+
+  // MARK: Transactions
+
+  /// Returns the next transaction and assumes that it will be applied.
+  private mutating func transaction(
+    _ policies: [IPAddress: HandoverPolicy], now: ContinuousClock.Instant
+  ) -> NetfilterTransaction {
+    var transaction = NetfilterTransaction(table: Self.name, family: netfilterFamily)
+    var contents = contents ?? Contents(ruleCount: createTable(in: &transaction), renewalTime: now)
+    let isRenewal = now - contents.renewalTime >= Self.renewalInterval
+    guard isRenewal || policies != contents.policies || !transaction.isEmpty else {
+      return transaction
+    }
+    let used = Set(policies.values)
+    for policy in used where contents.chains[policy] == nil {
+      contents.lastChainNumber += 1
+      let name = "policy-\(contents.lastChainNumber)"
+      contents.chains[policy] = name
+      contents.ruleCount += transaction.add(NetfilterChain(name: name), rules: rules(of: policy))
+    }
+    if isRenewal {
+      for set in [Self.addressSet, Self.policyMap] { transaction.flush(set: set) }
+      (contents.policies, contents.renewalTime) = ([:], now)
+    }
+    let removed = contents.policies.filter { policies[$0.key] != $0.value }.keys
+    let added = policies.filter { contents.policies[$0.key] != $0.value }
+    for set in [Self.addressSet, Self.policyMap] {
+      transaction.remove(removed.map { NetfilterElement($0.bytes) }, from: set)
+    }
+    transaction.add(added.keys.map { NetfilterElement($0.bytes) }, to: Self.addressSet)
+    transaction.add(
+      added.map { address, policy in
+        NetfilterElement(address.bytes, verdict: contents.chains[policy].map { .go(chain: $0) })
+      }, to: Self.policyMap)
+    for (policy, name) in contents.chains where !used.contains(policy) {
+      transaction.deleteChain(name)
+      contents.chains[policy] = nil
+      contents.ruleCount -= rules(of: policy).count
+    }
+    contents.policies = policies
+    self.contents = contents
+    return transaction
+  }
+
+  /// Replaces any existing table with one that has no addresses. Returns the number of its rules.
+  private func createTable(in transaction: inout NetfilterTransaction) -> Int {
+    transaction.addTable()
+    transaction.deleteTable()
+    transaction.addTable()
+    transaction.addCounter(Self.counter)
+    let key: [NetfilterSet.Part] = [family == .ipv4 ? .ipv4Address : .ipv6Address]
+    transaction.add(NetfilterSet(name: Self.addressSet, key: key, timeout: lifetime))
+    transaction.add(
+      NetfilterSet(name: Self.policyMap, key: key, timeout: lifetime, isVerdictMap: true))
+    let (matches, destination) = (unknownPackets, NetfilterExpression.load(.destination(family)))
+    // nftables cannot add to a value, and `dup` subtracts one from the TTL.
+    let keepTag = HandoverPolicy.tags.map { hasTag($0) + [.setHopLimit($0 + 1, family), .verdict(.leave)] }
+    let prerouting = matches.map { $0 + [destination, .dispatch(map: Self.policyMap)] }
+    // The router would send these packets back, and their TTL has been raised.
+    let forward = matches.map { $0 + [destination, .lookup(set: Self.addressSet), .verdict(.drop)] }
+    return transaction.add(NetfilterChain(name: Self.keepTagChain), rules: keepTag)
+      + transaction.add(
+        NetfilterChain(name: "prerouting", hook: .init(.filter, .prerouting, priority: -150)),
+        rules: prerouting)
+      + transaction.add(
+        NetfilterChain(name: "forward", hook: .init(.filter, .forward, priority: 0)), rules: forward)
+  }
+
+  // MARK: Rules
+
+  /// The matches for packets that belong to a connection for which this node has no conntrack entry.
+  ///
+  /// Conntrack picks up a plain ACK as a new connection, and classifies FIN, RST and ICMP errors as invalid. An invalid
+  /// ACK is not forwarded, because it is an out-of-window segment of a known connection, to which another node would
+  /// respond with a reset. The exception is a node on which picking up connections is disabled.
+  private var unknownPackets: [Rule] {
+    let (fin, syn, rst): (UInt8, UInt8, UInt8) = (0x01, 0x02, 0x04)
+    func flags(_ mask: UInt8, areClear: Bool) -> Rule {
+      [
+        .load(.transportProtocol), .compare([6]), .load(.transport(offset: 13, length: 1)),
+        .mask([mask]), .compare([0], isEqual: areClear),
+      ]
+    }
+    let picksUpConnections = (try? KernelParameter.integer("net/netfilter/nf_conntrack_tcp_loose")) != 0
+    // "Fragmentation needed" (RFC 1191) or "packet too big" (RFC 4443 section 3.2).
+    let (icmp, type): (UInt8, [UInt8]) = family == .ipv4 ? (1, [3, 4]) : (58, [2])
+    return [
+      NetfilterExpression.isNewConnection + flags(syn, areClear: true),
+      NetfilterExpression.isInvalid
+        + (picksUpConnections ? flags(fin | rst, areClear: false) : flags(syn, areClear: true)),
+      NetfilterExpression.isInvalid + [
+        .load(.transportProtocol), .compare([icmp]),
+        .load(.transport(offset: 0, length: UInt32(type.count))), .compare(type),
+      ],
+    ]
+  }
+
+  private func rules(of policy: HandoverPolicy) -> [Rule] {
+    let hopLimit = NetfilterExpression.load(.hopLimit(family))
+    let tagged = HandoverPolicy.expiredTags.lowerBound...HandoverPolicy.tags.upperBound
+    var rules: [Rule] = [
+      [hopLimit, .range(tagged, isContained: false)] + perform(policy.fromClient, tag: policy.tag),
+      [hopLimit, .range(HandoverPolicy.expiredTags), .verdict(.leave)],
+    ]
+    for (tag, action) in policy.exceptions.sorted(by: { $0.key < $1.key }) {
+      rules.append(hasTag(tag) + perform(action, tag: tag))
+    }
+    if case .forward = policy.fromNode { rules.append([.verdict(.jump(chain: Self.keepTagChain))]) }
+    return rules + [perform(policy.fromNode, tag: nil)]
+  }
+
+  private func hasTag(_ tag: UInt8) -> Rule { [.load(.hopLimit(family)), .compare([tag])] }
+
+  /// - Parameter tag: The TTL with which a forwarded packet leaves, or nil if the TTL has been set.
+  private func perform(_ action: HandoverPolicy.Action, tag: UInt8?) -> Rule {
+    switch action {
+    case .accept: return [.verdict(.leave)]
+    case .drop: return [.verdict(.drop)]
+    case .forward(let address):
+      let setTag: Rule = tag.map { [.setHopLimit($0 + 1, family)] } ?? []
+      return setTag + [.count(Self.counter), .duplicate(to: address), .verdict(.drop)]
+    }
+  }
+}
+
+extension NetfilterTransaction {
+  /// Adds a chain with its rules, and returns their number.
+  fileprivate mutating func add(_ chain: NetfilterChain, rules: [[NetfilterExpression]]) -> Int {
+    add(chain)
+    for rule in rules { addRule(rule, to: chain.name) }
+    return rules.count
+  }
+}

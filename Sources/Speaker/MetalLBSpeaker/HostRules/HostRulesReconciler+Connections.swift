@@ -1,0 +1,119 @@
+import Announcement
+import ControllerRuntime
+import CoreMetrics
+import KubernetesAPI
+import LinuxNetwork
+import Logging
+import NetworkAddresses
+import Synchronization
+import Timekeeping
+
+/// Reads this node's links and open connections for `connectionHandover`.
+extension HostRulesReconciler {
+  struct HandoverMetrics: Sendable {
+    let forwardedPackets: Counter
+    let connections: Gauge
+
+    init(factory: any MetricsFactory) {
+      forwardedPackets = Counter(label: "metallb_handover_forwarded_packets_total", factory: factory)
+      connections = Gauge(label: "metallb_handover_connections", factory: factory)
+      forwardedPackets.increment(by: 0)
+    }
+  }
+
+  /// The interval between scans while the node holds an address that it does not announce.
+  static let drainingScanInterval = Duration.seconds(2)
+  private static let scanInterval = Duration.seconds(15)
+  /// The minimum ratio of the interval to the duration of a scan, which limits the CPU time on a busy node.
+  private static let scanPauseFactor = 20
+
+  func reconcileConnections() async -> ReconcileResult {
+    // The Services have to be loaded, or the node would appear to hold none of their addresses.
+    guard let view = state.withLock({ $0.proxy == .supported ? $0.handover.rules.view : nil }) else { return .done }
+    let start = time.now
+    var counts: [IPAddress: Int]?
+    do {
+      let interfaces = try await onNetfilterThread { try NetworkInterface.all() }
+      let addresses = state.withLock(\.handover.rules.services).values.flatMap(\.addresses)
+      let links = [HandoverLink](
+        interfaces: interfaces, nodeAddresses: view.cluster.nodes[view.node]?.addresses ?? [],
+        serviceAddresses: addresses)
+      state.withLock { $0.handover.links = links }
+      counts = try await countConnections()
+    } catch {
+      logger.debug("cannot read the conntrack table", metadata: [LogKey.reason: "\(error)"])
+    }
+    let (isDraining, hasChanged) = state.withLock { state in
+      let old = state.handover.held
+      if let counts { state.handover.held.setConnected(Set(counts.keys), at: start) }
+      let isFirst = !exchange(&state.handover.hasReadConnections, with: true)
+      return (state.handover.held.isDraining, isFirst || state.handover.held != old)
+    }
+    if let counts { handoverMetrics?.connections.record(counts.values.reduce(0, +)) }
+    if hasChanged { queue.add(.handoverTables) }
+    let interval = isDraining ? Self.drainingScanInterval : Self.scanInterval
+    return .requeue(after: max(interval, (time.now - start) * Self.scanPauseFactor))
+  }
+
+  /// Returns the number of open connections from external clients to each Service address that has any. Returns nil if
+  /// the service proxy does not keep them in the conntrack table.
+  func countConnections() async throws -> [IPAddress: Int]? {
+    let (proxy, services, links) = state.withLock { ($0.proxy, $0.handover.rules.services, $0.handover.links) }
+    guard proxy == .supported, let links else { return nil }
+    return try await onNetfilterThread {
+      let addresses = Set(services.values.flatMap(\.addresses))
+      let connections = try NetfilterSocket().translatedConnections()
+        .filter { addresses.contains($0.destination) }
+      return try connections.fromExternalClients(links: links)
+        .reduce(into: [:]) { $0[$1.destination, default: 0] += 1 }
+    }
+  }
+}
+
+extension [TranslatedConnection] {
+  /// The number of clients whose route is looked up. Those with the most connections come first.
+  private static let routeLookupLimit = 256
+
+  /// Removes the connections of this node and its Pods, whose packets never arrive at another node.
+  ///
+  /// A Pod is recognized by a route without a gateway through a veth device or bridge that is not one of the links.
+  func fromExternalClients(links: [HandoverLink]) throws(LinuxError) -> Self {
+    guard !isEmpty else { return [] }
+    let podInterfaces = try NetworkInterface.all().filter { interface in
+      ["veth", "bridge"].contains(interface.kind)
+        && !interface.addresses.contains { own in links.contains { $0.address == own.address } }
+    }
+    let counts = reduce(into: [IPAddress: Int]()) { $0[$1.source, default: 0] += 1 }
+    let busiest = counts.sorted { $0.value > $1.value }.prefix(Self.routeLookupLimit).map(\.key)
+    let local = Set(
+      busiest.filter { client in
+        guard let route = try? RouteLookup(to: client) else { return false }
+        return route.isLocal
+          || !route.hasGateway && podInterfaces.contains { $0.index == route.interface }
+      })
+    return filter { !local.contains($0.source) }
+  }
+}
+
+extension [HandoverLink] {
+  /// Selects the links on which a node forwards packets: one per family on the interface that has its `InternalIP`,
+  /// and those whose subnet contains a Service address.
+  init(interfaces: [NetworkInterface], nodeAddresses: [IPAddress], serviceAddresses: [IPAddress]) {
+    var (primary, attached) = (Self(), Self())
+    for interface in interfaces where interface.flags.contains(.up) && !interface.flags.contains(.loopback) {
+      let isPrimary = interface.addresses.contains { nodeAddresses.contains($0.address) }
+      let links = interface.addresses
+        .filter { $0.isUsable && $0.flags.isDisjoint(with: [.secondary, .deprecated]) }
+        .compactMap { HandoverLink($0.address, prefixLength: $0.prefixLength) }
+      if isPrimary { primary += links }
+      attached += links.filter { link in serviceAddresses.contains { link.subnet.contains($0) } }
+    }
+    self = AddressFamily.allCases.compactMap { family in
+      let links = primary.filter { $0.address.family == family }
+      return links.first { nodeAddresses.contains($0.address) } ?? links.first
+    }
+    for link in attached where count < HandoverStatus.linkLimit && !contains(where: { $0.subnet == link.subnet }) {
+      append(link)
+    }
+  }
+}

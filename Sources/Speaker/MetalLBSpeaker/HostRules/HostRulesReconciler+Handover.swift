@@ -1,0 +1,235 @@
+import Announcement
+import ClusterConfiguration
+import ControllerRuntime
+import CoreMetrics
+import KubernetesAPI
+import LinuxNetwork
+import Logging
+import MetalLBAPI
+import NetworkAddresses
+import Synchronization
+import Timekeeping
+
+/// The I/O for `connectionHandover`, around the pure ``HandoverPlanner``.
+extension HostRulesReconciler {
+  struct HandoverState {
+    var changedServices: Set<NamespacedName> = []
+    var held = HeldAddresses()
+    /// Whether ``held`` includes the connections from before this process started.
+    var hasReadConnections = false
+    /// This node's addresses on the subnets on which it forwards packets, or nil until they have been read.
+    var links: [HandoverLink]?
+    /// Why this node forwards no packets, or nil if its rules are active.
+    var limitation: HandoverLimitation? = .starting
+    var obstacle: HostRulesObstacle?
+    var rules = HandoverRules()
+  }
+
+  /// The state that only the worker of ``Key/handoverTables`` modifies. It works on a copy, without holding the lock.
+  struct HandoverRules {
+    /// The Services that this installation may announce from any node.
+    var services: [NamespacedName: EligibleService] = [:]
+    var announced: Set<NamespacedName> = []
+    var peers = HandoverPeers()
+    var tables = AddressFamily.allCases.map { HandoverTable(family: $0) }
+    /// Whether this process or its predecessor may have created the tables.
+    var mayExist = true
+    /// When to try again after the kernel has rejected the rules.
+    var retryTime: ContinuousClock.Instant?
+    // The inputs of the last pass.
+    var view: SpeakerView?
+    var planner: HandoverPlanner?
+    var addresses: Set<IPAddress> = []
+    var held = HeldAddresses()
+    // Its results.
+    var policies: [AddressFamily: [IPAddress: HandoverPolicy]] = [:]
+    var coversLayer2 = false
+    var heldBitmap = AddressBitmap([])
+    var status: HandoverStatus? = HandoverStatus()
+  }
+
+  private static let checkInterval = Duration.milliseconds(500)
+  /// The delay that coalesces changes of Services.
+  private static let debounceInterval = Duration.milliseconds(50)
+  /// How long the first announcement waits for the rules.
+  private static let startupTimeout = Duration.seconds(1)
+
+  /// Returns once the rules for the other nodes' connections are installed, or after a second.
+  func waitForHandoverRules() async throws {
+    guard options.hasConnectionHandover else { return }
+    queue.add(.handoverTables)
+    _ = try await time.limit(Self.startupTimeout) { [handoverStarted] in
+      try await handoverStarted.wait()
+    }
+  }
+
+  func scheduleHandoverUpdate(of service: NamespacedName) {
+    state.withLock { _ = $0.handover.changedServices.insert(service) }
+    queue.add(.handoverTables, after: Self.debounceInterval)
+  }
+
+  func reconcileHandoverTables() async -> ReconcileResult {
+    guard let view = view.current else { return .done }
+    var rules = state.withLock(\.handover.rules)
+    let isFirstPass = rules.view == nil
+    let limitation = await update(&rules, view: view)
+    let previous = state.withLock { [rules] state in
+      state.handover.rules = rules
+      return exchange(&state.handover.limitation, with: limitation)
+    }
+    if isFirstPass { queue.add(.connections) }
+    gossip.setFastFailover(limitation == nil && rules.coversLayer2)
+    if limitation != .starting { handoverStarted.open() }
+    if limitation != previous {
+      logger.log(
+        level: limitation == nil ? .info : .warning,
+        limitation == nil
+          ? "connection handover is active" : "connection handover is not active on this node",
+        metadata: limitation.map { [LogKey.reason: "\($0.rawValue)"] })
+    }
+    return .requeue(after: Self.checkInterval)
+  }
+
+  /// Updates the tables and this node's gossip metadata. Returns why no packets are forwarded, or nil if they are.
+  private func update(_ rules: inout HandoverRules, view: SpeakerView) async -> HandoverLimitation? {
+    let (proxy, hasReadConnections, links, obstacle) = state.withLock {
+      ($0.proxy, $0.handover.hasReadConnections, $0.handover.links, $0.handover.obstacle)
+    }
+    let limitation = updatePeers(&rules.peers)
+    updateServices(&rules, view: view)
+    if case .unsupported(let obstacle) = proxy { return await disable(&rules, because: obstacle) }
+    if let obstacle, let retryTime = rules.retryTime, time.now < retryTime {
+      return obstacle.handoverLimitation
+    }
+    guard proxy == .supported, hasReadConnections, let links else { return .starting }
+    if let limitation {
+      // The status stays published, so that handover starts on all nodes when the last other speaker has been replaced.
+      await removeHandoverTables(&rules)
+      return limitation
+    }
+
+    let held = state.withLock(\.handover.held)
+    if held != rules.held { (rules.held, rules.heldBitmap) = (held, AddressBitmap(held.all)) }
+    let planner = HandoverPlanner(node: view.node, links: links, held: rules.heldBitmap, peers: rules.peers)
+    if planner != rules.planner {
+      rules.planner = planner
+      rules.policies = Dictionary(grouping: rules.addresses, by: \.family)
+        .mapValues { planner.policies(for: $0) }
+    }
+    do {
+      try await writeHandoverTables(&rules)
+    } catch {
+      rules.retryTime = time.now + Self.retryInterval
+      return await disable(&rules, because: (error as? LinuxError).map { HostRulesObstacle($0) })
+    }
+    setHandoverObstacle(nil)
+    // Other nodes may forward packets through this node from now on.
+    let status = HandoverStatus(links: links, addresses: rules.heldBitmap, revision: rules.peers.returnCount)
+    publish(status, &rules)
+    return nil
+  }
+
+  private func publish(_ status: HandoverStatus?, _ rules: inout HandoverRules) {
+    guard exchange(&rules.status, with: status) != status else { return }
+    gossip.updateMetadata { $0.handover = status }
+  }
+
+  /// Applies the gossip state. Returns the limitation that affects the whole cluster, if there is one.
+  private func updatePeers(_ peers: inout HandoverPeers) -> HandoverLimitation? {
+    guard case .members(let members, let absentees, _, _) = gossip.membership else {
+      return .noGossip
+    }
+    let others = members.filter { $0.key != options.nodeName }
+    let metadata = others.compactMapValues { SpeakerMetadata(decoding: $0) }
+    peers.update(
+      members: metadata.compactMapValues(\.handover), absentees: absentees,
+      hasSuspects: !gossip.suspects.isEmpty, now: time.now)
+    return metadata.count == others.count ? nil : .upstreamSpeakers
+  }
+
+  /// Applies changes of the Services and the view.
+  private func updateServices(_ rules: inout HandoverRules, view: SpeakerView) {
+    var keys = state.withLock { exchange(&$0.handover.changedServices, with: []) }
+    if view.configuration != rules.view?.configuration { keys.formUnion(informers.services.store.keys) }
+    var hasChanges = view != rules.view
+    for key in keys {
+      let service = try? informers.situation(of: key, in: view).eligibility.get()
+      let isAnnounced = service != nil && tracker.isAnnounced(key)
+      guard rules.services[key] != service || rules.announced.contains(key) != isAnnounced else { continue }
+      hasChanges = true
+      rules.services[key] = service
+      if isAnnounced { rules.announced.insert(key) } else { rules.announced.remove(key) }
+    }
+    guard hasChanges else { return }
+    let services = rules.services
+    rules.view = view
+    rules.planner = nil
+    // The address of a node never moves, and it also receives traffic that is not for a Service.
+    rules.addresses = Set(services.values.flatMap(\.addresses))
+      .filter { view.cluster.nodeAddresses[$0] == nil }
+    rules.coversLayer2 = view.cluster.handoverCoversLayer2(services.values)
+    let addresses = Set(rules.announced.flatMap { services[$0]?.addresses ?? [] })
+    let isDraining = state.withLock { state in
+      state.handover.held.setAnnounced(addresses, now: time.now)
+      return state.handover.held.isDraining
+    }
+    if isDraining { queue.add(.connections, after: Self.drainingScanInterval) }
+  }
+
+  private func writeHandoverTables(_ rules: inout HandoverRules) async throws {
+    rules.mayExist = true
+    let (now, policies) = (time.now, rules.policies)
+    let (tables, reports) = try await onNetfilterThread { [old = rules.tables] in
+      let socket = try NetfilterSocket()
+      var (tables, reports) = (old, [HandoverTable.Report]())
+      for index in tables.indices {
+        let policies = policies[tables[index].family] ?? [:]
+        reports.append(try tables[index].update(policies, through: socket, now: now))
+      }
+      return (tables, reports)
+    }
+    rules.tables = tables
+    for (table, report) in zip(tables, reports) {
+      handoverMetrics?.forwardedPackets.increment(by: report.forwardedPackets)
+      if report.wasRestored { recordRemoval(of: "\(table.netfilterFamily) \(HandoverTable.name)") }
+    }
+  }
+
+  /// Takes this node out of all chains and removes its rules.
+  private func disable(
+    _ rules: inout HandoverRules, because obstacle: HostRulesObstacle?
+  ) async -> HandoverLimitation {
+    publish(nil, &rules)
+    await removeHandoverTables(&rules)
+    setHandoverObstacle(obstacle)
+    return obstacle?.handoverLimitation ?? .kernelUnsupported
+  }
+
+  func removeHandoverTables(_ rules: inout HandoverRules) async {
+    guard exchange(&rules.mayExist, with: false) else { return }
+    rules.tables = HandoverRules().tables
+    for table in rules.tables {
+      try? await onNetfilterThread { try NetfilterSocket().commit(table.removal) }
+    }
+  }
+
+  private func setHandoverObstacle(_ obstacle: HostRulesObstacle?) {
+    guard state.withLock({ exchange(&$0.handover.obstacle, with: obstacle) }) != obstacle else { return }
+    view.scheduleConfigurationCheck()
+  }
+
+  /// Returns this node's part of the response to a user's query, or nil if connection handover is disabled.
+  func handoverResponse(about service: EligibleService?, in view: SpeakerView) async
+    -> SpeakerAnswer.Handover?
+  {
+    guard options.hasConnectionHandover else { return nil }
+    let (limitation, planner) = state.withLock { ($0.handover.limitation, $0.handover.rules.planner) }
+    let coverage = service.map { service -> SpeakerAnswer.Coverage in
+      guard limitation == nil, let planner else { return .notCovered(reason: limitation ?? .starting) }
+      return planner.coverage(of: service, cluster: view.cluster)
+    }
+    // Before the first pass, the Services are unknown.
+    let connections = limitation == .starting ? nil : try? await countConnections()
+    return SpeakerAnswer.Handover(coverage: coverage, connections: connections?.values.reduce(0, +))
+  }
+}

@@ -1,0 +1,111 @@
+import Announcement
+import NetworkAddresses
+import Testing
+
+@Suite struct HandoverChainTests {
+  /// The path of a packet that no node has a connection for.
+  private struct Trip: Equatable {
+    var nodes: [Int]
+    var end: HandoverPolicy.Action
+  }
+
+  private func member(_ host: Int, isSilent: Bool = false) -> HandoverChain.Member {
+    HandoverChain.Member(
+      node: "node\(1000 + host)", address: .v4(IPv4Address(rawValue: 0x0a00_0000 + UInt32(host))),
+      isSilent: isSilent)
+  }
+
+  private func chain(_ hosts: [Int], silent: [Int] = []) -> HandoverChain {
+    HandoverChain(hosts.map { member($0) } + silent.map { member($0, isSilent: true) })
+  }
+
+  /// Follows a packet as the nftables rules would.
+  ///
+  /// - Parameter tag: A tag that the client has chosen as its TTL.
+  private func trip(from origin: Int, tag: UInt8? = nil, policy: (Int) -> HandoverPolicy?) -> Trip {
+    var (nodes, tag) = ([origin], tag)
+    while nodes.count < 100, let policy = policy(nodes[nodes.count - 1]) {
+      let action = tag.map { policy.exceptions[$0] ?? policy.fromNode } ?? policy.fromClient
+      guard case .forward(let address) = action else { return Trip(nodes: nodes, end: action) }
+      nodes.append(Int(address.number & 0xffff))
+      tag = tag ?? policy.tag
+    }
+    return Trip(nodes: nodes, end: .accept)
+  }
+
+  private func trip(from origin: Int, tag: UInt8? = nil, in chain: HandoverChain) -> Trip {
+    trip(from: origin, tag: tag) { chain.policy(of: member($0)) }
+  }
+
+  @Test func `A node that is alone in the chain forwards nothing`() {
+    #expect(chain([1]).policy(of: member(1)) == nil)
+    #expect(chain([]).policy(of: member(1)) == nil)
+  }
+
+  @Test(arguments: 1...5)
+  func `A packet visits its origin and then every other member in order`(origin: Int) {
+    let members = [1, 2, 4, 5]
+    #expect(
+      trip(from: origin, in: chain(members.reversed()))
+        == Trip(nodes: [origin] + members.filter { $0 != origin }, end: .accept))
+  }
+
+  @Test func `Nodes whose addresses yield the same tag are all visited`() {
+    let count = HandoverPolicy.tags.count
+    let members = [count - 1, count, 2 * count - 1, 2 * count, 3 * count - 1]
+    for origin in members + [4 * count - 1] {
+      #expect(
+        trip(from: origin, in: chain(members)).nodes == [origin] + members.filter { $0 != origin })
+    }
+  }
+
+  @Test func `The longest chain works and a longer one is not used`() {
+    let members = Array(1...HandoverChain.memberLimit)
+    #expect(trip(from: 100, in: chain(members)).nodes == [100] + members)
+    #expect(chain(members + [99]).policy(of: member(1)) == nil)
+  }
+
+  @Test func `A silent node comes last, and the packet is not reset without it`() {
+    #expect(trip(from: 2, in: chain([2], silent: [1])).nodes == [2, 1])
+    #expect(trip(from: 2, in: chain([1, 2, 3], silent: [4])).nodes == [2, 1, 3, 4])
+    #expect(trip(from: 1, in: chain([1, 4], silent: [2, 3])) == Trip(nodes: [1, 4], end: .drop))
+    #expect(chain([1, 4], silent: [2]).nodes == ["node1001", "node1004", "node1002"])
+  }
+
+  @Test func `A client that chooses a tag as its TTL gets at most one trip`() {
+    let chain = chain([1, 2, 3, 4])
+    for tag in HandoverPolicy.tags {
+      for origin in 1...4 {
+        let nodes = trip(from: origin, tag: tag, in: chain).nodes
+        #expect(nodes == Set(nodes).sorted())
+      }
+    }
+  }
+
+  /// Each node may consider each node absent, alive or silent. The test follows every view of every node on the path.
+  @Test(arguments: 1...4)
+  func `No node is visited twice however the nodes disagree`(origin: Int) {
+    let hosts = Array(1...4)
+    let views = (0..<81).map { code in
+      let states = [1, 3, 9, 27].map { code / $0 % 3 }
+      return chain(hosts.filter { states[$0 - 1] == 1 }, silent: hosts.filter { states[$0 - 1] == 2 })
+    }
+    let policies = hosts.map { host in Set(views.compactMap { $0.policy(of: member(host)) }) }
+    let tags = Set(policies[origin - 1].map(\.tag))
+    func follow(_ path: [Int], _ actions: Set<HandoverPolicy.Action>) {
+      for case .forward(let address) in actions {
+        let next = Int(address.number & 0xff)
+        guard !path.contains(next) else {
+          Issue.record("\(path) returns to \(next)")
+          continue
+        }
+        let onward = policies[next - 1].flatMap { policy in
+          tags.map { policy.exceptions[$0] ?? policy.fromNode }
+        }
+        follow(path + [next], Set(onward))
+      }
+    }
+    #expect(tags.count == 1)
+    follow([origin], Set(policies[origin - 1].map(\.fromClient)))
+  }
+}

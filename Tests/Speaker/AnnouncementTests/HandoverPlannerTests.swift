@@ -1,0 +1,220 @@
+import Announcement
+import ClusterConfiguration
+import KubernetesAPI
+import MetalLBAPI
+import NetworkAddresses
+import Testing
+
+@Suite struct HandoverPlannerTests {
+  private let start = ContinuousClock.now
+  private let address: IPAddress
+
+  init() throws { address = try #require(ServiceFacts.web.addresses.first) }
+
+  private func links(_ texts: String...) -> [HandoverLink] {
+    texts.compactMap { IPAddress($0) }.compactMap {
+      HandoverLink($0, prefixLength: $0.family == .ipv4 ? 24 : 64)
+    }
+  }
+
+  private func status(_ link: String, holds: Bool = true) -> HandoverStatus {
+    HandoverStatus(links: links(link), addresses: AddressBitmap(holds ? [address] : []))
+  }
+
+  private func planner(holds: Bool, peers members: [String: HandoverStatus]) -> HandoverPlanner {
+    var peers = HandoverPeers()
+    peers.update(members: members, now: start)
+    return HandoverPlanner(
+      node: "node1", links: links("10.0.0.1"), held: AddressBitmap(holds ? [address] : []),
+      peers: peers)
+  }
+
+  /// Returns a cluster of `node1`, `node2` and so on, with the handover status of each node.
+  private func cluster(_ statuses: HandoverStatus?...) -> ClusterView {
+    var (nodes, metadata) = ([String: NodeFacts](), [String: [UInt8]]())
+    for (index, status) in statuses.enumerated() {
+      var speaker = SpeakerMetadata(version: "1", capabilities: .known)
+      speaker.handover = status
+      let name = "node\(index + 1)"
+      (nodes[name], metadata[name]) = (NodeFacts(labels: ["name": name]), speaker.encoded)
+    }
+    return ClusterView(nodes: nodes, metadata: metadata)
+  }
+
+  /// - Parameters:
+  ///   - only: The only node that the advertisement selects.
+  ///   - ready: The nodes with a ready endpoint.
+  ///   - terminating: The nodes with an endpoint that is terminating and still serving.
+  private func situation(
+    only: String? = nil, ready: [String] = [], terminating: [String] = [],
+    _ change: (inout ServiceFacts) -> Void = { _ in }
+  ) throws -> ServiceSituation {
+    var advertisement = ConfiguredL2Advertisement(source: .object)
+    if let only { advertisement.nodeSelectors = [LabelSelector(matchLabels: ["name": only])] }
+    let pool = ConfiguredPool(
+      name: "gold", source: .object, ranges: [try #require(AddressRange("192.168.1.0/24"))],
+      l2Advertisements: [advertisement])
+    var facts = ServiceFacts.web
+    change(&facts)
+    let endpoints = (ready.map { ($0, true) } + terminating.map { ($0, false) }).map {
+      #"{"addresses":[],"nodeName":"\#($0)","conditions":{"ready":\#($1),"serving":true}}"#
+    }
+    let slice = try JSONValue(
+      parsing: #"""
+        {"apiVersion":"discovery.k8s.io/v1","kind":"EndpointSlice","metadata":{"name":"web"},
+         "addressType":"IPv4","endpoints":[\#(endpoints.joined(separator: ","))]}
+        """#
+    ).decode(EndpointSlice.self)
+    return ServiceSituation(
+      facts.key, facts, endpoints: UsableEndpoints([slice]),
+      configuration: ValidatedConfiguration(pools: [pool]))
+  }
+
+  // MARK: Gossip
+
+  @Test func `The status survives encoding, even next to many interfaces`() throws {
+    var metadata = SpeakerMetadata(version: "1.1.0", capabilities: .known)
+    let status = HandoverStatus(links: links("10.0.0.1", "fd00::1"), addresses: AddressBitmap([address]))
+    metadata.handover = status
+    #expect(SpeakerMetadata(decoding: metadata.encoded) == metadata)
+    #expect(SpeakerMetadata(decoding: metadata.encoded.dropLast()) == nil)
+    metadata.linkAddresses = status.links.map(\.address)
+    for count in 1...80 {
+      metadata.interfaces["eth\(count)"] = [.ipv4]
+      #expect(metadata.encoded.count <= SpeakerMetadata.limit)
+      #expect(SpeakerMetadata(decoding: metadata.encoded)?.handover == status)
+    }
+  }
+
+  @Test func `The bitmap is exact within a block of addresses`() throws {
+    let first = try #require(IPAddress("10.1.0.0"))
+    let block = (0..<1024).compactMap { first.advanced(by: UInt128($0)) }
+    let held = block.filter { $0.number % 3 == 0 }
+    let bitmap = AddressBitmap(held)
+    #expect(block.filter { bitmap.contains($0) } == held)
+  }
+
+  @Test func `Lost nodes are silent for a while, each with its own timer`() {
+    var peers = HandoverPeers()
+    let (first, second) = (status("10.0.0.2"), status("10.0.0.3"))
+    peers.update(members: ["a": first, "b": second], hasSuspects: true, now: start)
+    #expect(peers.all.mapValues(\.isSilent) == ["a": false, "b": false])
+    peers.update(members: ["b": second], now: start)
+    peers.update(members: [:], now: start + .seconds(1))
+    #expect(peers.all.mapValues(\.isSilent) == ["a": true, "b": true])
+    peers.update(members: [:], now: start + HandoverPeers.silenceTimeout)
+    #expect(peers.all.mapValues(\.isSilent) == ["b": true])
+    peers.update(members: ["b": second], now: start + HandoverPeers.silenceTimeout)
+    #expect(peers.all.mapValues(\.isSilent) == ["b": false])
+    #expect(peers.returnCount == 1)
+  }
+
+  @Test func `A node keeps its place while its speaker restarts, but not forever`() {
+    var peers = HandoverPeers()
+    let running = ["a": status("10.0.0.2")]
+    peers.update(members: running, now: start)
+    let before = peers.all
+    peers.update(members: running, absentees: ["a"], now: start)
+    peers.update(members: ["a": HandoverStatus()], now: start + .seconds(20))
+    #expect(peers.all == before)
+    let timeout = start + HandoverPeers.restartTimeout
+    peers.update(members: running, absentees: ["a"], now: timeout)
+    #expect(peers.all["a"]?.isSilent == true)
+    peers.update(members: running, absentees: ["a"], now: timeout + HandoverPeers.silenceTimeout)
+    #expect(peers.all.isEmpty)
+  }
+
+  @Test func `An address is held until its last connection has ended`() {
+    var held = HeldAddresses()
+    held.setAnnounced([address], now: start)
+    #expect(held.all == [address] && !held.isDraining)
+    held.setAnnounced([], now: start)
+    held.setConnected([], at: start + .seconds(1))
+    #expect(held.all == [address] && held.isDraining)
+    held.setConnected([address], at: start + HeldAddresses.convergenceTime)
+    #expect(held.all == [address] && held.isDraining)
+    held.setConnected([], at: start + HeldAddresses.convergenceTime)
+    #expect(held.all.isEmpty && !held.isDraining)
+  }
+
+  // MARK: Policies
+
+  @Test(arguments: [false, true])
+  func `A node forwards exactly while another node on its subnet holds the address`(holds: Bool) {
+    func action(_ peer: HandoverStatus) -> HandoverPolicy.Action? {
+      planner(holds: holds, peers: ["node2": peer]).policies(for: [address])[address]?.fromClient
+    }
+    #expect(action(status("10.0.0.2")) == IPAddress("10.0.0.2").map { .forward(to: $0) })
+    #expect(action(status("10.0.0.2", holds: false)) == nil)
+    #expect(action(status("10.0.1.2")) == nil)
+  }
+
+  @Test func `After an outage, a node assumes that others have taken over its addresses`() {
+    var peers = HandoverPeers()
+    func chain(hasSuspects: Bool, after delay: Duration) -> [String] {
+      peers.update(
+        members: ["node2": status("10.0.0.2", holds: false)], hasSuspects: hasSuspects,
+        now: start + delay)
+      return HandoverPlanner(
+        node: "node1", links: links("10.0.0.1"), held: AddressBitmap([address]), peers: peers
+      ).chain(for: address).nodes
+    }
+    #expect(chain(hasSuspects: true, after: .zero) == ["node1", "node2"])
+    #expect(chain(hasSuspects: false, after: .seconds(1)) == ["node1", "node2"])
+    #expect(chain(hasSuspects: false, after: HandoverPeers.recoveryTime) == ["node1"])
+  }
+
+  @Test func `Packets are forwarded on the subnet of the address if the node is on it`() {
+    let all = links("fd00::1", "10.0.0.1", "192.168.1.1")
+    #expect(all.link(for: address) == all[2])
+    #expect(Array(all.dropLast()).link(for: address) == all[1])
+    #expect([all[0]].link(for: address) == nil)
+  }
+
+  // MARK: Coverage
+
+  @Test func `Coverage names the chain or the limitation`() throws {
+    let (own, other) = (status("10.0.0.1"), status("10.0.0.2"))
+    let planner = planner(holds: true, peers: ["node2": other])
+    let web = try situation().eligibility.get()
+    let dns = try situation { $0.hasOnlyTCPPorts = false }.eligibility.get()
+    let pinned = try situation(only: "node1").eligibility.get()
+    let (flat, routed) = (cluster(own, other), cluster(own, status("10.0.1.2")))
+    #expect(planner.coverage(of: web, cluster: flat) == .covered(chain: ["node1", "node2"]))
+    #expect(planner.coverage(of: dns, cluster: flat) == .notCovered(reason: .unsupportedProtocol))
+    #expect(planner.coverage(of: web, cluster: routed) == .notCovered(reason: .differentSubnets))
+    #expect(
+      planner.coverage(of: web, cluster: cluster(own, nil))
+        == .notCovered(reason: .inactiveOnOtherNodes))
+
+    #expect(flat.handoverCoversLayer2([web, pinned]))
+    #expect(routed.handoverCoversLayer2([pinned]))
+    #expect(!flat.handoverCoversLayer2([web, dns]))
+    #expect(!routed.handoverCoversLayer2([pinned, web]))
+    #expect(!cluster(own, nil).handoverCoversLayer2([pinned]))
+  }
+
+  @Test func `A node with only terminating Pods is drained if a covered node can take over`() throws {
+    let (own, other) = (status("10.0.0.1"), status("10.0.0.2"))
+    func remaining(
+      _ cluster: ClusterView, only: String? = nil, ready: [String] = ["node2"], isLocal: Bool = true
+    ) throws -> Set<String> {
+      var situation = try situation(only: only, ready: ready, terminating: ["node1"]) {
+        $0.isLocal = isLocal
+      }
+      situation.drainTerminatingEndpoints(cluster: cluster)
+      return situation.endpoints.nodes
+    }
+    let (flat, both) = (cluster(own, other), Set(["node1", "node2"]))
+    var excluded = flat
+    excluded.nodes["node2"]?.labels[NodeFacts.exclusionLabel] = ""
+    #expect(try remaining(flat) == ["node2"])
+    #expect(try remaining(flat, ready: []) == ["node1"])
+    #expect(try remaining(flat, ready: ["node1", "node2"]) == both)
+    #expect(try remaining(flat, isLocal: false) == both)
+    #expect(try remaining(flat, only: "node1") == both)
+    #expect(try remaining(excluded) == both)
+    #expect(try remaining(cluster(nil, nil)) == both)
+    #expect(try remaining(cluster(own, status("10.0.1.2"))) == both)
+  }
+}
