@@ -80,15 +80,15 @@ try await TestNamespace.with(3) { namespaces in
 
   var (rules, table) = (HostRules(), HostTable())
   let now = ContinuousClock.now
-  for number in 0..<count { rules.note(service(number), of: name(number), now: now) }
-  let whole = table.transaction(rules.change(now: now))
+  for number in 0..<count { rules.update(service(number), of: name(number), now: now) }
+  let whole = table.transaction(rules.nextChange(now: now))
   print("write the full table with \(count) addresses: \(try await commit(whole, in: node).inMilliseconds)")
 
   var changes: [Duration] = []
   for number in count..<count + 100 {
     let begin = ContinuousClock.now
-    rules.note(service(number), of: name(number), now: now)
-    let transaction = table.transaction(rules.change(now: now))
+    rules.update(service(number), of: name(number), now: now)
+    let transaction = table.transaction(rules.nextChange(now: now))
     let planned = ContinuousClock.now - begin
     changes.append(planned + (try await commit(transaction, in: node)))
   }

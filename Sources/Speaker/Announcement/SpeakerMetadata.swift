@@ -154,7 +154,9 @@ package struct SpeakerMetadata: Sendable, Hashable {
     }
     var fields = version + listed + families + addresses + tenure + links + serving
     let probed = linkAddresses.flatMap { Self.text($0.bytes) }
-    if !probed.isEmpty, Self.start.count + 4 + fields.count + probed.count + handover.count < Self.limit {
+    if !probed.isEmpty,
+      Self.start.count + 4 + fields.count + probed.count + handover.count < Self.limit
+    {
       capabilities.insert(.linkAddresses)
       fields += [UInt8(linkAddresses.count)] + probed
     }

@@ -21,7 +21,7 @@ package enum HostRuleElement: Hashable, Sendable {
   }
 
   /// Whether the element lets clients get a response.
-  var isAnswer: Bool {
+  var allowsResponse: Bool {
     switch self {
     case .echo, .port: true
     case .address, .restricted, .source: false
@@ -32,18 +32,19 @@ package enum HostRuleElement: Hashable, Sendable {
 /// One transaction for the table.
 package struct HostRuleChange: Hashable, Sendable {
   /// Whether the table must be rewritten from scratch with the added elements.
-  package var isWhole = false
+  package var replacesTable = false
   package var removed: Set<HostRuleElement> = []
   /// The elements to add. Those that are also in ``removed`` get a new timeout.
   package var added: Set<HostRuleElement> = []
 
   package init(
-    isWhole: Bool = false, removed: Set<HostRuleElement> = [], added: Set<HostRuleElement> = []
+    replacesTable: Bool = false, removed: Set<HostRuleElement> = [],
+    added: Set<HostRuleElement> = []
   ) {
-    self.isWhole = isWhole
+    self.replacesTable = replacesTable
     self.removed = removed
     self.added = added
   }
 
-  package var isEmpty: Bool { !isWhole && removed.isEmpty && added.isEmpty }
+  package var isEmpty: Bool { !replacesTable && removed.isEmpty && added.isEmpty }
 }

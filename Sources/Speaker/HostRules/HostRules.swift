@@ -21,7 +21,7 @@ package struct HostRules: Sendable {
   package static let lifetime = Duration.seconds(60)
   package static let exceptionLifetime = Duration.seconds(90)
   package static let idleTime = Duration.seconds(2)
-  /// The interval at which to call ``change(now:)`` when nothing else has changed.
+  /// The interval at which to call ``nextChange(now:)`` when nothing else has changed.
   package static let tick = Duration.milliseconds(500)
   private static let renewalInterval = Duration.seconds(20)
   /// The search is repeated, because kube-proxy may write its rules after the speaker does.
@@ -29,7 +29,7 @@ package struct HostRules: Sendable {
   private static let searchInterval = Duration.seconds(1)
   /// The divisor that limits the share of addresses renewed per call, so that no call takes long.
   private static let renewalShare = 40
-  private static let leastRenewals = 100
+  private static let minimumRenewals = 100
 
   private struct Record {
     var service: HostedService
@@ -65,10 +65,10 @@ package struct HostRules: Sendable {
   package init() {}
 
   /// Adopts the addresses that the previous speaker process left in the table.
-  package mutating func takeOver(_ addresses: Set<IPAddress>) { held.formUnion(addresses) }
+  package mutating func adopt(_ addresses: Set<IPAddress>) { held.formUnion(addresses) }
 
   /// Records the current state of a Service. Pass nil if it was deleted.
-  package mutating func note(
+  package mutating func update(
     _ service: HostedService?, of key: NamespacedName, now: ContinuousClock.Instant
   ) {
     let old = services[key]
@@ -93,7 +93,7 @@ package struct HostRules: Sendable {
   }
 
   /// Marks the table for a complete rewrite, because it was deleted or a transaction failed.
-  package mutating func forget() { isWritten = false }
+  package mutating func invalidate() { isWritten = false }
 
   /// Returns whether it is time to search for connections that started before their element was added.
   ///
@@ -114,15 +114,15 @@ package struct HostRules: Sendable {
   }
 
   /// Returns the next transaction and assumes that it will be applied.
-  package mutating func change(now: ContinuousClock.Instant) -> HostRuleChange {
-    let change = nextChange(now: now)
-    if change.added.contains(where: { $0.isAnswer && !change.removed.contains($0) }) {
+  package mutating func nextChange(now: ContinuousClock.Instant) -> HostRuleChange {
+    let change = computeChange(now: now)
+    if change.added.contains(where: { $0.allowsResponse && !change.removed.contains($0) }) {
       searches = Self.searchDelays.map { now + $0 }
     }
     return change
   }
 
-  private mutating func nextChange(now: ContinuousClock.Instant) -> HostRuleChange {
+  private mutating func computeChange(now: ContinuousClock.Instant) -> HostRuleChange {
     for key in waiting {
       guard let record = services[key], isIdle(record, now: now) else { continue }
       waiting.remove(key)
@@ -146,7 +146,7 @@ package struct HostRules: Sendable {
   private mutating func renew(into change: inout HostRuleChange, now: ContinuousClock.Instant) {
     guard let oldest, now - oldest >= Self.renewalInterval else { return }
     let due = entries.filter { now - $0.value.time >= Self.renewalInterval }
-    let limit = max(Self.leastRenewals, entries.count / Self.renewalShare)
+    let limit = max(Self.minimumRenewals, entries.count / Self.renewalShare)
     // Skip changed addresses, because a transaction can remove an element only once.
     for (address, entry) in due where !changed.contains(address) {
       guard change.added.count < limit * 4 else { break }
@@ -158,7 +158,7 @@ package struct HostRules: Sendable {
   }
 
   private mutating func writeAll(now: ContinuousClock.Instant) -> HostRuleChange {
-    var change = HostRuleChange(isWhole: true)
+    var change = HostRuleChange(replacesTable: true)
     entries = [:]
     for address in users.keys {
       let elements = elements(of: address, now: now)

@@ -69,7 +69,8 @@ actor NodeStateReconciler: Reconciler {
     self.recorder = recorder
     logger = manager.logger
     queries = QueryResponder(
-      options: options, client: client, view: view, tracker: tracker, hostRules: hostRules, time: manager.time,
+      options: options, client: client, view: view, tracker: tracker, hostRules: hostRules,
+      time: manager.time,
       logger: manager.logger)
   }
 

@@ -28,7 +28,7 @@ struct NetfilterSocketTests {
         .load(.connectionState), .mask(.hostOrder(8)), .compare(.hostOrder(0), isEqual: false),
         .load(.destination(.ipv6)), .load(.transportProtocol, at: 16),
         .load(.transport(offset: 2, length: 2), at: 20),
-        .lookup(set: "ports", isContained: false), .verdict(.go(chain: "refusal")),
+        .lookup(set: "ports", isContained: false), .verdict(.goto(chain: "refusal")),
       ], to: "entry")
     transaction.addRule(
       NetfilterExpression.isFamily(.ipv4) + [
@@ -40,7 +40,7 @@ struct NetfilterSocketTests {
         .load(.destination(.ipv4)), .lookup(set: "hosts"), .redirect,
       ], to: "echo")
     transaction.addRule(
-      [.load(.destinationKind), .compare(.hostOrder(2)), .verdict(.leave)], to: "refusal")
+      [.load(.destinationKind), .compare(.hostOrder(2)), .verdict(.return)], to: "refusal")
     transaction.addRule(
       [.load(.transportProtocol), .compare([6]), .reject(.reset)], to: "refusal")
     transaction.addRule(

@@ -88,7 +88,8 @@ import Testing
     let hosts = Array(1...4)
     let views = (0..<81).map { code in
       let states = [1, 3, 9, 27].map { code / $0 % 3 }
-      return chain(hosts.filter { states[$0 - 1] == 1 }, silent: hosts.filter { states[$0 - 1] == 2 })
+      return chain(
+        hosts.filter { states[$0 - 1] == 1 }, silent: hosts.filter { states[$0 - 1] == 2 })
     }
     let policies = hosts.map { host in Set(views.compactMap { $0.policy(of: member(host)) }) }
     let tags = Set(policies[origin - 1].map(\.tag))

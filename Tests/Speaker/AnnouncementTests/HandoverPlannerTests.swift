@@ -74,7 +74,8 @@ import Testing
 
   @Test func `The status survives encoding, even next to many interfaces`() throws {
     var metadata = SpeakerMetadata(version: "1.1.0", capabilities: .known)
-    let status = HandoverStatus(links: links("10.0.0.1", "fd00::1"), addresses: AddressBitmap([address]))
+    let status = HandoverStatus(
+      links: links("10.0.0.1", "fd00::1"), addresses: AddressBitmap([address]))
     metadata.handover = status
     #expect(SpeakerMetadata(decoding: metadata.encoded) == metadata)
     #expect(SpeakerMetadata(decoding: metadata.encoded.dropLast()) == nil)
@@ -194,7 +195,8 @@ import Testing
     #expect(!cluster(own, nil).handoverCoversLayer2([pinned]))
   }
 
-  @Test func `A node with only terminating Pods is drained if a covered node can take over`() throws {
+  @Test func `A node with only terminating Pods is drained if a covered node can take over`() throws
+  {
     let (own, other) = (status("10.0.0.1"), status("10.0.0.2"))
     func remaining(
       _ cluster: ClusterView, only: String? = nil, ready: [String] = ["node2"], isLocal: Bool = true

@@ -27,36 +27,36 @@ import Testing
   /// Returns rules with one Service, after the first transaction.
   private func rules(with service: HostedService) -> HostRules {
     var rules = HostRules()
-    rules.note(service, of: key, now: start)
-    _ = rules.change(now: start)
+    rules.update(service, of: key, now: start)
+    _ = rules.nextChange(now: start)
     return rules
   }
 
   @Test func `The first transaction writes the whole table and later ones only the changes`() {
     var rules = HostRules()
-    rules.note(service(on: address), of: key, now: start)
+    rules.update(service(on: address), of: key, now: start)
     #expect(
-      rules.change(now: start)
-        == HostRuleChange(isWhole: true, added: elements(address, ports: 80)))
-    #expect(rules.change(now: start).isEmpty)
-    rules.note(
+      rules.nextChange(now: start)
+        == HostRuleChange(replacesTable: true, added: elements(address, ports: 80)))
+    #expect(rules.nextChange(now: start).isEmpty)
+    rules.update(
       service(on: address, ports: [HostPort(.tcp, 81)]), of: key, now: start)
     #expect(
-      rules.change(now: start)
+      rules.nextChange(now: start)
         == HostRuleChange(
           removed: [.port(address, HostPort(.tcp, 80))], added: [.port(address, HostPort(.tcp, 81))]
         ))
-    rules.note(nil, of: key, now: start)
-    #expect(rules.change(now: start).removed == elements(address, ports: 81))
+    rules.update(nil, of: key, now: start)
+    #expect(rules.nextChange(now: start).removed == elements(address, ports: 81))
   }
 
   @Test func `An address that moves to another node is removed`() {
     var rules = rules(with: service(on: address))
     var moved = service(on: address)
     moved.announced = []
-    rules.note(moved, of: key, now: start)
+    rules.update(moved, of: key, now: start)
     #expect(
-      rules.change(now: start) == HostRuleChange(removed: elements(address, ports: 80)))
+      rules.nextChange(now: start) == HostRuleChange(removed: elements(address, ports: 80)))
   }
 
   @Test func `Without endpoints, ping stops immediately and ports are rejected after 2 s`() {
@@ -64,20 +64,22 @@ import Testing
     // No node announces the Service now, but clients still reach the node that did.
     var idle = HostedService(
       addresses: [address], ports: [HostPort(.tcp, 80)], hasEndpoints: false, isServed: false)
-    rules.note(idle, of: key, now: start)
-    #expect(rules.change(now: start) == HostRuleChange(removed: [.echo(address)]))
+    rules.update(idle, of: key, now: start)
+    #expect(rules.nextChange(now: start) == HostRuleChange(removed: [.echo(address)]))
     // Changing the Service does not restart the timer.
     idle.ports.insert(HostPort(.tcp, 81))
-    rules.note(idle, of: key, now: start + .milliseconds(1900))
+    rules.update(idle, of: key, now: start + .milliseconds(1900))
     #expect(
-      rules.change(now: start + .milliseconds(1900)).added == [.port(address, HostPort(.tcp, 81))])
+      rules.nextChange(now: start + .milliseconds(1900)).added == [
+        .port(address, HostPort(.tcp, 81))
+      ])
     #expect(
-      rules.change(now: start + .seconds(2)).removed == [
+      rules.nextChange(now: start + .seconds(2)).removed == [
         .port(address, HostPort(.tcp, 80)), .port(address, HostPort(.tcp, 81)),
       ])
-    rules.note(service(on: address), of: key, now: start + .seconds(3))
+    rules.update(service(on: address), of: key, now: start + .seconds(3))
     #expect(
-      rules.change(now: start + .seconds(3)).added == [
+      rules.nextChange(now: start + .seconds(3)).added == [
         .port(address, HostPort(.tcp, 80)), .echo(address),
       ])
   }
@@ -85,13 +87,13 @@ import Testing
   @Test func `An idle Service that this node did not announce gets no rules`() {
     var rules = HostRules()
     let idle = HostedService(addresses: [address], hasEndpoints: false, isServed: false)
-    rules.note(idle, of: key, now: start)
-    #expect(rules.change(now: start + .seconds(3)) == HostRuleChange(isWhole: true))
+    rules.update(idle, of: key, now: start)
+    #expect(rules.nextChange(now: start + .seconds(3)) == HostRuleChange(replacesTable: true))
     // Here, the previous speaker process announced the address.
     var successor = HostRules()
-    successor.takeOver([address])
-    successor.note(idle, of: key, now: start)
-    #expect(successor.change(now: start + .seconds(3)).added == [.address(address)])
+    successor.adopt([address])
+    successor.update(idle, of: key, now: start)
+    #expect(successor.nextChange(now: start + .seconds(3)).added == [.address(address)])
   }
 
   @Test func `The rules for a shared address combine all its Services`() {
@@ -99,14 +101,14 @@ import Testing
     let second = NamespacedName(namespace: "shop", name: "mail")
     var mail = service(on: address, ports: [HostPort(.tcp, 25)])
     (mail.hasEndpoints, mail.isServed) = (false, false)
-    rules.note(mail, of: second, now: start)
-    #expect(rules.change(now: start).added == [.port(address, HostPort(.tcp, 25))])
+    rules.update(mail, of: second, now: start)
+    #expect(rules.nextChange(now: start).added == [.port(address, HostPort(.tcp, 25))])
     #expect(
-      rules.change(now: start + .seconds(2))
+      rules.nextChange(now: start + .seconds(2))
         == HostRuleChange(removed: [.port(address, HostPort(.tcp, 25))]))
-    rules.note(nil, of: key, now: start + .seconds(2))
+    rules.update(nil, of: key, now: start + .seconds(2))
     #expect(
-      rules.change(now: start + .seconds(2)).removed == [
+      rules.nextChange(now: start + .seconds(2)).removed == [
         .port(address, HostPort(.tcp, 80)), .echo(address),
       ])
   }
@@ -118,22 +120,22 @@ import Testing
     var restricted = service(on: address)
     restricted.sources = [wide, narrow, foreign]
     var rules = HostRules()
-    rules.note(restricted, of: key, now: start)
+    rules.update(restricted, of: key, now: start)
     // The kernel rejects overlapping ranges.
     let expected = elements(address, ports: 80).union([
       .restricted(address), .source(address, wide),
     ])
-    #expect(rules.change(now: start).added == expected)
+    #expect(rules.nextChange(now: start).added == expected)
     // The port is never rejected, because excluded clients would also see the rejection.
     (restricted.hasEndpoints, restricted.isServed) = (false, false)
-    rules.note(restricted, of: key, now: start)
-    #expect(rules.change(now: start + .seconds(5)) == HostRuleChange(removed: [.echo(address)]))
+    rules.update(restricted, of: key, now: start)
+    #expect(rules.nextChange(now: start + .seconds(5)) == HostRuleChange(removed: [.echo(address)]))
     // An unrestricted Service at the same address removes the restriction.
-    rules.note(
+    rules.update(
       service(on: address, ports: [HostPort(.tcp, 25)]),
       of: NamespacedName(namespace: "shop", name: "mail"), now: start)
     #expect(
-      rules.change(now: start + .seconds(5)).removed == [
+      rules.nextChange(now: start + .seconds(5)).removed == [
         .restricted(address), .source(address, wide),
       ])
   }
@@ -144,16 +146,16 @@ import Testing
     for index in 0..<count {
       let address = try #require(
         IPAddress(bytes: [10, 0, UInt8(index / 256), UInt8(index % 256)]))
-      rules.note(
+      rules.update(
         service(on: address), of: NamespacedName(namespace: "shop", name: "\(index)"), now: start)
     }
     var written: [HostRuleElement: ContinuousClock.Instant] = [:]
-    for element in rules.change(now: start).added { written[element] = start }
+    for element in rules.nextChange(now: start).added { written[element] = start }
     #expect(written.count == 3 * count)
     var (now, most) = (start, 0)
     while now < start + .seconds(120) {
       now += HostRules.tick
-      let change = rules.change(now: now)
+      let change = rules.nextChange(now: now)
       #expect(change.removed == change.added)
       most = max(most, change.added.count)
       for element in change.added {
@@ -173,24 +175,24 @@ import Testing
     func searches(until end: Duration) -> [Duration] {
       stride(from: 0, through: end / HostRules.tick, by: 1).map { HostRules.tick * $0 }
         .filter {
-          _ = rules.change(now: start + $0)
+          _ = rules.nextChange(now: start + $0)
           return rules.isSearchDue(now: start + $0)
         }
     }
     // Renewals trigger no further searches.
     #expect(searches(until: .seconds(100)) == [.zero, .seconds(1), .seconds(4)])
     // Removing an element triggers no search either.
-    rules.note(service(on: address, ports: []), of: key, now: start)
+    rules.update(service(on: address, ports: []), of: key, now: start)
     #expect(searches(until: .seconds(10)).isEmpty)
   }
 
   @Test func `A lost table is rewritten completely`() {
     var rules = rules(with: service(on: address, other))
-    rules.forget()
+    rules.invalidate()
     #expect(
-      rules.change(now: start)
+      rules.nextChange(now: start)
         == HostRuleChange(
-          isWhole: true,
+          replacesTable: true,
           added: elements(address, ports: 80).union(elements(other, ports: 80))))
   }
 }

@@ -106,7 +106,8 @@ final class HandoverNetwork {
       let words = try await node.run(
         "nft", "list", "counter", family == .ipv4 ? "ip" : "ip6", "test", counter
       ).split(whereSeparator: \.isWhitespace)
-      counts.append(try #require(words.drop { $0 != "packets" }.dropFirst().first.flatMap { Int($0) }))
+      counts.append(
+        try #require(words.drop { $0 != "packets" }.dropFirst().first.flatMap { Int($0) }))
     }
     return counts
   }

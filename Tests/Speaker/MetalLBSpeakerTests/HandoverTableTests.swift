@@ -74,12 +74,16 @@ struct HandoverTableTests {
         try NetworkInterface.all()
       }
       let own = try #require(IPAddress(network.address(of: 2)))
-      let links = [HandoverLink](interfaces: interfaces, nodeAddresses: [own], serviceAddresses: [own])
+      let links = [HandoverLink](
+        interfaces: interfaces, nodeAddresses: [own], serviceAddresses: [own])
       #expect(links.map(\.address) == [own])
       let held = try await NetworkThread.run(name: "count", in: network[2].networkNamespace) {
         try NetfilterSocket().translatedConnections().fromExternalClients(links: links)
       }
-      #expect(held.map { "\($0.source) \($0.destination)" } == ["\(network.address(of: 9)) \(network.service)"])
+      #expect(
+        held.map { "\($0.source) \($0.destination)" } == [
+          "\(network.address(of: 9)) \(network.service)"
+        ])
 
       shutdown(connections[1].client, Int32(SHUT_WR))
       #expect(try await network.isDelivered(on: connections[1]))
@@ -98,7 +102,8 @@ struct HandoverTableTests {
       try await inject(["ack", "1", "64", "128", "221", "255"], into: network)
       #expect(try await network.counts(of: "visits") == [5, 5, 5])
       for node in [1, 2] {
-        let entries = try await network[node].run("cat", "/proc/sys/net/netfilter/nf_conntrack_count")
+        let entries = try await network[node].run(
+          "cat", "/proc/sys/net/netfilter/nf_conntrack_count")
         #expect(entries == "0\n")
       }
 
@@ -161,7 +166,9 @@ struct HandoverTableTests {
   ) async throws {
     try await HandoverNetwork.with(family) { network in
       let table = "\(family == .ipv4 ? "ip" : "ip6") \(HandoverTable.name)"
-      func listing() async throws -> String { try await network[2].run("nft", "list table \(table)") }
+      func listing() async throws -> String {
+        try await network[2].run("nft", "list table \(table)")
+      }
       let connection = try await network.connect(through: 1)
       try await network.install([2, 3])
       var reports = try await network.install([1, 2])

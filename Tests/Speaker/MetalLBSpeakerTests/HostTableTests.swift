@@ -31,8 +31,8 @@ struct HostTableTests {
     var rules = HostRules()
     let now = ContinuousClock.now
     // Backdate the Service so that an idle one counts as having been idle for a long time.
-    rules.note(service, of: key, now: now - .seconds(10))
-    let change = rules.change(now: now)
+    rules.update(service, of: key, now: now - .seconds(10))
+    let change = rules.nextChange(now: now)
     try await NetworkThread.run(name: "table", in: node.networkNamespace) {
       try NetfilterSocket().commit(HostTable().transaction(change))
     }

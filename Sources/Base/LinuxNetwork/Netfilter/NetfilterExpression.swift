@@ -49,10 +49,10 @@ package enum NetfilterExpression: Hashable, Sendable {
   package enum Verdict: Hashable, Sendable {
     case drop
     /// Returns to the calling chain (`return`). In a base chain, the packet is accepted.
-    case leave
+    case `return`
     case jump(chain: String)
     /// Like ``jump(chain:)``, but does not return to this chain (`goto`).
-    case go(chain: String)
+    case goto(chain: String)
   }
 
   package enum Rejection: Hashable, Sendable {
@@ -220,9 +220,9 @@ extension NetfilterWriter {
       switch verdict {
       // NF_DROP
       case .drop: (0, nil)
-      case .leave: (NFT_RETURN.rawValue, nil)
+      case .return: (NFT_RETURN.rawValue, nil)
       case .jump(let chain): (NFT_JUMP.rawValue, chain)
-      case .go(let chain): (NFT_GOTO.rawValue, chain)
+      case .goto(let chain): (NFT_GOTO.rawValue, chain)
       }
     number(NFTA_VERDICT_CODE, code)
     if let chain { text(NFTA_VERDICT_CHAIN, chain) }

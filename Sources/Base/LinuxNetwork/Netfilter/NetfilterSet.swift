@@ -39,7 +39,8 @@ package struct NetfilterSet: Hashable, Sendable {
   package var isVerdictMap: Bool
 
   package init(
-    name: String, key: [Part], timeout: Duration, hasRanges: Bool = false, isVerdictMap: Bool = false
+    name: String, key: [Part], timeout: Duration, hasRanges: Bool = false,
+    isVerdictMap: Bool = false
   ) {
     self.isVerdictMap = isVerdictMap
     self.name = name

@@ -44,7 +44,9 @@ package struct NetfilterSocket: ~Copyable, Sendable {
   }
 
   /// Returns the number of rules in a table, or 0 if the table does not exist.
-  package func ruleCount(in table: String, family: NetfilterFamily = .inet) throws(LinuxError) -> Int {
+  package func ruleCount(in table: String, family: NetfilterFamily = .inet) throws(LinuxError)
+    -> Int
+  {
     var writer = NetfilterWriter()
     writer.message(NFT_MSG_GETRULE, flags: NLM_F_DUMP, sequence: 1, family: family.rawValue) {
       $0.text(NFTA_RULE_TABLE, table)

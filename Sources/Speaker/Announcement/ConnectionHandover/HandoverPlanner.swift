@@ -65,7 +65,8 @@ package struct HandoverPlanner: Sendable, Hashable {
   }
 
   /// Returns whether the connections of a Service survive a move between any two nodes that may announce it.
-  package func coverage(of service: EligibleService, cluster: ClusterView) -> SpeakerAnswer.Coverage {
+  package func coverage(of service: EligibleService, cluster: ClusterView) -> SpeakerAnswer.Coverage
+  {
     if let reason = cluster.handoverLimitation(of: service) { return .notCovered(reason: reason) }
     let chains = service.addresses.map(chain)
     guard chains.allSatisfy({ $0.members.count <= HandoverChain.memberLimit }) else {
@@ -140,7 +141,9 @@ extension ServiceSituation {
       .subtracting(cluster.away.keys).compactMap { cluster.nodes[$0] }
       .filter { cluster.refusals(of: $0, ignoresExclusionLabel: false).isEmpty }
     let offered = Set(successors.flatMap { service.protocols(onNodeWith: $0.labels) })
-    let needed = terminating.flatMap { service.protocols(onNodeWith: cluster.nodes[$0]?.labels ?? [:]) }
+    let needed = terminating.flatMap {
+      service.protocols(onNodeWith: cluster.nodes[$0]?.labels ?? [:])
+    }
     if !offered.isEmpty, offered.isSuperset(of: needed) { endpoints.nodes = ready }
   }
 }

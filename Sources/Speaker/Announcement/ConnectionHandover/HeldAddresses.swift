@@ -26,7 +26,8 @@ package struct HeldAddresses: Sendable, Hashable {
   /// Sets the addresses that have open connections.
   ///
   /// - Parameter time: When reading the conntrack table started.
-  package mutating func setConnected(_ addresses: Set<IPAddress>, at time: ContinuousClock.Instant) {
+  package mutating func setConnected(_ addresses: Set<IPAddress>, at time: ContinuousClock.Instant)
+  {
     connected = addresses
     withdrawn = withdrawn.filter { time - $0.value < Self.convergenceTime }
   }

@@ -48,6 +48,7 @@ enum ForeignFilters {
   /// Whether the chain belongs to MetalLB or kube-proxy. kube-proxy drops the traffic that `loadBalancerSourceRanges`
   /// excludes.
   private static func isKnown(_ chain: DroppingChain) -> Bool {
-    [HostTable.name, HandoverTable.name, "kube-proxy"].contains(chain.table) || chain.name.hasPrefix("KUBE-")
+    [HostTable.name, HandoverTable.name, "kube-proxy"].contains(chain.table)
+      || chain.name.hasPrefix("KUBE-")
   }
 }

@@ -134,7 +134,7 @@ struct HandoverTable: Sendable {
     transaction.add(added.keys.map { NetfilterElement($0.bytes) }, to: Self.addressSet)
     transaction.add(
       added.map { address, policy in
-        NetfilterElement(address.bytes, verdict: contents.chains[policy].map { .go(chain: $0) })
+        NetfilterElement(address.bytes, verdict: contents.chains[policy].map { .goto(chain: $0) })
       }, to: Self.policyMap)
     for (policy, name) in contents.chains where !used.contains(policy) {
       transaction.deleteChain(name)
@@ -158,16 +158,21 @@ struct HandoverTable: Sendable {
       NetfilterSet(name: Self.policyMap, key: key, timeout: lifetime, isVerdictMap: true))
     let (matches, destination) = (unknownPackets, NetfilterExpression.load(.destination(family)))
     // nftables cannot add to a value, and `dup` subtracts one from the TTL.
-    let keepTag = HandoverPolicy.tags.map { hasTag($0) + [.setHopLimit($0 + 1, family), .verdict(.leave)] }
+    let keepTag = HandoverPolicy.tags.map {
+      hasTag($0) + [.setHopLimit($0 + 1, family), .verdict(.return)]
+    }
     let prerouting = matches.map { $0 + [destination, .dispatch(map: Self.policyMap)] }
     // The router would send these packets back, and their TTL has been raised.
-    let forward = matches.map { $0 + [destination, .lookup(set: Self.addressSet), .verdict(.drop)] }
+    let forward = matches.map {
+      $0 + [destination, .lookup(set: Self.addressSet), .verdict(.drop)]
+    }
     return transaction.add(NetfilterChain(name: Self.keepTagChain), rules: keepTag)
       + transaction.add(
         NetfilterChain(name: "prerouting", hook: .init(.filter, .prerouting, priority: -150)),
         rules: prerouting)
       + transaction.add(
-        NetfilterChain(name: "forward", hook: .init(.filter, .forward, priority: 0)), rules: forward)
+        NetfilterChain(name: "forward", hook: .init(.filter, .forward, priority: 0)), rules: forward
+      )
   }
 
   // MARK: Rules
@@ -185,7 +190,8 @@ struct HandoverTable: Sendable {
         .mask([mask]), .compare([0], isEqual: areClear),
       ]
     }
-    let picksUpConnections = (try? KernelParameter.integer("net/netfilter/nf_conntrack_tcp_loose")) != 0
+    let picksUpConnections =
+      (try? KernelParameter.integer("net/netfilter/nf_conntrack_tcp_loose")) != 0
     // "Fragmentation needed" (RFC 1191) or "packet too big" (RFC 4443 section 3.2).
     let (icmp, type): (UInt8, [UInt8]) = family == .ipv4 ? (1, [3, 4]) : (58, [2])
     return [
@@ -204,7 +210,7 @@ struct HandoverTable: Sendable {
     let tagged = HandoverPolicy.expiredTags.lowerBound...HandoverPolicy.tags.upperBound
     var rules: [Rule] = [
       [hopLimit, .range(tagged, isContained: false)] + perform(policy.fromClient, tag: policy.tag),
-      [hopLimit, .range(HandoverPolicy.expiredTags), .verdict(.leave)],
+      [hopLimit, .range(HandoverPolicy.expiredTags), .verdict(.return)],
     ]
     for (tag, action) in policy.exceptions.sorted(by: { $0.key < $1.key }) {
       rules.append(hasTag(tag) + perform(action, tag: tag))
@@ -218,7 +224,7 @@ struct HandoverTable: Sendable {
   /// - Parameter tag: The TTL with which a forwarded packet leaves, or nil if the TTL has been set.
   private func perform(_ action: HandoverPolicy.Action, tag: UInt8?) -> Rule {
     switch action {
-    case .accept: return [.verdict(.leave)]
+    case .accept: return [.verdict(.return)]
     case .drop: return [.verdict(.drop)]
     case .forward(let address):
       let setTag: Rule = tag.map { [.setHopLimit($0 + 1, family)] } ?? []

@@ -8,12 +8,12 @@ enum HostRulesObstacle: Sendable, Hashable {
   case ipvs
   /// Another implementation replaces kube-proxy, and it is unknown at which hook it translates connections.
   case unknownProxy
-  case noRight
+  case permissionDenied
   /// The kernel cannot reject packets before routing.
   case pingOnly
   case kernel(LinuxError)
 
-  init(_ error: LinuxError) { self = error.isPermissionDenied ? .noRight : .kernel(error) }
+  init(_ error: LinuxError) { self = error.isPermissionDenied ? .permissionDenied : .kernel(error) }
 }
 
 extension HostRulesObstacle: CustomStringConvertible {
@@ -23,7 +23,8 @@ extension HostRulesObstacle: CustomStringConvertible {
       "kube-proxy is running in IPVS mode, where host rules would reject every connection: set 'mode' to 'nftables' in ConfigMap kube-system/kube-proxy and restart kube-proxy"
     case .unknownProxy:
       "cannot confirm on the node's port 10249 that kube-proxy runs in nftables or iptables mode; with a different service proxy, host rules could reject valid connections"
-    case .noRight: "the speaker is not permitted to modify nftables: add the NET_ADMIN capability"
+    case .permissionDenied:
+      "the speaker is not permitted to modify nftables: add the NET_ADMIN capability"
     case .pingOnly:
       "addresses respond to ping, but rejecting connections to closed ports requires Linux 5.9 or later"
     case .kernel(let error): "the kernel rejected the rules (\(error))"
@@ -36,7 +37,7 @@ extension HostRulesObstacle {
     switch self {
     case .ipvs: .ipvs
     case .unknownProxy: .noKubeProxy
-    case .noRight: .permissionDenied
+    case .permissionDenied: .permissionDenied
     case .pingOnly, .kernel: .kernelUnsupported
     }
   }
@@ -48,7 +49,7 @@ extension HostRulesObstacle {
       "connection handover does not work with kube-proxy in IPVS mode: set 'mode' to 'nftables' in ConfigMap kube-system/kube-proxy and restart kube-proxy"
     case .unknownProxy:
       "connection handover requires kube-proxy in nftables or iptables mode, which cannot be confirmed on the node's port 10249"
-    case .noRight, .pingOnly, .kernel: "connection handover is inactive: \(description)"
+    case .permissionDenied, .pingOnly, .kernel: "connection handover is inactive: \(description)"
     }
   }
 }

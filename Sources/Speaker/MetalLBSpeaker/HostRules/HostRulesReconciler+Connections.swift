@@ -15,7 +15,8 @@ extension HostRulesReconciler {
     let connections: Gauge
 
     init(factory: any MetricsFactory) {
-      forwardedPackets = Counter(label: "metallb_handover_forwarded_packets_total", factory: factory)
+      forwardedPackets = Counter(
+        label: "metallb_handover_forwarded_packets_total", factory: factory)
       connections = Gauge(label: "metallb_handover_connections", factory: factory)
       forwardedPackets.increment(by: 0)
     }
@@ -29,7 +30,8 @@ extension HostRulesReconciler {
 
   func reconcileConnections() async -> ReconcileResult {
     // The Services have to be loaded, or the node would appear to hold none of their addresses.
-    guard let view = state.withLock({ $0.proxy == .supported ? $0.handover.rules.view : nil }) else { return .done }
+    guard let view = state.withLock({ $0.proxy == .supported ? $0.handover.rules.view : nil })
+    else { return .done }
     let start = time.now
     var counts: [IPAddress: Int]?
     do {
@@ -58,7 +60,9 @@ extension HostRulesReconciler {
   /// Returns the number of open connections from external clients to each Service address that has any. Returns nil if
   /// the service proxy does not keep them in the conntrack table.
   func countConnections() async throws -> [IPAddress: Int]? {
-    let (proxy, services, links) = state.withLock { ($0.proxy, $0.handover.rules.services, $0.handover.links) }
+    let (proxy, services, links) = state.withLock {
+      ($0.proxy, $0.handover.rules.services, $0.handover.links)
+    }
     guard proxy == .supported, let links else { return nil }
     return try await onNetfilterThread {
       let addresses = Set(services.values.flatMap(\.addresses))
@@ -100,7 +104,8 @@ extension [HandoverLink] {
   /// and those whose subnet contains a Service address.
   init(interfaces: [NetworkInterface], nodeAddresses: [IPAddress], serviceAddresses: [IPAddress]) {
     var (primary, attached) = (Self(), Self())
-    for interface in interfaces where interface.flags.contains(.up) && !interface.flags.contains(.loopback) {
+    for interface in interfaces
+    where interface.flags.contains(.up) && !interface.flags.contains(.loopback) {
       let isPrimary = interface.addresses.contains { nodeAddresses.contains($0.address) }
       let links = interface.addresses
         .filter { $0.isUsable && $0.flags.isDisjoint(with: [.secondary, .deprecated]) }
@@ -112,7 +117,8 @@ extension [HandoverLink] {
       let links = primary.filter { $0.address.family == family }
       return links.first { nodeAddresses.contains($0.address) } ?? links.first
     }
-    for link in attached where count < HandoverStatus.linkLimit && !contains(where: { $0.subnet == link.subnet }) {
+    for link in attached
+    where count < HandoverStatus.linkLimit && !contains(where: { $0.subnet == link.subnet }) {
       append(link)
     }
   }

@@ -91,7 +91,8 @@ extension HostRulesReconciler {
   }
 
   /// Updates the tables and this node's gossip metadata. Returns why no packets are forwarded, or nil if they are.
-  private func update(_ rules: inout HandoverRules, view: SpeakerView) async -> HandoverLimitation? {
+  private func update(_ rules: inout HandoverRules, view: SpeakerView) async -> HandoverLimitation?
+  {
     let (proxy, hasReadConnections, links, obstacle) = state.withLock {
       ($0.proxy, $0.handover.hasReadConnections, $0.handover.links, $0.handover.obstacle)
     }
@@ -110,7 +111,8 @@ extension HostRulesReconciler {
 
     let held = state.withLock(\.handover.held)
     if held != rules.held { (rules.held, rules.heldBitmap) = (held, AddressBitmap(held.all)) }
-    let planner = HandoverPlanner(node: view.node, links: links, held: rules.heldBitmap, peers: rules.peers)
+    let planner = HandoverPlanner(
+      node: view.node, links: links, held: rules.heldBitmap, peers: rules.peers)
     if planner != rules.planner {
       rules.planner = planner
       rules.policies = Dictionary(grouping: rules.addresses, by: \.family)
@@ -124,7 +126,8 @@ extension HostRulesReconciler {
     }
     setHandoverObstacle(nil)
     // Other nodes may forward packets through this node from now on.
-    let status = HandoverStatus(links: links, addresses: rules.heldBitmap, revision: rules.peers.returnCount)
+    let status = HandoverStatus(
+      links: links, addresses: rules.heldBitmap, revision: rules.peers.returnCount)
     publish(status, &rules)
     return nil
   }
@@ -150,12 +153,16 @@ extension HostRulesReconciler {
   /// Applies changes of the Services and the view.
   private func updateServices(_ rules: inout HandoverRules, view: SpeakerView) {
     var keys = state.withLock { exchange(&$0.handover.changedServices, with: []) }
-    if view.configuration != rules.view?.configuration { keys.formUnion(informers.services.store.keys) }
+    if view.configuration != rules.view?.configuration {
+      keys.formUnion(informers.services.store.keys)
+    }
     var hasChanges = view != rules.view
     for key in keys {
       let service = try? informers.situation(of: key, in: view).eligibility.get()
       let isAnnounced = service != nil && tracker.isAnnounced(key)
-      guard rules.services[key] != service || rules.announced.contains(key) != isAnnounced else { continue }
+      guard rules.services[key] != service || rules.announced.contains(key) != isAnnounced else {
+        continue
+      }
       hasChanges = true
       rules.services[key] = service
       if isAnnounced { rules.announced.insert(key) } else { rules.announced.remove(key) }
@@ -214,7 +221,9 @@ extension HostRulesReconciler {
   }
 
   private func setHandoverObstacle(_ obstacle: HostRulesObstacle?) {
-    guard state.withLock({ exchange(&$0.handover.obstacle, with: obstacle) }) != obstacle else { return }
+    guard state.withLock({ exchange(&$0.handover.obstacle, with: obstacle) }) != obstacle else {
+      return
+    }
     view.scheduleConfigurationCheck()
   }
 
@@ -223,9 +232,13 @@ extension HostRulesReconciler {
     -> SpeakerAnswer.Handover?
   {
     guard options.hasConnectionHandover else { return nil }
-    let (limitation, planner) = state.withLock { ($0.handover.limitation, $0.handover.rules.planner) }
+    let (limitation, planner) = state.withLock {
+      ($0.handover.limitation, $0.handover.rules.planner)
+    }
     let coverage = service.map { service -> SpeakerAnswer.Coverage in
-      guard limitation == nil, let planner else { return .notCovered(reason: limitation ?? .starting) }
+      guard limitation == nil, let planner else {
+        return .notCovered(reason: limitation ?? .starting)
+      }
       return planner.coverage(of: service, cluster: view.cluster)
     }
     // Before the first pass, the Services are unknown.

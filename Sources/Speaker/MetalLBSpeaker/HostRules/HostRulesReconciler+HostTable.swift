@@ -33,7 +33,7 @@ extension HostRulesReconciler {
         service, informers.situation(of: key, in: view), isAnnounced: tracker.isAnnounced(key),
         node: options.nodeName)
     }
-    state.withLock { $0.host.rules.note(service, of: key, now: time.now) }
+    state.withLock { $0.host.rules.update(service, of: key, now: time.now) }
     if tracker.hasSynced { queue.add(.hostTable) }
   }
 
@@ -55,7 +55,7 @@ extension HostRulesReconciler {
     }
     do {
       try await onNetfilterThread { [self] in try writeHostTable() }
-      report(state.withLock(\.host.table.refuses) ? nil : .pingOnly)
+      report(state.withLock(\.host.table.rejectsClosedPorts) ? nil : .pingOnly)
       return .requeue(after: HostRules.tick)
     } catch let error as LinuxError {
       return recover(from: error)
@@ -67,7 +67,7 @@ extension HostRulesReconciler {
   func removeHostTable() async {
     let mayExist = state.withLock { state in
       defer { (state.host.mayExist, state.host.generation) = (false, nil) }
-      state.host.rules.forget()
+      state.host.rules.invalidate()
       return state.host.mayExist
     }
     guard mayExist else { return }
@@ -83,14 +83,14 @@ extension HostRulesReconciler {
     }
     if lastGeneration == nil {
       let addresses = HostTable.addresses(socket)
-      state.withLock { $0.host.rules.takeOver(addresses) }
+      state.withLock { $0.host.rules.adopt(addresses) }
     } else if generation != lastGeneration,
       try socket.ruleCount(in: HostTable.name) != table.ruleCount
     {
-      state.withLock { $0.host.rules.forget() }
+      state.withLock { $0.host.rules.invalidate() }
       recordRemoval(of: "inet \(HostTable.name)")
     }
-    let change = state.withLock { $0.host.rules.change(now: time.now) }
+    let change = state.withLock { $0.host.rules.nextChange(now: time.now) }
     if !change.isEmpty { try socket.commit(table.transaction(change)) }
     // If another process wrote between reading the generation and committing, the next check detects it.
     state.withLock { $0.host.generation = change.isEmpty ? generation : generation &+ 1 }
@@ -117,11 +117,11 @@ extension HostRulesReconciler {
   private func recover(from error: LinuxError) -> ReconcileResult {
     let (isFirstWrite, couldReject) = state.withLock { state in
       defer {
-        state.host.rules.forget()
+        state.host.rules.invalidate()
         state.host.generation = nil
-        if error.isUnsupported { state.host.table.refuses = false }
+        if error.isUnsupported { state.host.table.rejectsClosedPorts = false }
       }
-      return (state.host.generation == nil, state.host.table.refuses)
+      return (state.host.generation == nil, state.host.table.rejectsClosedPorts)
     }
     // An element may have expired before it was renewed, in which case the whole table is rewritten.
     if !isFirstWrite || error.isUnsupported && couldReject { return .requeue(after: .zero) }

@@ -67,8 +67,10 @@ final class HostRulesReconciler: Reconciler {
   private let startTime: ContinuousClock.Instant
 
   init(
-    manager: Manager, options: SpeakerOptions, informers: SpeakerInformers, gossip: SpeakerGossip, view: SpeakerViewStore,
-    tracker: AnnouncementTracker, recorder: EventRecorder, shutdown: ShutdownInspector, metrics factory: any MetricsFactory
+    manager: Manager, options: SpeakerOptions, informers: SpeakerInformers, gossip: SpeakerGossip,
+    view: SpeakerViewStore,
+    tracker: AnnouncementTracker, recorder: EventRecorder, shutdown: ShutdownInspector,
+    metrics factory: any MetricsFactory
   ) {
     queue = manager.makeQueue()
     time = manager.time
@@ -140,14 +142,16 @@ final class HostRulesReconciler: Reconciler {
   var warnings: [ConfigurationWarning] {
     let (host, handover) = state.withLock { ($0.host.obstacle, $0.handover.obstacle) }
     let object = ObjectReference(apiVersion: "metallb.io/v1beta1", kind: "MetalLB", name: "metallb")
-    return [("hostRules", host?.description), ("connectionHandover", handover?.handoverDescription)]
-      .compactMap { field, message in
-        message.map {
-          ConfigurationWarning(
-            object: ConfigurationObject(reference: object, entry: "spec.extensions.\(field)"),
-            reason: .noHostRules, $0)
-        }
+    return [
+      ("hostRules", host?.description), ("connectionHandover", handover?.handoverDescription),
+    ]
+    .compactMap { field, message in
+      message.map {
+        ConfigurationWarning(
+          object: ConfigurationObject(reference: object, entry: "spec.extensions.\(field)"),
+          reason: .noHostRules, $0)
       }
+    }
   }
 
   /// Reports that another process has deleted rules.

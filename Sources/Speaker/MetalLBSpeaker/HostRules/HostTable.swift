@@ -20,7 +20,7 @@ package struct HostTable: Sendable {
 
   /// Whether the table rejects connections to closed ports. Kernels before 5.9 cannot reject packets before routing. On
   /// those kernels the table only answers ping, and only for Services that do not restrict their clients.
-  var refuses = true
+  var rejectsClosedPorts = true
 
   package init() {}
 
@@ -30,7 +30,7 @@ package struct HostTable: Sendable {
   /// Returns the transaction that applies a change to the kernel's table.
   package func transaction(_ change: HostRuleChange) -> NetfilterTransaction {
     var transaction = NetfilterTransaction(table: Self.name)
-    if change.isWhole {
+    if change.replacesTable {
       transaction.addTable()
       transaction.deleteTable()
       transaction.addTable()
@@ -99,7 +99,7 @@ package struct HostTable: Sendable {
   }
 
   private var kinds: [SetKind] {
-    SetKind.allCases.filter { refuses || ($0 != .ports && $0 != .sources) }
+    SetKind.allCases.filter { rejectsClosedPorts || ($0 != .ports && $0 != .sources) }
   }
 
   private var sets: [NetfilterSet] {
@@ -202,7 +202,7 @@ package struct HostTable: Sendable {
             echo + contains(.addresses, family) + [.verdict(.jump(chain: Chain.silence.rawValue))]
           ))
         rules.append((Self.name(.answer, place), echo + contains(.echo, family) + [.redirect]))
-        guard refuses else { continue }
+        guard rejectsClosedPorts else { continue }
         rules.append(
           (
             Self.name(.refuse, place),
@@ -213,18 +213,18 @@ package struct HostTable: Sendable {
                 .load(.transportProtocol, at: family.byteWidth),
                 .load(.transport(offset: 2, length: 2), at: family.byteWidth + 4),
                 .lookup(set: SetKind.ports.name(family), isContained: false),
-                .verdict(.go(chain: Chain.refusal.rawValue)),
+                .verdict(.goto(chain: Chain.refusal.rawValue)),
               ]
           ))
       }
     }
-    return rules + silence + (refuses ? refusal : [])
+    return rules + silence + (rejectsClosedPorts ? refusal : [])
   }
 
   /// The rules that drop echo requests that must not be answered.
   private var silence: [Rule] {
     let chain = Chain.silence.rawValue
-    return [(chain, NetfilterExpression.isLocal + [.verdict(.leave)])]
+    return [(chain, NetfilterExpression.isLocal + [.verdict(.return)])]
       + AddressFamily.allCases.flatMap { family in
         let isFamily = NetfilterExpression.isFamily(family)
         return [
@@ -236,9 +236,9 @@ package struct HostTable: Sendable {
 
   private var refusal: [Rule] {
     let chain = Chain.refusal.rawValue
-    return [(chain, NetfilterExpression.isLocal + [.verdict(.leave)])]
+    return [(chain, NetfilterExpression.isLocal + [.verdict(.return)])]
       + AddressFamily.allCases.map { family in
-        (chain, NetfilterExpression.isFamily(family) + isExcluded(family) + [.verdict(.leave)])
+        (chain, NetfilterExpression.isFamily(family) + isExcluded(family) + [.verdict(.return)])
       } + [
         (chain, NetfilterExpression.isSYN + [.reject(.reset)]),
         (chain, [.load(.transportProtocol), .compare([17]), .reject(.portUnreachable)]),
@@ -257,7 +257,7 @@ package struct HostTable: Sendable {
   /// Matches packets whose source is not allowed by any Service at the destination.
   private func isExcluded(_ family: AddressFamily) -> [NetfilterExpression] {
     contains(.restricted, family)
-      + (refuses
+      + (rejectsClosedPorts
         ? [
           .load(.destination(family)), .load(.source(family), at: family.byteWidth),
           .lookup(set: SetKind.sources.name(family), isContained: false),
