@@ -35,7 +35,7 @@ package enum AESGCM {
     }
   }
 
-  /// Returns the plaintext, or `nil` if the key, nonce, header or message does not match what was passed to ``seal``.
+  /// Returns the plaintext, or `nil` if the key, nonce, header or message differs from what was sealed.
   ///
   /// - Parameter sealed: ciphertext and tag.
   package static func open(

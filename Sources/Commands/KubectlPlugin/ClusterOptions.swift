@@ -113,7 +113,7 @@ struct InspectionOptions: ParsableArguments {
     }
   }
 
-  /// - Throws: ``ExitCode`` if there is no cluster to inspect.
+  /// - Throws: `ExitCode` if there is no cluster to inspect.
   func makeInspector(_ verb: String) throws -> Inspector {
     do {
       return try cluster.inspector(verb, probes: !noProbe)

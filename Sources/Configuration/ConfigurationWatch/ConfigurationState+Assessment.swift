@@ -17,13 +17,13 @@ extension ConfigurationState.Status {
       return
     }
     var validity = Condition(
-      type: "\(component.reconciler)Valid", status: assessment.isValid ? "True" : "False",
+      type: "\(component.reconciler)Valid", status: ConditionStatus(assessment.isValid),
       lastTransitionTime: now, reason: assessment.isValid ? "Reconciled" : "ConfigurationError",
       message: Self.joined(assessment.problems.map(\.description)))
     // Warnings do not make the configuration invalid, so they have a condition of their own.
     let isClean = assessment.warnings.isEmpty
     var warnings = Condition(
-      type: "\(component.reconciler)Warnings", status: isClean ? "False" : "True",
+      type: "\(component.reconciler)Warnings", status: ConditionStatus(!isClean),
       lastTransitionTime: now, reason: isClean ? "NoWarnings" : "LikelyMistakes",
       message: Self.joined(assessment.warnings.map(\.description)))
     validity.keepTime(of: previous)
@@ -33,7 +33,7 @@ extension ConfigurationState.Status {
     func add(_ type: String, _ reason: String, _ messages: [String]) {
       guard !messages.isEmpty else { return }
       var condition = Condition(
-        type: type, status: "True", lastTransitionTime: now, reason: reason,
+        type: type, status: .true, lastTransitionTime: now, reason: reason,
         message: Self.joined(messages))
       condition.keepTime(of: previous)
       conditions.append(condition)

@@ -14,7 +14,7 @@ package final class ConfigurationTracker: Sendable {
     package var isNew: Bool
     /// Problems that have not been reported yet.
     package var problems: [ConfigurationProblem]
-    /// Whether a problem may need to be reported later. If so, call ``step(for:)`` again after ``DelayedProblems/delay``.
+    /// Whether a problem may need to be reported later. If so, call ``step(for:)`` again after ``DelayedReports/delay``.
     package var isWaiting: Bool
   }
 

@@ -105,7 +105,7 @@ final class ConfigurationStateReconciler: Reconciler {
     queue.add(.allocation)
   }
 
-  /// Updates the status if it changed. If the object is missing, ``ConfigurationStateWriter`` creates it, which
+  /// Updates the status if it changed. If the object is missing, `ConfigurationStateWriter` creates it, which
   /// triggers another reconcile.
   private func writeAllocationStatus() async throws -> ReconcileResult {
     let current = state.withLock { $0 }

@@ -22,7 +22,7 @@ struct Informers: Sendable {
   let serviceCIDRs: Informer<ServiceCIDR>
   /// The API server's addresses, which are withheld from automatic allocation.
   let apiServerSlices: Informer<EndpointSlice>
-  /// The ConfigMap of ``RetainedAddresses``.
+  /// The ConfigMap of `RetainedAddresses`.
   let retained: Informer<ConfigMap>
   /// The speakers' reports of address owners and conflicts.
   let layer2Statuses: Informer<ServiceL2Status>

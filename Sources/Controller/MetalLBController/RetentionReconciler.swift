@@ -4,7 +4,7 @@ import KubernetesAPI
 import KubernetesClient
 import Synchronization
 
-/// Keeps the ConfigMap of ``RetainedAddresses`` in sync with the allocator, and expires retentions.
+/// Keeps the ConfigMap of `RetainedAddresses` in sync with the allocator, and expires retentions.
 ///
 /// An administrator releases retained addresses by removing their entry. The ConfigMap is created only when a pool that
 /// sets `retainFor` has assigned an address.

@@ -11,7 +11,7 @@ import ServiceAssignment
 import Synchronization
 import Timekeeping
 
-/// Drives ``ServiceConvergence``: reads Services from the store, writes each decision in one request, and records
+/// Drives `ServiceConvergence`: reads Services from the store, writes each decision in one request, and records
 /// events. Workers run concurrently, but each Service is handled by one worker at a time.
 final class ServiceReconciler: Reconciler {
   /// A key in the Service work queue.

@@ -156,7 +156,7 @@ package struct Journey: Sendable {
         for: MetalLB.self, created.metadata.name, namespace: created.metadata.namespace,
         until: "become available"
       ) {
-        $0?.status?.conditions?.contains { $0.type == "Available" && $0.status == .true } == true
+        $0?.condition(.available)?.status == .true
       }
       let pods = try await client.list(Pod.self, namespace: created.metadata.namespace).items
       let names = pods.map { "\($0.metadata.name) on \($0.spec?.nodeName ?? "?")" }.sorted()

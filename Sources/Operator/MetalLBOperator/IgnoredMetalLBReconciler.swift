@@ -21,7 +21,7 @@ struct IgnoredMetalLBReconciler: Reconciler {
     guard let object = metalLBs[name] else { return .done }
     let problem = problem(with: name)
     let conditions = object.status?.conditions ?? []
-    let reason = conditions.first { $0.type == MetalLBConditions.ConditionType.degraded.rawValue }?
+    let reason = conditions.first { $0.type == MetalLB.ConditionType.degraded.rawValue }?
       .reason
     // The namespace may have an operator of its own, whose status must not be overwritten.
     if name.namespace != metalLBs.namespace, !conditions.isEmpty, reason != problem.reason.rawValue

@@ -58,7 +58,7 @@ struct LiveWorkload: Sendable, Hashable {
   /// Whether some Pods of a DaemonSet may still have an earlier template.
   var hasOutdatedPods: Bool { created > 0 && (!isObserved || updated < created) }
 
-  /// The ``PriorityVerdict`` that the workload was rendered with.
+  /// The `PriorityVerdict` that the workload was rendered with.
   var priority: PriorityVerdict {
     PriorityVerdict(annotations: metadata.annotations, template: template)
   }

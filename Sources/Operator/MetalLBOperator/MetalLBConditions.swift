@@ -3,17 +3,6 @@ import MetalLBAPI
 
 /// The conditions in the status of a MetalLB object.
 struct MetalLBConditions: Sendable, Hashable {
-  enum ConditionType: String, Sendable, CaseIterable {
-    case available = "Available"
-    case upgradeable = "Upgradeable"
-    case progressing = "Progressing"
-    case degraded = "Degraded"
-    /// `Reconciling` and `Stalled` follow the kstatus conventions, which Helm and Flux use to wait for a resource.
-    case reconciling = "Reconciling"
-    case stalled = "Stalled"
-    case platformSupported = "PlatformSupported"
-  }
-
   /// The progress of the workloads.
   enum Workloads: Sendable, Hashable {
     case running(Readiness)
@@ -35,7 +24,7 @@ struct MetalLBConditions: Sendable, Hashable {
   func conditions(
     generation: Int64?, previous: [Condition], now: Timestamp
   ) -> [Condition] {
-    ConditionType.allCases.map { type in
+    MetalLB.ConditionType.allCases.map { type in
       let (status, reason, message) = state(of: type)
       let old = previous.first { $0.type == type.rawValue }
       return Condition(
@@ -45,7 +34,7 @@ struct MetalLBConditions: Sendable, Hashable {
     }
   }
 
-  private func state(of type: ConditionType) -> (status: ConditionStatus, MetalLBReason?, String) {
+  private func state(of type: MetalLB.ConditionType) -> (status: ConditionStatus, MetalLBReason?, String) {
     switch type {
     case .available: return (ConditionStatus(workloads == .running(.ready)), nil, "")
     case .upgradeable:

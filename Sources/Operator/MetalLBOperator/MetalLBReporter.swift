@@ -5,8 +5,6 @@ import MetalLBAPI
 
 /// Writes the status of MetalLB objects, and reports changes in events and the log.
 struct MetalLBReporter: Sendable {
-  private typealias ConditionType = MetalLBConditions.ConditionType
-
   let status: StatusWriter
   let recorder: EventRecorder
   let scanner: PlatformScanner
@@ -34,18 +32,18 @@ struct MetalLBReporter: Sendable {
       conditions.conditions(generation: metalLB.metadata.generation, previous: $0, now: $1)
     }
     guard let change else { return false }
-    if let degraded = change.transition(of: ConditionType.degraded.rawValue),
+    if let degraded = change.transition(of: MetalLB.ConditionType.degraded.rawValue),
       degraded.status == .true
     {
       recorder.record(.warning, reason: degraded.reason, degraded.message, on: metalLB)
     }
-    if let platform = change.transition(of: ConditionType.platformSupported.rawValue),
+    if let platform = change.transition(of: MetalLB.ConditionType.platformSupported.rawValue),
       platform.status != .true
         || [.priorityClassRefused, .hostRulesOff].contains(MetalLBReason(rawValue: platform.reason))
     {
       recorder.record(.warning, reason: platform.reason, platform.message, on: metalLB)
     }
-    if let available = change.transition(of: ConditionType.available.rawValue),
+    if let available = change.transition(of: MetalLB.ConditionType.available.rawValue),
       available.status == .true
     {
       recorder.record(

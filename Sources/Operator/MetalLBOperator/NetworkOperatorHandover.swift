@@ -2,6 +2,7 @@ import KubernetesAPI
 import KubernetesClient
 import Logging
 import OperatorRendering
+import MetalLBAPI
 
 /// Asks OpenShift's Cluster Network Operator to run frr-k8s, when that operator is responsible for it.
 struct NetworkOperatorHandover: Sendable {

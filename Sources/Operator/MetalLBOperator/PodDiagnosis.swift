@@ -3,6 +3,7 @@ import KubernetesClient
 import OperatorRendering
 import Synchronization
 import Timekeeping
+import MetalLBAPI
 
 /// Determines why the Pods of a workload are missing or do not start.
 ///

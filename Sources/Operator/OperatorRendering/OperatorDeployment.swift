@@ -67,7 +67,7 @@ package enum OperatorDeployment {
 }
 
 extension EnvVar {
-  /// The variable from which a process derives the names of its installation's objects. See ``NameAffixes``.
+  /// The variable from which a process derives the names of its installation's objects. See `NameAffixes`.
   static let serviceAccount = EnvVar(
     name: "SERVICE_ACCOUNT_NAME", fieldPath: "spec.serviceAccountName")
 }

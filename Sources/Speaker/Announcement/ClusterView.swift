@@ -30,9 +30,9 @@ package struct NodeFacts: Sendable, Hashable {
 
   package init(_ node: Node) {
     labels = node.metadata.labels
-    conditions = Set(NodeRefusal.signs.map(\.1.name).filter { node.condition($0) == "True" })
+    conditions = Set(NodeRefusal.signs.map(\.1.name).filter { node.condition($0) == .true })
     drainTriggers = DrainTrigger.present(on: node)
-    addresses = (node.status?.addresses ?? []).filter { $0.type == "InternalIP" }
+    addresses = (node.status?.addresses ?? []).filter { $0.type == .internalIP }
       .compactMap { IPAddress($0.address) }
     isShuttingDown =
       drainTriggers.contains(.gracefulNodeShutdownInProgress)

@@ -12,7 +12,7 @@ package struct LocalInterfaces: Sendable, Hashable {
 
   /// The abilities, keyed by interface name.
   package var abilities: [String: Ability]
-  /// The interfaces that are used only if an advertisement names them (``ResponderInterface/requiresName``).
+  /// The interfaces that are used only if an advertisement names them (`ResponderInterface.requiresName`).
   package var requiringName: Set<String> = []
 
   package init(_ abilities: [String: Ability]) {

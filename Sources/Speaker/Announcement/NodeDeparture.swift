@@ -5,8 +5,8 @@ package import KubernetesAPI
 /// | Node | Speaker Pod | Result |
 /// |---|---|---|
 /// | is shutting down | any | `goesAway` |
-/// | matches a ``DrainTrigger``, such as cordoned | has the DaemonSet's current revision | `leaves` |
-/// | matches a ``DrainTrigger`` | has an older revision and is replaced by an update | `comesBack` |
+/// | matches a `DrainTrigger`, such as cordoned | has the DaemonSet's current revision | `leaves` |
+/// | matches a `DrainTrigger` | has an older revision and is replaced by an update | `comesBack` |
 /// | any other state | any | `comesBack` |
 ///
 /// A node that leaves keeps the Services that no other node announces, because it may return sooner than expected.

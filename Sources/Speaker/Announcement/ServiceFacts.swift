@@ -59,14 +59,14 @@ package struct ServiceFacts: Sendable, Hashable {
     key = service.namespacedName
     labels = service.metadata.labels
     created = service.metadata.creationTimestamp
-    isLoadBalancer = service.spec?.type == "LoadBalancer"
+    isLoadBalancer = service.spec?.type == .loadBalancer
     loadBalancerClass = service.spec?.loadBalancerClass
-    isLocal = service.spec?.externalTrafficPolicy == "Local"
+    isLocal = service.spec?.externalTrafficPolicy == .local
     let annotations = ServiceAnnotations(service.metadata)
     hasSharingAnnotation = annotations.hasSharingKey
     hasSeveralAddresses = !hasSharingAnnotation && annotations.count ?? 1 > 1
     configuredOnNodes = AddressHoldersAnnotation(annotations).holders
-    let tcp = service.spec?.ports?.first { $0.protocol ?? "TCP" == "TCP" }
+    let tcp = service.spec?.ports?.first { $0.transport == .tcp }
     ports = Ports(
       tcp: tcp.flatMap { UInt16(exactly: $0.port) },
       healthCheck: service.spec?.healthCheckNodePort.flatMap { UInt16(exactly: $0) })

@@ -7,7 +7,7 @@ import Synchronization
 
 /// Monitors the paths to peers with BFD and reports when they fail.
 ///
-/// ``SessionTable`` implements the protocol. A dedicated thread, ``BFDLoop``, owns the table and all sockets, so that
+/// `SessionTable` implements the protocol. A dedicated thread, ``BFDLoop``, owns the table and all sockets, so that
 /// no other work in the process delays a packet. Callers store their requests under a lock and wake the thread.
 package final class BFDDaemon: Service {
   package struct Configuration: Sendable {

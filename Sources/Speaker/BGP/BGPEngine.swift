@@ -1,7 +1,7 @@
 import BGPMessages
 import NetworkAddresses
 
-/// A BGP speaker that advertises routes but accepts none. It is the core of ``BGPTransport``'s `BGPDaemon`.
+/// A BGP speaker that advertises routes but accepts none. It is the core of `BGPTransport`'s `BGPDaemon`.
 ///
 /// The engine is a value type with no clock, sockets or tasks. Each event is a method call that takes the current time
 /// and returns actions, which the caller must perform in order.

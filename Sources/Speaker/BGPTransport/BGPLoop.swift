@@ -5,7 +5,7 @@ import Logging
 import NIOCore
 import NetworkAddresses
 
-/// Drives one ``BGPEngine`` on one event loop: passes it connections, bytes and timers, and performs its actions.
+/// Drives one `BGPEngine` on one event loop: passes it connections, bytes and timers, and performs its actions.
 ///
 /// The actor's executor is the event loop, so that channel handlers and timers call it without waiting.
 actor BGPLoop {

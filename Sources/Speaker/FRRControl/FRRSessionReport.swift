@@ -15,7 +15,7 @@ package struct FRRSessionReport: Sendable {
   private let startupFile: String
   private var written: (text: String, time: Int64)?
   private var standoff = BFDStandoff()
-  /// Whether FRR's release needs ``BFDStandoff``; nil until the release is known.
+  /// Whether FRR's release needs `BFDStandoff`; nil until the release is known.
   private var hasStandoffs: Bool?
 
   /// - Parameters:

@@ -9,9 +9,9 @@ import Synchronization
 ///
 /// It replies to ARP requests and neighbor solicitations, and sends gratuitous frames when an address moves here.
 ///
-/// ``Layer2Responder`` decides what to send and is protected by a lock. A dedicated thread, ``AnnouncerLoop``, owns all
+/// `Layer2Responder` decides what to send and is protected by a lock. A dedicated thread, ``AnnouncerLoop``, owns all
 /// sockets. It reads frames and netlink notifications, passes them to the responder and sends the result. Callers only
-/// change the responder's state and wake the thread, so ``announce(_:interfaces:)`` returns immediately and no other
+/// change the responder's state and wake the thread, so ``announce(_:interfaces:options:)`` returns immediately and no other
 /// work in the process delays a reply. The lock is held for at most one batch of frames.
 package final class Layer2Announcer: Sendable {
   package struct Configuration: Sendable {
@@ -62,7 +62,7 @@ package final class Layer2Announcer: Sendable {
 
   /// Creates an announcer.
   ///
-  /// - Throws: ``InterfaceExclusion/InvalidPattern``, or ``LinuxError`` if the process is out of file descriptors.
+  /// - Throws: `InterfaceExclusion.InvalidPattern`, or `LinuxError` if the process is out of file descriptors.
   package init(
     configuration: Configuration = Configuration(), logger: Logger,
     metricsFactory: any MetricsFactory
@@ -183,7 +183,7 @@ package final class Layer2Announcer: Sendable {
 
   /// Announces addresses until the task is canceled or ``stop()`` is called. Call it only once.
   ///
-  /// - Throws: ``LinuxError`` at startup if the namespace cannot be entered, or if netlink or packet sockets are not
+  /// - Throws: `LinuxError` at startup if the namespace cannot be entered, or if netlink or packet sockets are not
   ///   permitted. Later errors do not stop the announcer; see ``AnnouncerLoop``.
   package func run() async throws {
     defer {

@@ -18,7 +18,7 @@ package struct MembershipConfiguration: Sendable {
   package var label = ""
   /// The gossip keys. The first key encrypts, and any key can decrypt. An empty list disables encryption.
   package var keys: [GossipKey] = []
-  /// The metadata that all members receive, at most ``Limits/metadata`` bytes.
+  /// The metadata that all members receive, at most `Limits.metadata` bytes.
   package var metadata: [UInt8] = []
   package var versions = ProtocolVersions()
   package var parameters = MemberlistParameters.lan

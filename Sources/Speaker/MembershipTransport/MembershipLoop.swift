@@ -5,7 +5,7 @@ import NIOCore
 import NetworkAddresses
 import Timekeeping
 
-/// Drives a ``Memberlist`` on an event loop: passes it datagrams, stream bytes and timers, and performs its actions.
+/// Drives a `Memberlist` on an event loop: passes it datagrams, stream bytes and timers, and performs its actions.
 ///
 /// The member outlives its sockets. A datagram that cannot be sent is dropped, and closed sockets are reopened. While
 /// the sockets are closed, other members may declare this member dead.

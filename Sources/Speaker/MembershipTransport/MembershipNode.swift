@@ -5,7 +5,7 @@ import NIOPosix
 import ServiceLifecycle
 import Synchronization
 
-/// A member of a memberlist cluster on the network. It runs a ``Memberlist`` on a dedicated thread.
+/// A member of a memberlist cluster on the network. It runs a `Memberlist` on a dedicated thread.
 ///
 /// ```
 ///  UDP ──▶ DatagramReceiver ─┐                    ┌─▶ UDP
@@ -63,7 +63,7 @@ package final class MembershipNode: ServiceLifecycle.Service {
     wish { $0.peers = (peers, names) }
   }
 
-  /// Changes the metadata that all members receive. It must not exceed ``Limits/metadata`` bytes.
+  /// Changes the metadata that all members receive. It must not exceed `Limits.metadata` bytes.
   package func setMetadata(_ metadata: [UInt8]) {
     guard metadata.count <= Limits.metadata else {
       return assertionFailure("metadata must not exceed the size limit")

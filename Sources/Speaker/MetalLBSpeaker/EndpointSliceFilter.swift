@@ -75,5 +75,5 @@ final class EndpointSliceFilter: ServiceLifecycle.Service {
 
 extension KubernetesAPI.Service {
   /// Whether a speaker may need the Service's endpoints. The store has external IPs only if host rules are enabled.
-  fileprivate var needsEndpoints: Bool { spec?.type == "LoadBalancer" || spec?.externalIPs != nil }
+  fileprivate var needsEndpoints: Bool { spec?.type == .loadBalancer || spec?.externalIPs != nil }
 }

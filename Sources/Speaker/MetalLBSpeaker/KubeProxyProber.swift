@@ -98,7 +98,7 @@ final class KubeProxyProber: Sendable {
     }
     guard isChecking.isOpen, let service = informers.services.store[key], service.status != nil
     else { return }
-    if service.spec?.externalTrafficPolicy == "Local" {
+    if service.spec?.externalTrafficPolicy == .local {
       let local = [old, new].map { ($0?.endpoints ?? []).filter { $0.nodeName == node } }
       guard local[0] != local[1] else { return }
     }

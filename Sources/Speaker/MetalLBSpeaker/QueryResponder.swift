@@ -115,7 +115,7 @@ actor QueryResponder {
         ServiceFacts(service), loadBalancerClass: options.handledClass,
         configuration: view.configuration)
     else { return nil }
-    let ports = (service.spec?.ports ?? []).filter { $0.protocol ?? "TCP" == "TCP" }
+    let ports = (service.spec?.ports ?? []).filter { $0.transport == .tcp }
       .compactMap { UInt16(exactly: $0.port) }
     return QueryTarget(service: eligible, ports: Array(ports.prefix(Self.portLimit)))
   }

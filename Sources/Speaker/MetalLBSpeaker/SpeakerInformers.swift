@@ -53,7 +53,7 @@ struct SpeakerInformers: Sendable {
     ) { [options, isSliceFilterChosen] service in
       service.dropUnusedFields(keepsPorts: options.hasHostRules)
       // With this many load balancers there is no filter, so the EndpointSlices need not wait for the rest of the list.
-      if service.spec?.type == "LoadBalancer",
+      if service.spec?.type == .loadBalancer,
         counts.loadBalancers.add(1, ordering: .relaxed).newValue == EndpointSelection.nameLimit + 1
       {
         isSliceFilterChosen.open()
@@ -171,7 +171,7 @@ extension KubernetesAPI.Service {
       kept.externalIPs = spec?.externalIPs
       kept.loadBalancerSourceRanges = spec?.loadBalancerSourceRanges
     }
-    if spec?.type == "LoadBalancer" {
+    if spec?.type == .loadBalancer {
       // Probes need these fields.
       kept.ports = spec?.ports
       kept.clusterIP = spec?.clusterIP
@@ -218,7 +218,7 @@ extension Node {
     var kept = Status()
     // Frames from the node may use any of these addresses.
     kept.addresses = status?.addresses?.filter {
-      $0.type == "InternalIP" || $0.type == "ExternalIP"
+      $0.type == .internalIP || $0.type == .externalIP
     }
     kept.conditions = status?.conditions?
       .filter { NodeFacts.readConditions.contains($0.type) }

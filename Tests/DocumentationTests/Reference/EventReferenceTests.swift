@@ -122,7 +122,7 @@ import Testing
     page.add(
       "The operator sets these conditions on the MetalLB resource. If none of the listed reasons applies, the reason is the name of the condition."
     )
-    for type in MetalLBConditions.ConditionType.allCases {
+    for type in MetalLB.ConditionType.allCases {
       page.add("### \(type.rawValue)")
       page.add("This condition is \(ReasonDescriptions.of(type))")
       for reason in MetalLBReason.allCases where ReasonDescriptions.of(reason).condition == type {

@@ -279,7 +279,7 @@ enum ReasonDescriptions {
     }
   }
 
-  static func of(_ type: MetalLBConditions.ConditionType) -> String {
+  static func of(_ type: MetalLB.ConditionType) -> String {
     switch type {
     case .available:
       "`True` when the controller and the speakers are ready."
@@ -299,7 +299,7 @@ enum ReasonDescriptions {
   }
 
   static func of(_ reason: MetalLBReason) -> (
-    condition: MetalLBConditions.ConditionType, text: String
+    condition: MetalLB.ConditionType, text: String
   ) {
     switch reason {
     case .resourcesNotReady:

@@ -1,5 +1,6 @@
 import KubernetesAPI
 import Testing
+import MetalLBAPI
 
 @testable import MetalLBOperator
 

@@ -44,9 +44,9 @@ extension ProblemSearch {
     var messages: Set<String> = []
     let isRefusedByFRR = !ConfigurationState.refusalsByFRR(in: cluster.states.items).isEmpty
     return (cluster.metalLB?.status?.conditions ?? []).filter { condition in
-      ["Degraded", "Stalled"].contains(condition.type) && condition.status == .true
+      [.degraded, .stalled].contains(MetalLB.ConditionType(rawValue: condition.type)) && condition.status == .true
         // Configurations that FRR rejects are reported separately, per node.
-        && !(isRefusedByFRR && condition.reason == "ConfigurationRefusedByFRR")
+        && !(isRefusedByFRR && condition.metalLBReason == .refusedByFRR)
         && messages.insert(condition.message).inserted
     }.map { condition in
       Problem(

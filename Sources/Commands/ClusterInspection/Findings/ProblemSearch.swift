@@ -361,8 +361,8 @@ struct ProblemSearch {
   }
 
   /// The reasons of `PlatformSupported` that mean that another controller handles the same Services.
-  private static let competingControllers = [
-    "ServiceLBPresent", "OtherMetalLBPresent", "StatusOverwritten",
+  private static let competingControllers: [MetalLBReason?] = [
+    .serviceLBPresent, .otherMetalLBPresent, .statusOverwritten,
   ]
 
   private func platform() -> [Problem] {
@@ -374,10 +374,10 @@ struct ProblemSearch {
           .warning, .strictARPMissing, "ConfigMap kube-proxy",
           Self.strictARPWarning, advice: [commands.enableStrictARP]))
     }
-    let condition = cluster.metalLB?.status?.conditions?.first { $0.type == "PlatformSupported" }
+    let condition = cluster.metalLB?.condition(.platformSupported)
     // The operator copies the controller's report into the condition, but it may not be running.
     let contested = cluster.states.items.flatMap(\.contestedServices)
-    if let first = contested.first, condition?.reason != "StatusOverwritten" {
+    if let first = contested.first, condition?.metalLBReason != .statusOverwritten {
       problems.append(
         Problem(
           .failed, .statusOverwritten, "service \(first.service)",
@@ -385,11 +385,11 @@ struct ProblemSearch {
     }
     if let condition {
       // A supported platform can still have findings, such as a rejected priority class.
-      let isQuiet = condition.message.isEmpty || condition.reason == "SupportedWithAdvice"
+      let isQuiet = condition.message.isEmpty || condition.metalLBReason == .supportedWithAdvice
       guard condition.status != .true || !isQuiet else { return problems }
       return problems + [
         Problem(
-          Self.competingControllers.contains(condition.reason) ? .failed : .warning, .platform,
+          Self.competingControllers.contains(condition.metalLBReason) ? .failed : .warning, .platform,
           "MetalLB metallb", condition.message)
       ]
     }

@@ -129,9 +129,8 @@ extension ServiceExamination {
     }
     let entries = address.view.foreignEntries
     guard cluster.knowsPools, !entries.isEmpty else { return nil }
-    let rival = cluster.metalLB?.status?.conditions?.first {
-      $0.type == "PlatformSupported" && $0.reason == "ServiceLBPresent"
-    }
+    let rival = cluster.metalLB?.condition(.platformSupported)
+      .flatMap { $0.metalLBReason == .serviceLBPresent ? $0 : nil }
     return Check(
       .status, .warning, .foreignAddress,
       "the Service status lists \(entries.inWords()), which MetalLB did not assign"

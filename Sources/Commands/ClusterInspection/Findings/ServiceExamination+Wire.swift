@@ -181,7 +181,7 @@ extension ServiceExamination {
   }
 
   private var platformAdvice: [Advice] {
-    let condition = cluster.metalLB?.status?.conditions?.first { $0.type == "PlatformSupported" }
+    let condition = cluster.metalLB?.condition(.platformSupported)
     return condition.map { $0.message.isEmpty ? [] : [.nextStep($0.message)] } ?? []
   }
 

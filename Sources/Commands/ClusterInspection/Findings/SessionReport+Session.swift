@@ -26,7 +26,7 @@ extension SessionReport {
 }
 
 extension SessionReport.Session: ReportRow {
-  /// To add a field, see ``SessionDetail``.
+  /// To add a field, see `SessionDetail`.
   static let fields = basics + details + faults
 
   private static let basics: [ReportField<Self>] = [

@@ -23,10 +23,27 @@ package struct StatusReport: Sendable {
     }
   }
 
+  /// The state of a node's speaker Pod.
+  package enum SpeakerState: Sendable, Hashable {
+    case ready
+    case notReady(String)
+    case missing
+    /// The Pods could not be read.
+    case unknown
+
+    var text: String {
+      switch self {
+      case .ready: "ready"
+      case .notReady(let problem): problem
+      case .missing: "none"
+      case .unknown: "unknown"
+      }
+    }
+  }
+
   package struct Node: Sendable, Hashable {
     package var name: String
-    /// The state of the node's speaker: `ready`, `none`, or a description of the problem.
-    package var speaker: String
+    package var speaker: SpeakerState
     /// The number of addresses that the node announces on layer 2.
     package var addresses: Int
     /// The number of addresses that the node would announce after rebalancing. Nil if owners are not remembered.
@@ -164,7 +181,7 @@ package struct StatusReport: Sendable {
       return Node(
         name: name,
         speaker: cluster.speakers == nil
-          ? "unknown" : pod.map { $0.isReady ? "ready" : $0.trouble } ?? "none",
+          ? .unknown : pod.map { $0.isReady ? .ready : .notReady($0.trouble) } ?? .missing,
         addresses: addresses[name]?.count ?? 0,
         sessionsUp: own.isEmpty || own.contains { $0.reported != nil }
           ? own.count(where: \.isEstablished) : nil,
@@ -191,7 +208,7 @@ extension StatusReport.Pool: ReportRow {
 extension StatusReport.Node: ReportRow {
   static let fields: [ReportField<Self>] = [
     .init(column: "NODE", key: "name") { .text($0.name) },
-    .init(column: "SPEAKER", key: "speaker") { .text($0.speaker) },
+    .init(column: "SPEAKER", key: "speaker") { .text($0.speaker.text) },
     .init(column: "ADDRESSES", key: "addresses") { .number($0.addresses) },
     .init(column: "SESSIONS") { .text($0.sessionText) },
     .init(key: "sessions") { .number($0.sessions) },

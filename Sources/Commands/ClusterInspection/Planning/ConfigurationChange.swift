@@ -17,7 +17,7 @@ extension ConfigurationChange {
   /// Returns the changes that a manifest makes to the configuration. Objects of other kinds are skipped, because tools
   /// print entire installations.
   ///
-  /// - Throws: ``YAMLReadingError``, or ``ConfigurationChangeError/unreadable(kind:name:reason:)`` if an object does
+  /// - Throws: `YAMLReadingError`, or ``ConfigurationChangeError/unreadable(kind:name:reason:)`` if an object does
   ///   not match the schema of its kind.
   package static func changes(manifest text: String) throws -> [ConfigurationChange] {
     let objects = try JSONValue.objects(manifest: text).filter(\.mayConfigure)

@@ -125,7 +125,7 @@ extension StatusReport {
   /// Returns the reasons why the node does not announce some or all Services.
   private func restrictions(of node: Node) -> [(reason: NodeRefusal, text: String)] {
     var found = node.refusals.map { (reason: $0, text: $0.row.sentence) }
-    if node.speaker == "none" {
+    if node.speaker == .missing {
       found.insert((.noSpeaker, NodeRefusal.noSpeaker.row.sentence), at: 0)
     } else if let pod = cluster.speaker(on: node.name), !pod.isReady {
       found.insert((.noSpeaker, "the speaker is not ready\(pod.troubleSuffix)"), at: 0)

@@ -302,5 +302,5 @@ extension StatusReport.Pool {
 }
 
 extension StatusReport.Node {
-  fileprivate var isTrouble: Bool { speaker != "ready" || (sessionsUp ?? sessions) < sessions }
+  fileprivate var isTrouble: Bool { speaker != .ready || (sessionsUp ?? sessions) < sessions }
 }

@@ -1,6 +1,8 @@
+package import KubernetesAPI
+
 /// The fixed set of reasons for the conditions of a MetalLB resource. A condition that reports no problem uses its own
 /// type as the reason.
-enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
+package enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   /// Pods are not running yet, or are no longer running.
   case resourcesNotReady = "MetalLBResourcesNotReady"
   /// An API request failed and will be retried.
@@ -54,9 +56,33 @@ enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
 }
 
 /// Why an AddressPool is or is not in the configuration, in addition to the reasons in `ConfigurationFault`.
-enum AddressPoolReason: String, Sendable, Hashable, CaseIterable {
+package enum AddressPoolReason: String, Sendable, Hashable, CaseIterable {
   case accepted = "Accepted"
   /// The ConfigMap `config` was written by a user.
   case configMapNotOwned = "ConfigMapNotOwned"
   case incorrectNamespace = "IncorrectAddressPoolNamespace"
+}
+
+extension MetalLB {
+  /// The condition types of the MetalLB resource, in the order in which the operator writes them.
+  package enum ConditionType: String, Sendable, CaseIterable {
+    case available = "Available"
+    case upgradeable = "Upgradeable"
+    case progressing = "Progressing"
+    case degraded = "Degraded"
+    /// `Reconciling` and `Stalled` follow the kstatus conventions, which Helm and Flux use to wait for a resource.
+    case reconciling = "Reconciling"
+    case stalled = "Stalled"
+    case platformSupported = "PlatformSupported"
+  }
+
+  /// Returns the condition of the given type, or nil if the operator has not written it.
+  package func condition(_ type: ConditionType) -> Condition? {
+    status?.conditions?.first { $0.type == type.rawValue }
+  }
+}
+
+extension Condition {
+  /// The reason of a condition of the MetalLB resource, or nil if this version does not define the reason.
+  package var metalLBReason: MetalLBReason? { MetalLBReason(rawValue: reason) }
 }
