@@ -6,9 +6,10 @@ package func encodeBase64(_ bytes: [UInt8]) -> String { Data(bytes).base64Encode
 /// Decodes Base64 (RFC 4648 §4), ignoring whitespace. Returns `nil` for invalid input.
 package func decodeBase64(_ text: String) -> [UInt8]? {
   let digits = text.utf8.filter { !" \t\r\n".utf8.contains($0) }
-  guard let data = Data(base64Encoded: Data(digits)),
-    // Foundation accepts excess padding.
-    digits.count == (data.count + 2) / 3 * 4
+  // Foundation accepts excess padding, and digits after the padding.
+  let padding = digits.drop { $0 != UInt8(ascii: "=") }
+  guard padding.count <= 2, padding.allSatisfy({ $0 == UInt8(ascii: "=") }),
+    digits.count.isMultiple(of: 4)
   else { return nil }
-  return [UInt8](data)
+  return Data(base64Encoded: Data(digits)).map { [UInt8]($0) }
 }

@@ -34,7 +34,9 @@ struct MetalLBConditions: Sendable, Hashable {
     }
   }
 
-  private func state(of type: MetalLB.ConditionType) -> (status: ConditionStatus, MetalLBReason?, String) {
+  private func state(of type: MetalLB.ConditionType) -> (
+    status: ConditionStatus, MetalLBReason?, String
+  ) {
     switch type {
     case .available: return (ConditionStatus(workloads == .running(.ready)), nil, "")
     case .upgradeable:

@@ -24,7 +24,7 @@ import Testing
     #expect(decodeBase64("Zm9v\nYmFy\r\n") == Array("foobar".utf8))
   }
 
-  @Test(arguments: ["Z", "Zg", "Zg=", "Zg===", "Zm9=v", "=", "Zm9v!", "Zg==Zg=="])
+  @Test(arguments: ["Z", "Zg", "Zg=", "Zg===", "Zm9=v", "=", "Zm9v!", "Zg==Zg==", "Zg=g"])
   func `invalid input is rejected`(text: String) {
     #expect(decodeBase64(text) == nil)
   }

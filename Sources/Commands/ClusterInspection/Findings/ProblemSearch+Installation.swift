@@ -44,7 +44,8 @@ extension ProblemSearch {
     var messages: Set<String> = []
     let isRefusedByFRR = !ConfigurationState.refusalsByFRR(in: cluster.states.items).isEmpty
     return (cluster.metalLB?.status?.conditions ?? []).filter { condition in
-      [.degraded, .stalled].contains(MetalLB.ConditionType(rawValue: condition.type)) && condition.status == .true
+      [.degraded, .stalled].contains(MetalLB.ConditionType(rawValue: condition.type))
+        && condition.status == .true
         // Configurations that FRR rejects are reported separately, per node.
         && !(isRefusedByFRR && condition.metalLBReason == .refusedByFRR)
         && messages.insert(condition.message).inserted

@@ -389,7 +389,8 @@ struct ProblemSearch {
       guard condition.status != .true || !isQuiet else { return problems }
       return problems + [
         Problem(
-          Self.competingControllers.contains(condition.metalLBReason) ? .failed : .warning, .platform,
+          Self.competingControllers.contains(condition.metalLBReason) ? .failed : .warning,
+          .platform,
           "MetalLB metallb", condition.message)
       ]
     }
