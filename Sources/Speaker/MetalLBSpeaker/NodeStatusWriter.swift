@@ -201,7 +201,8 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
       }
       return .requeue(after: .zero)
     } catch {
-      state.withLock { $0.addToBacklog(subject) }
+      // Retry the subject with its own backoff, so that it cannot hold up the backlog if it keeps failing.
+      schedule(subject)
       throw error
     }
   }
