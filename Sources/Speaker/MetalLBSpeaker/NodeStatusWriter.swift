@@ -208,18 +208,21 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   }
 
   private func reconcileExclusively(_ subject: Object.Subject) async throws -> ReconcileResult {
+    guard let source = state.withLock({ $0.source }) else { return .done }
     guard state.withLock({ $0.active.insert(subject).inserted }) else {
       return .requeue(after: Self.busyDelay)
     }
     defer { state.withLock { _ = $0.active.remove(subject) } }
-    return try await reconcile(subject)
+    return try await reconcile(subject, source: source)
   }
 
   // MARK: Writing
 
-  /// Writes or deletes the objects about one subject. Does nothing before ``start(source:)``.
-  func reconcile(_ subject: Object.Subject) async throws -> ReconcileResult {
-    guard let source = state.withLock({ $0.isForbidden ? nil : $0.source }) else { return .done }
+  /// Writes or deletes the objects about one subject. This also works before ``start(source:)``.
+  func reconcile(
+    _ subject: Object.Subject, source: any NodeStatusSource<Object>
+  ) async throws -> ReconcileResult {
+    guard !state.withLock(\.isForbidden) else { return .done }
     do {
       switch source.desiredStatus(of: subject) {
       case .unknown: return .done

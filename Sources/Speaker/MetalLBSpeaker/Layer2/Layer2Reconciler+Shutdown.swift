@@ -33,7 +33,9 @@ extension Layer2Reconciler {
     events.recordShutdown(
       withdrawing: announced, isLastSpeaker: view.current?.hasOtherMembers != true)
     _ = try? await time.limit(Self.statusCleanupTimeout) {
-      for name in announced.keys.sorted() { _ = try await self.statusWriter.reconcile(name) }
+      for name in announced.keys.sorted() {
+        _ = try await self.statusWriter.reconcile(name, source: self)
+      }
     }
   }
 
