@@ -99,7 +99,7 @@ let wings: [[Target]] = [
       .systemLibrary(name: "CLibCrypto", providers: [.apt(["libssl-dev"])]),
       pure("Cryptography", ["CLibCrypto"]),
       shell("ErrorText", [nioCore, nioPosix]),
-      // The files in crds/ and the dashboard, which are embedded in the binary
+      // The CRDs, the dashboard and the templates of the Helm chart, which are embedded in the binary
       .target(name: "CEmbeddedFiles"),
       .target(name: "CLinuxNetwork"),
       shell("LinuxNetwork", ["CLinuxNetwork", "NetworkAddresses"]),

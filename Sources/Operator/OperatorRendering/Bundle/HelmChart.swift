@@ -1,3 +1,4 @@
+import CEmbeddedFiles
 import ChartValues
 import KubernetesAPI
 import KubernetesYAML
@@ -26,17 +27,25 @@ package enum HelmChart {
       OperatorBundle.File(path: "README.md", text: try readme(settings: settings)),
       OperatorBundle.File(
         path: "files/values.json", text: knownValues(settings: settings).prettyText() + "\n"),
-      OperatorBundle.File(
-        path: "templates/_helpers.tpl",
-        text: helpers(variables: dictionary(variables), fields: dictionary(fields))),
-      OperatorBundle.File(path: "templates/metallb.yaml", text: metalLB),
-      OperatorBundle.File(
-        path: "templates/crds.yaml", text: definitionsJob(names: JSONValue.array(names).jsonText)),
-      OperatorBundle.File(path: "templates/NOTES.txt", text: notes),
       OperatorBundle.File(path: "templates/operator.yaml", text: try operatorTemplate()),
     ]
+    files += templates(substituting: [
+      "@VARIABLES@": dictionary(variables), "@FIELDS@": dictionary(fields),
+      "@DEFAULT_RESOURCES@": Installation.defaultResources.jsonText,
+      "@CRD_NAMES@": JSONValue.array(names).jsonText,
+    ])
     files += definitions.map { OperatorBundle.File(path: "crds/\($0.plural).yaml", text: $0.text) }
     return files.sorted { $0.path < $1.path }
+  }
+
+  /// Returns the handwritten templates in `Resources/chart/`, with each placeholder replaced by its value.
+  private static func templates(substituting values: [String: String]) -> [OperatorBundle.File] {
+    sequence(first: embedded_chart_templates()) { $0 + 1 }.prefix { $0.pointee.name != nil }.map {
+      let text = values.reduce(String(cString: $0.pointee.text)) {
+        $0.replacing($1.key, with: $1.value)
+      }
+      return OperatorBundle.File(path: "templates/\(String(cString: $0.pointee.name))", text: text)
+    }
   }
 
   private static let metadata: JSONValue = [

@@ -1,0 +1,149 @@
+{{/* Returns the value at a path such as "speaker.frr.enabled" as JSON, or "null" if it is not set. */}}
+{{- define "metallb.at" -}}
+{{- $value := index . 0 -}}
+{{- range splitList "." (index . 1) -}}
+  {{- if kindIs "map" $value -}}{{- $value = index $value . -}}{{- else -}}{{- $value = index dict "" -}}{{- end -}}
+{{- end -}}
+{{- $value | toJson -}}
+{{- end -}}
+
+{{/* Returns the image configured at a path. Arguments: values, path, default tag, default repository. The result is empty if
+neither repository nor tag is set, or if only a tag is set and there is no default repository. */}}
+{{- define "metallb.named" -}}
+{{- $image := include "metallb.at" . | fromJson -}}
+{{- $repository := $image.repository | default (and $image.tag (index . 3)) -}}
+{{- with $repository -}}
+{{- $tag := $image.tag | default (index $ 2) | toString -}}
+{{- . }}{{ hasPrefix "sha256:" $tag | ternary "@" ":" }}{{ $tag -}}
+{{- end -}}
+{{- end -}}
+
+{{/* Returns the default image for all MetalLB components. */}}
+{{- define "metallb.image" -}}
+{{- $tag := .Values.image.tag | default (printf "v%s" .Chart.AppVersion) | toString -}}
+{{- .Values.image.repository }}{{ hasPrefix "sha256:" $tag | ternary "@" ":" }}{{ $tag -}}
+{{- end -}}
+
+{{/* Returns the additionalLabels of the given groups under "prometheus" as "key=value,key=value". Arguments: values, groups. */}}
+{{- define "metallb.labels" -}}
+{{- $pairs := list -}}
+{{- range index . 1 -}}
+  {{- range $key, $value := include "metallb.at" (list (index $ 0) (printf "prometheus.%s.additionalLabels" .)) | fromJson -}}
+    {{- $pairs = append $pairs (printf "%s=%v" $key $value) -}}
+  {{- end -}}
+{{- end -}}
+{{- $pairs | uniq | join "," -}}
+{{- end -}}
+
+{{/* Returns the operator's environment variables that depend on chart values. */}}
+{{- define "metallb.variables" -}}
+{{- $values := .Values -}}
+{{- $variables := dict
+  "CONTROLLER_IMAGE" (include "metallb.named" (list $values "controller.image" "v0.16.1" "") | default (include "metallb.image" .))
+  "SPEAKER_IMAGE" (include "metallb.named" (list $values "speaker.image" "v0.16.1" "") | default (include "metallb.image" .))
+  "FRR_IMAGE" (include "metallb.named" (list $values "speaker.frr.image" "10.5.3" "quay.io/frrouting/frr"))
+  "FRRK8S_IMAGE" (include "metallb.named" (list $values "frr-k8s.frrk8s.image" "v0.0.25" "quay.io/metallb/frr-k8s"))
+  "FRRK8S_EXTERNAL_NAMESPACE" "frr-k8s-system" -}}
+{{- range $path, $name := @VARIABLES@ -}}
+  {{- $value := include "metallb.at" (list $values $path) | trimAll "\"" -}}
+  {{- if not (has $value (list "null" "false" "")) -}}
+    {{- if hasPrefix "[" $value -}}{{- $value = $value | fromJsonArray | join "," -}}{{- end -}}
+    {{- $_ := set $variables $name $value -}}
+  {{- end -}}
+{{- end -}}
+{{- $monitors := list "serviceMonitor" "serviceMonitor.controller" "serviceMonitor.speaker" -}}
+{{- if hasKey $variables "DEPLOY_PODMONITORS" -}}{{- $monitors = list "podMonitor" "podMonitor.controller" "podMonitor.speaker" -}}{{- end -}}
+{{- $_ := set $variables "MONITOR_LABELS" (include "metallb.labels" (list $values $monitors)) -}}
+{{- $_ := set $variables "PROMETHEUSRULE_LABELS" (include "metallb.labels" (list $values (list "prometheusRule"))) -}}
+{{- if not .Values.networkpolicies.enabled -}}{{- $_ := set $variables "DISABLE_NETWORK_POLICIES" "true" -}}{{- end -}}
+{{- range $name, $value := mergeOverwrite $variables (.Values.environment | default dict) }}
+{{- if $value }}
+- name: {{ $name }}
+  value: {{ $value | toString | quote }}
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{/* Returns the spec of the MetalLB resource: the mapped upstream chart values, overridden by the "spec" value. */}}
+{{- define "metallb.spec" -}}
+{{- $values := .Values -}}
+{{- $spec := dict -}}
+{{- range $path, $field := @FIELDS@ -}}
+  {{- $value := (printf "{\"value\":%s}" (include "metallb.at" (list $values $path)) | fromJson).value -}}
+  {{- if $value -}}
+    {{- if and (hasSuffix "alwaysBlock" $field) (kindIs "string" $value) -}}{{- $value = $value | nospace | splitList "," -}}{{- end -}}
+    {{- $parts := splitList "." $field -}}
+    {{- if eq (len $parts) 1 -}}{{- $_ := set $spec $field $value -}}
+    {{- else -}}{{- $_ := set $spec (first $parts) (merge (dict (last $parts) $value) (get $spec (first $parts) | default dict)) -}}{{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- $levels := list (include "metallb.at" (list $values "controller.logLevel")) (include "metallb.at" (list $values "speaker.logLevel")) -}}
+{{- range list "error" "warn" "debug" "all" -}}
+  {{- if has (quote .) $levels -}}{{- $_ := set $spec "logLevel" . -}}{{- end -}}
+{{- end -}}
+{{- $frrk8s := include "metallb.at" (list $values "frrk8s") | fromJson -}}
+{{- if $frrk8s.external -}}{{- $_ := set $spec "bgpBackend" "frr-k8s-external" -}}
+{{- else if $frrk8s.enabled -}}{{- $_ := set $spec "bgpBackend" "frr-k8s" -}}
+{{- else if eq (include "metallb.at" (list $values "speaker.frr.enabled")) "true" -}}{{- $_ := set $spec "bgpBackend" "frr" -}}
+{{- else -}}
+  {{- /* When a release of upstream's chart is upgraded to this chart, keep the backend that was that chart's default. */ -}}
+  {{- range (lookup "apps/v1" "DaemonSet" .Release.Namespace "").items -}}
+    {{- if eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" .) $.Release.Name -}}
+      {{- range .spec.template.spec.containers -}}
+        {{- range .env -}}
+          {{- if and (eq .name "METALLB_BGP_TYPE") .value -}}{{- $_ := set $spec "bgpBackend" .value -}}{{- end -}}
+        {{- end -}}
+      {{- end -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- mergeOverwrite $spec (.Values.spec | default dict) | toYaml -}}
+{{- end -}}
+
+{{/* Returns the placement and resources of a workload as JSON. Each setting that is null defaults to the controller's.
+Arguments: root context, name of the workload's values. */}}
+{{- define "metallb.pod" -}}
+{{- $root := index . 0 -}}
+{{- $spec := include "metallb.spec" $root | fromYaml -}}
+{{- $controller := $spec.controllerConfig | default dict -}}
+{{- $pod := dict "nodeSelector" $spec.controllerNodeSelector "tolerations" $spec.controllerTolerations
+  "affinity" (pick ($controller.affinity | default dict) "nodeAffinity")
+  "priorityClassName" $controller.priorityClassName "resources" $controller.resources -}}
+{{- range $key, $value := index $root.Values (index . 1) -}}
+  {{- if not (kindIs "invalid" $value) -}}{{- $_ := set $pod $key $value -}}{{- end -}}
+{{- end -}}
+{{- toJson $pod -}}
+{{- end -}}
+
+{{/* Returns the scheduling fields of a Pod template's spec. Takes the arguments of "metallb.pod". */}}
+{{- define "metallb.placement" -}}
+{{- range $key, $value := omit (include "metallb.pod" . | fromJson) "resources" }}
+{{- if $value }}
+      {{ $key }}: {{ toJson $value }}
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{/* Returns the resources of a container as JSON. Takes the arguments of "metallb.pod". */}}
+{{- define "metallb.resources" -}}
+{{- (include "metallb.pod" . | fromJson).resources | default (fromJson `@DEFAULT_RESOURCES@`) | toJson -}}
+{{- end -}}
+
+{{/* Returns one line for each value that is unknown or has no effect. */}}
+{{- define "metallb.ignored" -}}
+{{- $path := .path -}}
+{{- $known := .known -}}
+{{- if hasKey $known $path -}}
+  {{- $row := get $known $path -}}
+  {{- $value := .value | toJson -}}
+  {{- if and $row.reason (ne $value (toJson $row.default)) (not (has $value (list "null" "\"\"" "{}" "[]"))) }}
+  {{ $path }}: {{ $row.reason }}
+  {{- end -}}
+{{- else if kindIs "map" .value -}}
+  {{- range $key, $value := .value -}}
+    {{- include "metallb.ignored" (dict "known" $known "value" $value "path" (printf "%s.%s" $path $key | trimPrefix ".")) -}}
+  {{- end -}}
+{{- else if not (kindIs "invalid" .value) }}
+  {{ $path }}: unknown value
+{{- end -}}
+{{- end -}}
