@@ -1,3 +1,4 @@
+package import KubernetesAPI
 package import NetworkAddresses
 
 /// The properties of a Service that a node's rules depend on.
@@ -35,12 +36,12 @@ package struct HostPort: Hashable, Sendable {
     case udp = 17
     case sctp = 132
 
-    /// Converts the `protocol` of a Service port, where nil means TCP. Returns nil for an unknown protocol.
-    package init?(name: String?) {
-      switch name {
-      case nil, "TCP": self = .tcp
-      case "UDP": self = .udp
-      case "SCTP": self = .sctp
+    /// Converts the `protocol` of a Service port. Returns nil for an unknown protocol.
+    package init?(_ portProtocol: PortProtocol) {
+      switch portProtocol {
+      case .tcp: self = .tcp
+      case .udp: self = .udp
+      case .sctp: self = .sctp
       default: return nil
       }
     }

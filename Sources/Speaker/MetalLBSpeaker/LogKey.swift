@@ -20,5 +20,4 @@ enum LogKey {
   static let reason = "reason"
   static let service = "service"
   static let services = "services"
-  static let stage = "stage"
 }

@@ -17,7 +17,7 @@ extension HostedService {
     let addresses = Set(facts.addresses + external)
     guard !addresses.isEmpty else { return nil }
     let ports = (spec.ports ?? []).compactMap { port in
-      HostPort.Transport(name: port.protocol?.rawValue).flatMap { transport in
+      HostPort.Transport(port.transport).flatMap { transport in
         UInt16(exactly: port.port).map { HostPort(transport, $0) }
       }
     }
