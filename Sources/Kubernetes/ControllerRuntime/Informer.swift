@@ -168,7 +168,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
       state.withLock { $0.rejectedLength = filter?.length ?? 0 }
       logger.info(
         "the API server or a proxy does not accept a selector; reading all objects instead",
-        metadata: ["status": "\(rejection.cause.code ?? 0)"])
+        metadata: ["status": "\(rejection.cause.code.map(String.init) ?? "connection reset")"])
     }
   }
 

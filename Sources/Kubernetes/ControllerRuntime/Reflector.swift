@@ -48,6 +48,10 @@ actor Reflector<R: KubernetesResource> {
 
   /// The pause between reads of a watch that mostly echoes our own writes.
   private static var batchInterval: Duration { .milliseconds(100) }
+  /// The length in bytes up to which a label selector is assumed to pass every proxy.
+  private static var safeSelectorLength: Int { 256 }
+  /// The number of consecutive connection resets after which a long filter is considered rejected.
+  private static var maximumResets: Int { 3 }
 
   private let client: APIClient
   private let selection: Selection
@@ -64,6 +68,8 @@ actor Reflector<R: KubernetesResource> {
   /// Whether the next list is compressed. A truncated or oversized response is indistinguishable from a lost connection,
   /// so attempts alternate after such errors.
   private var acceptsGzip: Bool
+  /// The number of requests that were reset while the server was reachable, since the last watch was opened.
+  private var resetCount = 0
   private var generator = SystemRandomNumberGenerator()
   private let representation = R.self == PartialObject.self ? .metadata : Representation(of: R.self)
 
@@ -162,7 +168,7 @@ actor Reflector<R: KubernetesResource> {
       }
       return .listed(snapshot)
     } catch let error as KubernetesError {
-      try checkFilter(error)
+      try await checkFilter(error)
       if policy.isCompressed, [.connection, .malformedResponse].contains(error.failure) {
         acceptsGzip.toggle()
       }
@@ -170,8 +176,21 @@ actor Reflector<R: KubernetesResource> {
     }
   }
 
-  private func checkFilter(_ error: KubernetesError) throws(FilterRejected) {
-    if selection.isFiltered, error.failure == .badRequest { throw FilterRejected(cause: error) }
+  /// Throws if the filter is the cause of an error.
+  ///
+  /// Some proxies reset the connection instead of rejecting a long URL. That looks like an outage of the API server, so
+  /// a reset counts only if a request with a short URL succeeds.
+  private func checkFilter(_ error: KubernetesError) async throws(FilterRejected) {
+    guard selection.isFiltered else { return }
+    if error.failure == .connection,
+      selection.labelSelector?.utf8.count ?? 0 > Self.safeSelectorLength
+    {
+      let isReachable = (try? await client.json("/version")) != nil
+      resetCount = isReachable ? resetCount + 1 : 0
+    }
+    if error.failure == .badRequest || resetCount >= Self.maximumResets {
+      throw FilterRejected(cause: error)
+    }
   }
 
   /// Reads a watch until the state machine requests another operation or `silence` has elapsed.
@@ -203,6 +222,7 @@ actor Reflector<R: KubernetesResource> {
     do {
       let stream = try await client.watch(
         selection.kind, namespace: selection.namespace, options: options)
+      resetCount = 0
       perform(step(.watchOpened))
       // Long lists of different kinds are decoded in parallel. Objects that our own writes will replace are decoded on
       // the request thread instead, because malloc reuses freed memory only within a thread's arena.
@@ -217,7 +237,7 @@ actor Reflector<R: KubernetesResource> {
     } catch let error as KubernetesError {
       try Task.checkCancellation()
       // A rejected streaming list is retried as a regular list, because the server may not support streaming lists.
-      if !machine.isStreamingList { try checkFilter(error) }
+      if !machine.isStreamingList { try await checkFilter(error) }
       return perform(step(.failed(error)))
     }
   }

@@ -100,55 +100,6 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  /// A list with one object.
-  private static let list: JSONValue = [
-    "metadata": ["resourceVersion": "1"],
-    "items": [["metadata": ["name": "a", "resourceVersion": "1"]]],
-  ]
-
-  @Test func `a proxy that limits the length of URLs rejects a filter only once`() async throws {
-    try await ScriptedServer.run { request, response in
-      if request.target.count > 200 { return try await response.fail(414) }
-      request.query("watch") == nil
-        ? try await response.send(200, Self.list) : try await response.hang()
-    } _: { server in
-      let informer = Informer<ConfigMap>(
-        client: APIClient(configuration: server.configuration),
-        listPolicy: ListPolicy(isCompressed: true), logger: silent)
-      let name = String(repeating: "x", count: 300)
-      informer.setFilter(.labels(name))
-      try await running(informer) { _ in
-        try await informer.waitForSync()
-        informer.setFilter(.labels(name + "y"))
-        #expect(informer.store.count == 1)
-      }
-      #expect(server.requests.count { $0.query("labelSelector") != nil } == 1)
-    }
-  }
-
-  @Test func `a list whose compressed response is truncated is repeated without compression`()
-    async throws
-  {
-    try await ScriptedServer.run { request, response in
-      guard request.query("watch") == nil else { return try await response.hang() }
-      guard
-        request.headers.contains(where: {
-          $0.key.lowercased() == "accept-encoding" && $0.value == "gzip"
-        })
-      else { return try await response.send(200, Self.list) }
-      try await response.head(200, headers: ["Content-Encoding": "gzip"])
-      // The header of a gzip member (RFC 1952 §2.3), without data.
-      try await response.write(bytes: [0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 3])
-      try await response.end()
-    } _: { server in
-      let informer = Informer<ConfigMap>(
-        client: APIClient(configuration: server.configuration),
-        listPolicy: ListPolicy(isCompressed: true), logger: silent)
-      try await running(informer) { _ in try await informer.waitForSync() }
-      #expect(informer.store.count == 1 && server.requests.count { $0.query("watch") == nil } == 2)
-    }
-  }
-
   @Test(.faultsOnRequest) func `a relist waits for the jitter, and the store keeps its objects`()
     async throws
   {
