@@ -1626,6 +1626,16 @@ spec:
                       to ports that no Service uses. Each speaker then maintains the nftables table "inet metallb" and
                       has the NET_ADMIN capability. Requires kube-proxy in nftables or iptables mode.
                     enum: [Enabled, Disabled]
+                  connectionHandover:
+                    type: string
+                    description: >-
+                      Whether open TCP connections survive when an address moves to another node or a router rehashes
+                      its ECMP flows: "Enabled" or "Disabled" (the default). If enabled, a node forwards the packets of
+                      unknown connections to the nodes that may hold them. While all layer 2 Services are covered,
+                      speakers also detect a failed node in less than 1 second. Each speaker then maintains nftables
+                      rules and has the NET_ADMIN capability. Requires kube-proxy in nftables or iptables mode, and the
+                      nodes that announce an address must share a subnet.
+                    enum: [Enabled, Disabled]
                   exclusionLabelPolicy:
                     type: string
                     description: >-

@@ -1400,6 +1400,13 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:select:Enabled
         - urn:alm:descriptor:com.tectonic.ui:select:Disabled
         - urn:alm:descriptor:com.tectonic.ui:advanced
+      - path: extensions.connectionHandover
+        displayName: Connection Handover
+        description: 'Whether open TCP connections survive when an address moves to another node or a router rehashes its ECMP flows: "Enabled" or "Disabled" (the default). If enabled, a node forwards the packets of unknown connections to the nodes that may hold them. While all layer 2 Services are covered, speakers also detect a failed node in less than 1 second. Each speaker then maintains nftables rules and has the NET_ADMIN capability. Requires kube-proxy in nftables or iptables mode, and the nodes that announce an address must share a subnet.'
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:select:Enabled
+        - urn:alm:descriptor:com.tectonic.ui:select:Disabled
+        - urn:alm:descriptor:com.tectonic.ui:advanced
       - path: extensions.exclusionLabelPolicy
         displayName: Exclusion Label Policy
         description: How speakers treat the node label node.kubernetes.io/exclude-from-external-load-balancers, which kubeadm and Talos add to control plane nodes. With "Honor", labeled nodes do not announce addresses. With "Ignore", the label has no effect. The default is "Honor", unless the operator runs with IGNORE_EXCLUDE_LB=true.
